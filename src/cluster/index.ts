@@ -44,6 +44,7 @@ export { clientTags } from './member-tags.js'
 export { heartbeatInterval, leaseTtl } from './membership/leases/lease-ttl.js'
 export { QuorumMonitor } from './membership/quorum-monitor.js'
 export {
+  encodeServerReadiness,
   readServerReadiness,
   serverReadiness,
   serverLostContact,

@@ -3,6 +3,7 @@ import { MusterError } from '../lib/errors.js'
 import { nodeNameError } from '../model/catalog/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
 import { MessageReader } from './rpc/index.js'
+import { renameKeys } from '../lib/data/plain-data.js'
 
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
@@ -45,7 +46,7 @@ export interface CatalogSummary {
 
 /**
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
- * never bootstraps). `carries` means that it has a catalog to seed the cluster with. Earlier releases send no
+ * never bootstraps). `hasCatalog` means that it has a catalog to seed the cluster with. Earlier releases send no
  * `catalog`.
  */
 export interface HelloResponse {
@@ -53,7 +54,7 @@ export interface HelloResponse {
   readonly datacenter: string
   readonly cluster?: string
   readonly expect: number
-  readonly carries: boolean
+  readonly hasCatalog: boolean
   readonly catalog?: CatalogSummary
   readonly servers: readonly ServerInfo[]
 }
@@ -125,6 +126,8 @@ export function readHello(body: unknown): Hello {
   return { ...from, ...(cluster !== undefined && { cluster }), known: hello.list('known', maxServers, readServer) }
 }
 
+export const encodeHelloResponse = (response: HelloResponse): object => renameKeys(response, { hasCatalog: 'carries' })
+
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readHelloResponse(body: unknown): HelloResponse {
   const response = new MessageReader(body, 'a handshake response')
@@ -135,7 +138,7 @@ export function readHelloResponse(body: unknown): HelloResponse {
     datacenter: response.text('datacenter'),
     ...(cluster !== undefined && { cluster }),
     expect: response.has('expect') ? response.number('expect') : 0,
-    carries: response.has('carries') && response.flag('carries'),
+    hasCatalog: response.has('carries') && response.flag('carries'),
     ...(catalog && { catalog: { records: catalog.number('records'), revision: catalog.number('revision') } }),
     servers: response.list('servers', maxServers, readServer),
   }

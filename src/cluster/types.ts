@@ -22,7 +22,7 @@ export interface RestartPlan {
 }
 
 /**
- * Whether writes through an agent would succeed. If not, `serving` is whether it still serves stale reads, `heard`
+ * Whether writes through an agent would succeed. If not, `serving` is whether it still serves stale reads, `reachable`
  * lists the IDs of the agents it is still in contact with, and `since` (wall-clock ms) is when it lost contact with the
  * others.
  */
@@ -33,7 +33,7 @@ export type ClusterReadiness =
       readonly serving: boolean
       readonly reason: string
       readonly hint: string
-      readonly heard: readonly string[]
+      readonly reachable: readonly string[]
       readonly since?: number
     }
 

@@ -1,4 +1,5 @@
 import {
+  encodeDeniedView,
   isExact,
   noFingerprint,
   readViewStreamRequest,
@@ -13,7 +14,8 @@ import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
 type ViewCalls = Pick<RpcClient, 'call' | 'stream'>
 type Receive = (message: unknown) => void
 
-const isServed = ({ kind, rights }: ViewSubscriptionRequest): boolean => !isExact(kind) && rights === noFingerprint
+const isServed = ({ kind, fingerprint }: ViewSubscriptionRequest): boolean =>
+  !isExact(kind) && fingerprint === noFingerprint
 
 /**
  * Wraps the calls of one set of views so that they also work with servers of release 4b75d01, such as those of a
@@ -25,8 +27,7 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
   const legacyStreams = new Map<unknown, Receive>()
   const legacyRequest = (body: unknown, receive: Receive): object => {
     const { stream, datacenter, add, remove } = readViewStreamRequest(body)
-    for (const { kind, name, rights } of add.filter(request => !isServed(request)))
-      receive({ kind, name, rights, index: 0, refused: true })
+    for (const view of add.filter(request => !isServed(request))) receive(encodeDeniedView(view))
     const served = (requests: readonly ViewSubscriptionRequest[]): object[] =>
       requests.filter(isServed).map(({ kind, name, index }) => ({ kind, name, index }))
     return { stream, datacenter, add: served(add), remove: served(remove) }

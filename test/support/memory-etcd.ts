@@ -138,7 +138,7 @@ export class MemoryEtcd implements EtcdProcess {
   firstRevision: number | undefined
   state: EtcdState = 'stopped'
   isDamaged = false
-  security: EtcdProcess['security'] = { now: plaintextSecurity, wanted: plaintextSecurity }
+  security: EtcdProcess['security'] = { current: plaintextSecurity, target: plaintextSecurity }
   readonly #listeners: ((state: EtcdState) => void)[] = []
   readonly #relocated = new Map<string, string>()
 
@@ -207,7 +207,7 @@ export class MemoryEtcd implements EtcdProcess {
   }
 
   secure(next: PeerSecurity): Promise<void> {
-    this.security = { ...this.security, now: next }
+    this.security = { ...this.security, current: next }
     return Promise.resolve()
   }
 

@@ -2,6 +2,7 @@ import { catalogTarget } from '../../agent/index.js'
 import { managementPolicyId, preparedQueries, type Catalog, type SyncTarget } from '../../catalog/index.js'
 import { TokenPermissions } from '../../acl/store/index.js'
 import {
+  encodeServerReadiness,
   registerAgeHandler,
   registerDenialHandlers,
   asAgent,
@@ -308,7 +309,9 @@ function registerHandlers(
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.readiness, { ...openRpc, anyServer: true }, () => readiness.readiness())
+  server.handle(memberMethods.readiness, { ...openRpc, anyServer: true }, () =>
+    readiness.readiness().then(encodeServerReadiness),
+  )
   registerServerTimes(server, catalog, clock)
   registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
   registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))

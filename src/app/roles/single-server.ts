@@ -65,7 +65,7 @@ const singleServerReadiness = (store: Store): ReadinessSource => ({
         serving: true,
         reason: `the store is not writable: ${reason}`,
         hint: 'free up space on its disk, or restore the data directory; see the log for details',
-        heard: [],
+        reachable: [],
       }) as const
     try {
       const { writable, reason = '' } = await store.status()

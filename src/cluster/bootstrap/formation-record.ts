@@ -4,6 +4,7 @@ import type { FormationFiles } from './files.js'
 import type { BootstrapRecord } from './discovery/bootstrap-votes.js'
 import { maxServers, readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
+import { renameKeys } from '../../lib/data/plain-data.js'
 
 /** The formation state that a server persists across restarts and crashes. */
 export interface FormationData {
@@ -12,9 +13,9 @@ export interface FormationData {
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
   /** The server's vote in the bootstrap election. */
-  readonly founding: BootstrapRecord
+  readonly bootstrap: BootstrapRecord
   /** The server has requested to join a cluster and is not a voter yet. */
-  readonly entering?: true
+  readonly joining?: true
   /** The server was removed from a cluster and has not rejoined, so it must not bootstrap another. */
   readonly removed?: true
   /** The server left voluntarily, so it starts from scratch next time. */
@@ -30,10 +31,10 @@ export type RecordChange = { readonly [Name in keyof FormationData]?: FormationD
 const recordFile = 'servers.json'
 
 /** Returns the cluster in which the server is a voter, or was when it last ran. */
-export const voterClusterOf = ({ cluster, entering, left }: FormationData): string | undefined =>
-  entering === true || left === true ? undefined : cluster
+export const voterClusterOf = ({ cluster, joining, left }: FormationData): string | undefined =>
+  joining === true || left === true ? undefined : cluster
 
-const emptyData: FormationData = { founding: {}, known: [] }
+const emptyData: FormationData = { bootstrap: {}, known: [] }
 
 /**
  * Manages `<data-dir>/servers.json`. {@link FormationRecord.set} durably rewrites the whole file before it returns, if
@@ -73,7 +74,7 @@ export class FormationRecord {
     const merged = Object.fromEntries(
       Object.entries({ ...this.#data, ...change }).filter(([, value]) => value !== undefined),
     ) as unknown as FormationData
-    const text = `${JSON.stringify({ version: 1, ...merged }, undefined, 2)}\n`
+    const text = `${JSON.stringify(encodeData(merged), undefined, 2)}\n`
     if (text !== this.#writtenText) {
       this.#files.replace(recordFile, text)
       this.#writtenText = text
@@ -82,21 +83,26 @@ export class FormationRecord {
   }
 }
 
+function encodeData(data: FormationData): object {
+  const stored = { version: 1, ...data, bootstrap: renameKeys(data.bootstrap, { vote: 'promise' }) }
+  return renameKeys(stored, { bootstrap: 'founding', joining: 'entering' })
+}
+
 function readData(value: unknown): FormationData {
   const reader = new MessageReader(value, 'it')
   if (reader.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
   const cluster = reader.optionalText('cluster')
   const peerUrl = reader.optionalText('peerUrl')
   const bootstrap = reader.object('founding')
-  const promise = bootstrap.has('promise') ? bootstrap.object('promise') : undefined
+  const vote = bootstrap.has('promise') ? bootstrap.object('promise') : undefined
   return {
     ...(cluster !== undefined && { cluster }),
     ...(peerUrl !== undefined && { peerUrl }),
-    founding: {
-      ...(promise !== undefined && { promise: { to: promise.text('to'), token: promise.text('token') } }),
+    bootstrap: {
+      ...(vote !== undefined && { vote: { to: vote.text('to'), token: vote.text('token') } }),
       ...(bootstrap.has('decided') && { decided: true as const }),
     },
-    ...(reader.has('entering') && { entering: true as const }),
+    ...(reader.has('entering') && { joining: true as const }),
     ...(reader.has('removed') && { removed: true as const }),
     ...(reader.has('left') && { left: true as const }),
     known: reader.list('known', maxServers, readServer),

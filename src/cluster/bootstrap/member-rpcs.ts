@@ -4,11 +4,12 @@ import { MusterError } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
 import type { ServerGroup } from './discovery/server-group.js'
+import { encodeVoteResponse, encodeVoteValidity, readVoteRequest } from './discovery/vote-messages.js'
 import type { MemberContext } from './member-context.js'
 import { methods, readServer, type ServerRaftStatus } from '../server-messages.js'
 import type { RaftOperator } from './raft/raft-operator.js'
 import type { RaftPosition } from './recovery/position.js'
-import { readSecurity } from './encryption/security-messages.js'
+import { encodeServerSecurity, readSecurity } from './encryption/security-messages.js'
 import { MessageReader, type RpcRequirements } from '../rpc/index.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
@@ -45,33 +46,27 @@ export function registerServerHandlers(group: ServerGroup, deps: MemberRpcDeps):
 function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
   const { context, bootstrapState, updateBootstrapState, mayVote, reportConflict, cluster, position } = deps
   group.handle(methods.requestVote, openToServers, async body => {
-    const request = new MessageReader(body, 'a bootstrap vote request')
+    const { from, hasCatalog, token, etcd } = readVoteRequest(body)
     const version = await context.process.programVersion()
     const clusterId = cluster()
     if (clusterId !== undefined) return { cluster: clusterId }
-    if (!mayVote()) return { promised: false, to: '' }
-    const from = request.text('from')
+    if (!mayVote()) return encodeVoteResponse({ granted: false, to: '' })
     const conflict = versionConflict(
       { name: `server ${context.self.name}`, version },
-      { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: request.optionalText('etcd') },
+      { name: `server ${context.knownServers.get(from)?.name ?? from}`, version: etcd },
     )
     if (conflict !== undefined) {
       reportConflict(conflict)
       throw conflict
     }
-    const { state: nextState, response } = handleVoteRequest(
-      bootstrapState(),
-      { id: from, hasCatalog: request.flag('carries') },
-      request.text('token'),
-    )
+    const { state: nextState, response } = handleVoteRequest(bootstrapState(), { id: from, hasCatalog }, token)
     updateBootstrapState(nextState)
-    return response
+    return encodeVoteResponse(response)
   })
-  group.handle(methods.verifyVote, openToServers, body =>
-    Promise.resolve({
-      meant: isVoteValid(bootstrapState(), new MessageReader(body, 'a bootstrap vote query').text('token')),
-    }),
-  )
+  group.handle(methods.verifyVote, openToServers, body => {
+    const token = new MessageReader(body, 'a bootstrap vote query').text('token')
+    return Promise.resolve(encodeVoteValidity(isVoteValid(bootstrapState(), token)))
+  })
   group.handle(methods.recovery, openToServers, () => {
     const localPosition = position()
     return localPosition === undefined
@@ -158,10 +153,7 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, cluster
     return {}
   })
   group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
-  group.handle(methods.security, serversOnly, () => {
-    const { now, wanted } = context.process.security
-    return Promise.resolve({ now, wanted })
-  })
+  group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.process.security)))
   group.handle(methods.setSecurity, serversOnly, async body => {
     await context.process.secure(readSecurity(body))
     context.member.expectChange()

@@ -14,7 +14,7 @@ import { memberMethods } from '../membership/types.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
-import { methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
+import { encodeHelloResponse, methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
 import type {
   AgentInfo,
   ClusterOperator,
@@ -126,7 +126,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       this.#heartbeats.sendAfterDisconnect()
     })
     server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
-      Promise.resolve(this.#handleHandshake(body, authorize)),
+      Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
     )
     registerProbeHandler(server, probeKey, () => this.#isLeaving)
     registerWitnessHandler(server, { probeKey, members: () => this.members(), rpc: anyAgent })
@@ -162,7 +162,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       const { failure } = this.#heartbeats
       if (!readiness.writable || failure?.isDenied !== true) return readiness
       const reason = `the servers deny the heartbeats of this agent: ${failure.reason}`
-      return { writable: false, serving: true, heard: [self().id], reason, hint: failure.hint ?? joinHint }
+      return { writable: false, serving: true, reachable: [self().id], reason, hint: failure.hint ?? joinHint }
     } catch (error) {
       // An older server lacks this RPC, but it accepted a heartbeat, so it can write.
       if (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' && this.connected)
@@ -170,7 +170,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       return {
         writable: false,
         serving: false,
-        heard: [self().id],
+        reachable: [self().id],
         ...(since !== undefined && { since }),
         reason: `no server is responding: ${errorMessage(error)}`,
         hint: joinHint,
@@ -292,7 +292,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
     if (newServers.length > 0) this.#addServersIfTrusted(newServers, authorize)
     this.#heartbeats.sendSoon()
-    return { self: local, datacenter: local.datacenter, expect: 0, carries: false, servers: pool.servers() }
+    return { self: local, datacenter: local.datacenter, expect: 0, hasCatalog: false, servers: pool.servers() }
   }
 
   /**

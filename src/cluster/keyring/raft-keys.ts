@@ -37,7 +37,7 @@ async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Prom
   const keysInUse = await Promise.all(
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
-        response => readServerSecurity(response).now.proves,
+        response => readServerSecurity(response).current.signingKey,
         // Servers without etcd do not have this RPC.
         (error: unknown) => (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' ? '' : key),
       ),

@@ -4,7 +4,7 @@ import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { serversOnly, asAgent, openRpc } from '../rpc-requirements.js'
-import { methods, maxServers, readHello, type HelloResponse } from '../server-messages.js'
+import { encodeHelloResponse, methods, maxServers, readHello } from '../server-messages.js'
 import type { Member, Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import { heartbeatInterval } from './leases/lease-ttl.js'
@@ -116,15 +116,16 @@ function registerHelloHandler(
   server: RpcServer,
   { membership, self }: Pick<MembershipRpcDeps, 'membership' | 'self'>,
 ): void {
-  server.handle(methods.hello, openRpc, (body): Promise<HelloResponse> => {
+  server.handle(methods.hello, openRpc, body => {
     readHello(body)
-    return Promise.resolve({
+    const response = encodeHelloResponse({
       self: self(),
       datacenter: self().datacenter,
       cluster: self().id,
       expect: 0,
-      carries: false,
+      hasCatalog: false,
       servers: membership.servers().slice(0, maxServers),
     })
+    return Promise.resolve(response)
   })
 }

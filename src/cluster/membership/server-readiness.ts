@@ -1,6 +1,7 @@
 import { MessageReader } from '../rpc/index.js'
 import type { FormationState } from '../bootstrap/types.js'
 import type { ClusterReadiness, LostContact } from '../types.js'
+import { renameKeys } from '../../lib/data/plain-data.js'
 
 /**
  * How long a majority may be silent before this server counts as partitioned: two probes a second apart, plus time for
@@ -34,7 +35,7 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
   const notWritable = {
     writable: false,
     serving: loaded,
-    heard: reachable,
+    reachable,
     ...(msSinceQuorum !== undefined && { since: now - msSinceQuorum }),
   } as const
   if (state?.phase === 'waiting' && state.conflict !== undefined)
@@ -109,6 +110,9 @@ const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean 
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
+export const encodeServerReadiness = (readiness: ClusterReadiness): object =>
+  readiness.writable ? readiness : renameKeys(readiness, { reachable: 'heard' })
+
 /**
  * Parses the response to `member/standing`.
  * @throws MusterError CLUSTER_MESSAGE
@@ -121,7 +125,7 @@ export function readServerReadiness(body: unknown): ClusterReadiness {
     serving: reader.flag('serving'),
     reason: reader.text('reason'),
     hint: reader.text('hint'),
-    heard: reader.list('heard', 64, String),
+    reachable: reader.list('heard', 64, String),
     ...(reader.has('since') && { since: reader.number('since') }),
   }
 }

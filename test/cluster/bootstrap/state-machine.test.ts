@@ -230,7 +230,7 @@ t.test('formation actions carry the expected tokens, delays, record changes and 
   t.match(lost, [
     { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
     // The server must not bootstrap another cluster before it has rejoined this one.
-    { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: EmptyObject } },
+    { do: 'record', change: { removed: true, cluster: undefined, joining: undefined, bootstrap: EmptyObject } },
     { do: 'reset-search' },
   ])
   t.strictSame(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {

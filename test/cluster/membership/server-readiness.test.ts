@@ -1,5 +1,6 @@
 import t from 'tap'
 import {
+  encodeServerReadiness,
   readServerReadiness,
   serverReadiness,
   serverLostContact,
@@ -73,7 +74,7 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
       t.ok(readiness.hint.length > 10 && readiness.serving === (overrides.loaded ?? true), `${what}: what to do`)
     }
     t.strictSame(
-      readServerReadiness(JSON.parse(JSON.stringify(readiness))),
+      readServerReadiness(JSON.parse(JSON.stringify(encodeServerReadiness(readiness)))),
       readiness,
       `${what}: what another agent reads`,
     )

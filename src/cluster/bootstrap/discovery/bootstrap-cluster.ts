@@ -104,7 +104,7 @@ async function createCluster(context: MemberContext): Promise<string> {
       await store.close()
     }
   }
-  record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
+  record.set({ cluster, peerUrl: process.peerUrl, joining: undefined, removed: undefined })
   log.info('bootstrapped the cluster', { cluster })
   const unused = others.filter(({ hasCatalog }) => hasCatalog).map(({ info }) => info.name)
   if (unused.length > 0)

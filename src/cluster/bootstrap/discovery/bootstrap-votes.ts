@@ -4,16 +4,16 @@ import type { CatalogSummary } from '../../server-messages.js'
  * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
  * pure: they take events and return actions.
  *
- * A server gives its bootstrap vote (`promise`) to one candidate at a time and persists it across restarts. A vote is
- * for a token, a random ID of one candidacy (not an ACL token). Only the candidate can abandon its token, and an
- * abandoned token is never valid again. A candidate decides once it holds enough votes for its current token, including
- * its own, and never abandons a decided token. No vote can therefore count for two bootstraps, even if messages are
- * lost, duplicated or delayed.
+ * A server gives its bootstrap vote to one candidate at a time and persists it across restarts. A vote is for a token,
+ * a random ID of one candidacy (not an ACL token). Only the candidate can abandon its token, and an abandoned token is
+ * never valid again. A candidate decides once it holds enough votes for its current token, including its own, and never
+ * abandons a decided token. No vote can therefore count for two bootstraps, even if messages are lost, duplicated or
+ * delayed.
  */
 
-/** The persisted vote. `promise.to` is a node ID: the server's own while it is a candidate. */
+/** The persisted vote. `vote.to` is a node ID: the server's own while it is a candidate. */
 export interface BootstrapRecord {
-  readonly promise?: { readonly to: string; readonly token: string }
+  readonly vote?: { readonly to: string; readonly token: string }
   /** This server holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
   readonly decided?: true
 }
@@ -58,7 +58,7 @@ export type BootstrapAction =
   | { readonly do: 'bootstrap' }
   | { readonly do: 'join'; readonly id: string; readonly cluster: string }
 
-export type VoteResponse = { readonly promised: true } | { readonly promised: false; readonly to: string }
+export type VoteResponse = { readonly granted: true } | { readonly granted: false; readonly to: string }
 
 export const initialBootstrapState = (self: string, records: number, record: BootstrapRecord): BootstrapState => ({
   self,
@@ -95,11 +95,11 @@ export function planBootstrap(
       state: abandonCandidacy(state),
       actions: [{ do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }],
     }
-  if (record.promise !== undefined && record.promise.to !== self) {
-    return { state, actions: [{ do: 'verify', id: record.promise.to, token: record.promise.token }] }
+  if (record.vote !== undefined && record.vote.to !== self) {
+    return { state, actions: [{ do: 'verify', id: record.vote.to, token: record.vote.token }] }
   }
   if (!shouldBeCandidate(state, peers)) return { state: abandonCandidacy(state), actions: [] }
-  return collectVotes(record.promise === undefined ? startCandidacy(state, peers.token) : state, peers)
+  return collectVotes(record.vote === undefined ? startCandidacy(state, peers.token) : state, peers)
 }
 
 /** Handles a vote request. The response may be sent only after the record is persisted. */
@@ -111,33 +111,33 @@ export function handleVoteRequest(
   const { self, record } = state
   const hasCatalog = state.records > 0
   const from = candidate.id
-  const promise = record.promise
-  if (promise?.to === from && promise.token === token) return { state, response: { promised: true } }
+  const { vote } = record
+  if (vote?.to === from && vote.token === token) return { state, response: { granted: true } }
   const canGrant =
-    promise === undefined
-    || (promise.to === self && record.decided !== true && takesPrecedence(candidate, { id: self, hasCatalog }))
-  if (!canGrant) return { state, response: { promised: false, to: promise.to } }
+    vote === undefined
+    || (vote.to === self && record.decided !== true && takesPrecedence(candidate, { id: self, hasCatalog }))
+  if (!canGrant) return { state, response: { granted: false, to: vote.to } }
   return {
-    state: { ...state, record: { promise: { to: from, token } }, granted: new Set() },
-    response: { promised: true },
+    state: { ...state, record: { vote: { to: from, token } }, granted: new Set() },
+    response: { granted: true },
   }
 }
 
 /** Records another server's vote for a token. */
 export function recordVote(state: BootstrapState, voter: string, token: string, peers: PeerSnapshot): BootstrapState {
   const { self, record } = state
-  if (record.decided === true || record.promise?.to !== self || record.promise.token !== token) return state
+  if (record.decided === true || record.vote?.to !== self || record.vote.token !== token) return state
   return decideIfElected({ ...state, granted: new Set([...state.granted, voter]) }, peers)
 }
 
 /** Whether this server is still a candidate with this token. Servers that voted for it poll this. */
 export const isVoteValid = (state: BootstrapState, token: string): boolean =>
-  state.record.promise?.to === state.self && state.record.promise.token === token
+  state.record.vote?.to === state.self && state.record.vote.token === token
 
 /** Withdraws this server's vote after the candidate has abandoned the token. */
 export function withdrawVote(state: BootstrapState, to: string, token: string): BootstrapState {
-  const { promise } = state.record
-  return promise?.to === to && promise.token === token && to !== state.self
+  const { vote } = state.record
+  return vote?.to === to && vote.token === token && to !== state.self
     ? { ...state, record: {}, granted: new Set() }
     : state
 }
@@ -177,12 +177,12 @@ const expectedServers = ({ records }: BootstrapState, peers: PeerSnapshot): numb
 
 const startCandidacy = (state: BootstrapState, token: string): BootstrapState => ({
   ...state,
-  record: { promise: { to: state.self, token } },
+  record: { vote: { to: state.self, token } },
   granted: new Set(),
 })
 
 function abandonCandidacy(state: BootstrapState): BootstrapState {
-  return state.record.promise?.to === state.self && state.record.decided !== true
+  return state.record.vote?.to === state.self && state.record.decided !== true
     ? { ...state, record: {}, granted: new Set() }
     : state
 }
@@ -194,7 +194,7 @@ function collectVotes(
   const decided = decideIfElected(state, peers)
   if (decided.record.decided === true) return { state: decided, actions: [{ do: 'bootstrap' }] }
   const ids = peers.reachable.filter(({ id }) => !state.granted.has(id)).map(({ id }) => id)
-  return { state, actions: [{ do: 'request-votes', ids, token: state.record.promise?.token ?? '' }] }
+  return { state, actions: [{ do: 'request-votes', ids, token: state.record.vote?.token ?? '' }] }
 }
 
 function decideIfElected(state: BootstrapState, peers: PeerSnapshot): BootstrapState {

@@ -12,7 +12,7 @@ import {
 import { hasCatalogToImport, type MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
-import { MessageReader } from '../../rpc/index.js'
+import { encodeVoteRequest, readVoteGranted, readVoteValidity } from './vote-messages.js'
 
 /** Number of rounds between log messages about what the search is waiting for. */
 const roundsPerProgressLog = 200
@@ -59,7 +59,7 @@ export class ClusterSearch {
 
   /** Updates the state, persisting a changed record before it returns. */
   update(state: BootstrapState): void {
-    if (state.record !== this.#bootstrap.record) this.#context.record.set({ founding: state.record })
+    if (state.record !== this.#bootstrap.record) this.#context.record.set({ bootstrap: state.record })
     this.#bootstrap = state
   }
 
@@ -86,7 +86,7 @@ export class ClusterSearch {
 
   #load(): BootstrapState {
     const { self, previous, record } = this.#context
-    return initialBootstrapState(self.id, previous?.summary.records ?? 0, record.data.founding)
+    return initialBootstrapState(self.id, previous?.summary.records ?? 0, record.data.bootstrap)
   }
 
   #peers(): Omit<PeerSnapshot, 'token'> {
@@ -96,14 +96,11 @@ export class ClusterSearch {
 
   async #requestVote(id: string, token: string): Promise<void> {
     const { self, newToken, process, log } = this.#context
-    const carries = hasCatalogToImport(this.#context)
+    const hasCatalog = hasCatalogToImport(this.#context)
     try {
       const etcd = await process.programVersion()
-      const response = new MessageReader(
-        await this.#call(id, methods.requestVote, { from: self.id, carries, token, etcd }),
-        'the response to a bootstrap vote request',
-      )
-      if (!response.has('cluster') && response.flag('promised'))
+      const request = encodeVoteRequest({ from: self.id, hasCatalog, token, etcd })
+      if (readVoteGranted(await this.#call(id, methods.requestVote, request)))
         this.update(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
@@ -113,11 +110,8 @@ export class ClusterSearch {
 
   async #verifyVote(id: string, token: string): Promise<void> {
     try {
-      const response = new MessageReader(
-        await this.#call(id, methods.verifyVote, { token }),
-        'the response to a bootstrap vote query',
-      )
-      if (!response.flag('meant')) this.update(withdrawVote(this.#bootstrap, id, token))
+      const isValid = readVoteValidity(await this.#call(id, methods.verifyVote, { token }))
+      if (!isValid) this.update(withdrawVote(this.#bootstrap, id, token))
     } catch (error) {
       this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }
@@ -132,7 +126,7 @@ export class ClusterSearch {
 
   #logProgress(): void {
     const { knownServers, log, record, self } = this.#context
-    const { promise } = this.#bootstrap.record
+    const { vote } = this.#bootstrap.record
     const fields = {
       expect: this.#expect,
       known: knownServers
@@ -140,10 +134,10 @@ export class ClusterSearch {
         .map(({ name }) => name)
         .join(', '),
     }
-    if (promise !== undefined && promise.to !== self.id) {
+    if (vote !== undefined && vote.to !== self.id) {
       log.warn('voted for a bootstrap server that is not making progress', {
         ...fields,
-        founder: knownServers.get(promise.to)?.name ?? promise.to,
+        founder: knownServers.get(vote.to)?.name ?? vote.to,
         hint: 'if it is permanently lost, stop this server, delete servers.json in its data directory and start it again',
       })
     } else if (record.data.removed === true) {

@@ -150,7 +150,7 @@ export class KnownLanServers {
       datacenter: self.datacenter,
       ...(own.cluster !== undefined && { cluster: own.cluster }),
       expect: own.expect,
-      carries: own.hasCatalog,
+      hasCatalog: own.hasCatalog,
       catalog: own.catalog,
       servers: this.list().slice(0, maxServers),
     }
@@ -272,7 +272,7 @@ export class KnownLanServers {
   }
 
   /** Records a server's response, which overrides what others reported about it. */
-  #recordResponse(info: ServerInfo, { expect, carries, catalog, cluster }: HelloResponse): void {
+  #recordResponse(info: ServerInfo, { expect, hasCatalog, catalog, cluster }: HelloResponse): void {
     const entry = this.#upsert(info)
     if (entry === undefined) return
     const hasChanged = !sameServer(entry.info, info)
@@ -281,7 +281,7 @@ export class KnownLanServers {
       info,
       otherAddresses: [],
       expect,
-      hasCatalog: carries,
+      hasCatalog,
       catalog,
       cluster,
       lastContactAt: this.#options.clock.monotonic(),

@@ -31,11 +31,11 @@ export function registerSecondServerHandler(
  */
 export function decideToBootstrap(dataDir: string, nodeId: string): void {
   FormationRecord.open(directoryFiles(dataDir)).set({
-    founding: { promise: { to: nodeId, token: randomUUID() }, decided: true },
+    bootstrap: { vote: { to: nodeId, token: randomUUID() }, decided: true },
     known: [],
     cluster: undefined,
     peerUrl: undefined,
-    entering: undefined,
+    joining: undefined,
     removed: undefined,
     left: undefined,
   })
@@ -47,7 +47,7 @@ export function decideToBootstrap(dataDir: string, nodeId: string): void {
  * @throws MusterError CLUSTER_RECORD
  */
 export function isBootstrapping(dataDir: string): boolean {
-  const { founding: bootstrap, cluster } = FormationRecord.open(directoryFiles(dataDir)).data
+  const { bootstrap, cluster } = FormationRecord.open(directoryFiles(dataDir)).data
   return bootstrap.decided === true && cluster === undefined
 }
 
@@ -57,5 +57,5 @@ export function isBootstrapping(dataDir: string): boolean {
  * @throws MusterError CLUSTER_RECORD, or the system error
  */
 export function abandonBootstrap(dataDir: string): void {
-  if (isBootstrapping(dataDir)) FormationRecord.open(directoryFiles(dataDir)).set({ founding: {} })
+  if (isBootstrapping(dataDir)) FormationRecord.open(directoryFiles(dataDir)).set({ bootstrap: {} })
 }

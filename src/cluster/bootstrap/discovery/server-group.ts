@@ -6,7 +6,7 @@ import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
 import { joinAddresses, joinTargets, retryJoin } from '../../join.js'
-import { methods } from '../../server-messages.js'
+import { encodeHelloResponse, methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
 import { serversOnly, openRpc } from '../../rpc-requirements.js'
@@ -48,7 +48,9 @@ export class ServerGroup {
     this.record.set({ left: undefined, known: this.knownServers.others() })
     this.handle(methods.hello, openRpc, (body, { isClient, isServer }) =>
       Promise.resolve(
-        this.knownServers.handleHello(body, !isClient && (handshakeInfo().cluster === undefined || isServer())),
+        encodeHelloResponse(
+          this.knownServers.handleHello(body, !isClient && (handshakeInfo().cluster === undefined || isServer())),
+        ),
       ),
     )
     this.handle(methods.left, serversOnly, body => {

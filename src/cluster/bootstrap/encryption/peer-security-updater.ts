@@ -3,7 +3,7 @@ import { lanAddress } from '../../addresses.js'
 import { methods, type ServerRaftStatus } from '../../server-messages.js'
 import type { MemberContext } from '../member-context.js'
 import { nextSecurityStep, type SecuredServer, type ServerSecurity } from './security-rollout.js'
-import { readServerSecurity } from './security-messages.js'
+import { encodeSecurity, readServerSecurity } from './security-messages.js'
 
 export interface PeerSecurityUpdaterDeps {
   readonly context: Pick<
@@ -45,11 +45,11 @@ export class PeerSecurityUpdater {
         context.log.info('updating the peer security of a server (rolling change)', {
           server: context.knownServers.get(step.server)?.name ?? context.self.name,
           encrypted: step.next.encrypted,
-          keys: step.next.trusts.join(','),
-          proves: step.next.proves,
+          keys: step.next.trustedKeys.join(','),
+          proves: step.next.signingKey,
         })
         if (step.server === context.self.id) await context.process.secure(step.next)
-        else await this.#call(step.server, methods.setSecurity, step.next)
+        else await this.#call(step.server, methods.setSecurity, encodeSecurity(step.next))
       }
     } catch (error) {
       context.log.debug('failed to update the peer security of a server; will retry', { reason: errorMessage(error) })
@@ -59,9 +59,9 @@ export class PeerSecurityUpdater {
   /** There is nothing to change if the servers have never had a key. */
   #isNeeded(): boolean {
     const { process, member } = this.#deps.context
-    const { now, wanted } = process.security
+    const { current, target } = process.security
     return (
-      now.trusts.length + wanted.trusts.length > 0
+      current.trustedKeys.length + target.trustedKeys.length > 0
       || member.members.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('https:')))
     )
   }

@@ -1,17 +1,26 @@
 import type { PeerSecurity } from '../../../store/etcd/supervisor/index.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { ServerSecurity } from './security-rollout.js'
+import { renameKeys } from '../../../lib/data/plain-data.js'
 
 /** Upper bound for a server's keys. It normally has two during a rotation. */
 const maxKeys = 16
+
+export const encodeServerSecurity = ({ current, target }: ServerSecurity): object => ({
+  now: encodeSecurity(current),
+  wanted: encodeSecurity(target),
+})
+
+export const encodeSecurity = (security: PeerSecurity): object =>
+  renameKeys(security, { trustedKeys: 'trusts', signingKey: 'proves' })
 
 /**
  * Parses a server's report of its peer security.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readServerSecurity(body: unknown): ServerSecurity {
-  const { now, wanted } = body as { readonly now?: unknown; readonly wanted?: unknown }
-  return { now: readSecurity(now), wanted: readSecurity(wanted) }
+  const { now: current, wanted: target } = body as { readonly now?: unknown; readonly wanted?: unknown }
+  return { current: readSecurity(current), target: readSecurity(target) }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */
@@ -19,7 +28,7 @@ export function readSecurity(value: unknown): PeerSecurity {
   const read = new MessageReader(value, 'the security of a server')
   return {
     encrypted: read.flag('encrypted'),
-    trusts: read.list('trusts', maxKeys, String),
-    proves: read.text('proves'),
+    trustedKeys: read.list('trusts', maxKeys, String),
+    signingKey: read.text('proves'),
   }
 }

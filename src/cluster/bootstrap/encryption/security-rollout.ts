@@ -1,15 +1,12 @@
 import type { PeerSecurity } from '../../../store/etcd/supervisor/index.js'
 import { quorum } from '../autopilot/index.js'
 
-/**
- * How a server secures its etcd peer connections. In both states, `trusts` lists the keys that it accepts, and `proves`
- * is the key that it authenticates with.
- */
+/** How a server secures its etcd peer connections. */
 export interface ServerSecurity {
   /** The state that its etcd currently runs with. */
-  readonly now: PeerSecurity
+  readonly current: PeerSecurity
   /** The target state according to its keys. */
-  readonly wanted: PeerSecurity
+  readonly target: PeerSecurity
 }
 
 export interface SecuredServer {
@@ -46,13 +43,13 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
   const all = responding.length === servers.length ? responding : undefined
   const changes = responding.map(server => ({ server, next: nextSecurity(server, all) }))
 
-  const keySwitch = changes.find(({ server, next }) => next.proves !== server.security.now.proves)
+  const keySwitch = changes.find(({ server, next }) => next.signingKey !== server.security.current.signingKey)
   if (keySwitch !== undefined) {
     const { server, next } = keySwitch
-    return { do: 'secure', server: server.id, next: { ...server.security.now, proves: next.proves } }
+    return { do: 'secure', server: server.id, next: { ...server.security.current, signingKey: next.signingKey } }
   }
 
-  const restarts = changes.filter(({ server: { security }, next }) => !isSame(security.now, next))
+  const restarts = changes.filter(({ server: { security }, next }) => !isSame(security.current, next))
   const restart = restarts.find(({ server }) => !server.leader) ?? restarts[0]
   if (restart === undefined || !canRestart(restart.server, servers)) return undefined
   const { server, next } = restart
@@ -66,23 +63,25 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
  * respond.
  */
 function nextSecurity(
-  { id, security: { now, wanted } }: RespondingServer,
+  { id, security: { current, target } }: RespondingServer,
   all: readonly RespondingServer[] | undefined,
 ): PeerSecurity {
-  const others = all?.filter(server => server.id !== id).map(({ security }) => security.now)
+  const others = all?.filter(server => server.id !== id).map(({ security }) => security.current)
   const isTrustedByAll = (key: string): boolean =>
-    key !== '' && all?.every(({ security }) => security.now.trusts.includes(key)) === true
-  const proves = isTrustedByAll(wanted.proves) ? wanted.proves : now.proves
+    key !== '' && all?.every(({ security }) => security.current.trustedKeys.includes(key)) === true
+  const signingKey = isTrustedByAll(target.signingKey) ? target.signingKey : current.signingKey
   const canConnectEncrypted =
-    isTrustedByAll(proves) && others?.every(other => now.trusts.includes(other.proves)) === true
-  const encrypted = wanted.encrypted && (now.encrypted || canConnectEncrypted)
-  const trusts = [...wanted.trusts, ...now.trusts.filter(key => !wanted.trusts.includes(key))]
+    isTrustedByAll(signingKey) && others?.every(other => current.trustedKeys.includes(other.signingKey)) === true
+  const encrypted = target.encrypted && (current.encrypted || canConnectEncrypted)
+  const trustedKeys = [...target.trustedKeys, ...current.trustedKeys.filter(key => !target.trustedKeys.includes(key))]
   // If the server has no key, the keys that etcd was started with are harmless once all servers use plaintext.
   const needsOldKeys =
-    wanted.trusts.length === 0
+    target.trustedKeys.length === 0
     || others === undefined
-    || [...others, { proves }].some(other => other.proves !== '' && !wanted.trusts.includes(other.proves))
-  return { proves, encrypted, trusts: needsOldKeys ? trusts : wanted.trusts }
+    || [...others, { signingKey }].some(
+      other => other.signingKey !== '' && !target.trustedKeys.includes(other.signingKey),
+    )
+  return { signingKey, encrypted, trustedKeys: needsOldKeys ? trustedKeys : target.trustedKeys }
 }
 
 /** Whether Raft stays available while this server's etcd restarts. A cluster of one or two servers pauses briefly. */
@@ -97,5 +96,5 @@ function canRestart({ id, voter }: SecuredServer, servers: readonly SecuredServe
 
 const isSame = (one: PeerSecurity, other: PeerSecurity): boolean =>
   one.encrypted === other.encrypted
-  && one.trusts.length === other.trusts.length
-  && one.trusts.every(key => other.trusts.includes(key))
+  && one.trustedKeys.length === other.trustedKeys.length
+  && one.trustedKeys.every(key => other.trustedKeys.includes(key))

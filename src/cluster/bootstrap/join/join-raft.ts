@@ -39,7 +39,7 @@ export async function joinRaft(
       continue
     }
     log.info('joining Raft', { cluster: response.cluster, through: through.name })
-    record.set({ entering: true, peerUrl: process.peerUrl })
+    record.set({ joining: true, peerUrl: process.peerUrl })
     try {
       await process.start({ how: 'join', members: response.members })
     } catch (error) {
@@ -62,8 +62,8 @@ export async function becomeVoter(context: MemberContext): Promise<string | unde
   await pollUntil(context, () => hasStopped() || isVoter(), timingMs.promotion)
   if (!isVoter() || hasStopped()) return undefined
   const cluster = member.status?.cluster ?? ''
-  const bootstrapServer = context.knownServers.others().find(({ id }) => id === record.data.founding.promise?.to)
-  record.set({ cluster, entering: undefined, removed: undefined, founding: {} })
+  const bootstrapServer = context.knownServers.others().find(({ id }) => id === record.data.bootstrap.vote?.to)
+  record.set({ cluster, joining: undefined, removed: undefined, bootstrap: {} })
   log.info('joined Raft as a voter', { cluster })
   if (hasCatalogToImport(context))
     log.warn('the single-server catalog is not imported: the cluster already has a catalog', {

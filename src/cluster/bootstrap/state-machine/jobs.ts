@@ -107,7 +107,7 @@ const shutdownJobs = (
     return { type: 'departed' }
   },
   'release-membership': async ({ when }) => {
-    if (when === 'always' || context.record.data.entering === true) await releaseMembership(context)
+    if (when === 'always' || context.record.data.joining === true) await releaseMembership(context)
     return { type: 'membership-released' }
   },
   'announce-leave': async () => {
@@ -132,7 +132,7 @@ async function readDisk(
   // Let the caller register its handlers first.
   await Promise.resolve()
   const listed = loadSurvivors(context)
-  const { cluster, founding: bootstrap, peerUrl } = record.data
+  const { cluster, bootstrap, peerUrl } = record.data
   return {
     hasData: process.hasData,
     listed,

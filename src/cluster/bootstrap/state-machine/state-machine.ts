@@ -42,7 +42,7 @@ const starting: FormationPhaseHandlers<'starting'> = {
             ]
       // The Raft membership is useless without its data, but the cluster may still exist, so search for it.
       const recordRemoval: readonly FormationStep[] =
-        cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, founding: {} } }]
+        cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, bootstrap: {} } }]
       return transitionTo({ phase: 'searching' }, ...deleteUselessFile, ...recordRemoval, settleCall('start'), search)
     }
     if (listed !== undefined)
@@ -209,9 +209,9 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
               left: true,
               cluster: undefined,
               peerUrl: undefined,
-              entering: undefined,
+              joining: undefined,
               removed: undefined,
-              founding: {},
+              bootstrap: {},
             },
           },
           { do: 'log', level: 'info', message: 'left the cluster' },

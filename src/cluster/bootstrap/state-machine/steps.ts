@@ -46,7 +46,7 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
       record.set(change)
     },
     'record-membership': ({ cluster }) => {
-      record.set({ cluster, peerUrl: process.peerUrl, entering: undefined, removed: undefined })
+      record.set({ cluster, peerUrl: process.peerUrl, joining: undefined, removed: undefined })
     },
     'reset-search': () => {
       search.reset()
@@ -56,7 +56,7 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
     },
     'update-peer-addresses': updatePeerAddresses,
     'finish-import': () => {
-      if (record.data.founding.decided !== true) return
+      if (record.data.bootstrap.decided !== true) return
       try {
         previous?.imported()
       } catch (error) {

@@ -91,7 +91,7 @@ export const rejoinFromScratch = (
       message: 'this server cannot resume its cluster membership; moving its data aside and rejoining from scratch',
       fields: { reason },
     },
-    { do: 'record', change: { removed: true, cluster: undefined, entering: undefined, founding: {} } },
+    { do: 'record', change: { removed: true, cluster: undefined, joining: undefined, bootstrap: {} } },
     { do: 'reset-search' },
     run({ do: 'clear' }),
   )

@@ -10,6 +10,7 @@ import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { isUnreachable } from '../../rpc/index.js'
 import { findCurrentServer, staleAfterMs } from '../../server-age.js'
 import {
+  encodeViewStreamRequest,
   readStatus,
   readUpdate,
   viewKey,
@@ -298,7 +299,13 @@ export class ViewFeed {
     remove: readonly ViewSubscriptionRequest[],
   ): object {
     const { datacenter, rateLimit } = this.#options
-    return { stream: id, add, remove, pace: rateLimit?.(), ...(datacenter !== undefined && { datacenter }) }
+    return encodeViewStreamRequest({
+      stream: id,
+      add,
+      remove,
+      rateLimit: rateLimit?.(),
+      ...(datacenter !== undefined && { datacenter }),
+    })
   }
 }
 

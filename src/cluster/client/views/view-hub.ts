@@ -133,7 +133,7 @@ export class ViewHub {
   }
 
   async #serve(
-    { stream: id, add, pace, withStatus = false }: ViewStreamRequest,
+    { stream: id, add, rateLimit, withStatus = false }: ViewStreamRequest,
     protocol: ViewProtocol,
     sink: RpcSink,
     aborted: AbortSignalLike,
@@ -149,7 +149,7 @@ export class ViewHub {
     const stream: ViewStream = new ViewStream(sink, clock, {
       id,
       status: withStatus ? () => ({ age: age(), next: leaseTtl(members()) / statusesPerLease }) : undefined,
-      rateLimit: pace,
+      rateLimit,
       protocol,
       isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,
     })
@@ -202,7 +202,8 @@ export class ViewHub {
       shared.streams.add(stream)
       const { index, state } = shared.view
       // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
-      const isSame = index === request.index && (visibility.caller === undefined || request.rights !== noFingerprint)
+      const isSame =
+        index === request.index && (visibility.caller === undefined || request.fingerprint !== noFingerprint)
       const clientState = ready === undefined && isSame ? state : 0
       if (!stream.views.has(shared)) {
         stream.subscribe(shared, clientState, request.token)
@@ -242,13 +243,13 @@ export class ViewHub {
    */
   #authorize(request: ViewSubscriptionRequest): Visibility | undefined | Promise<Visibility | undefined> {
     const { callerOf } = this.#options
-    if (callerOf === undefined) return request.rights === noFingerprint ? unfiltered : undefined
+    if (callerOf === undefined) return request.fingerprint === noFingerprint ? unfiltered : undefined
     const visibilityFor = (caller: Caller): Visibility | undefined => {
       // An empty view would look like a service without instances.
       if (caller.unresolved === true && !isExact(request.kind) && !caller.authorizer.allowsSome('service', 'read'))
         throw new MusterError('CLUSTER_TOKEN_UNRESOLVED', 'the primary datacenter cannot resolve the token of a view')
       const aclFilter = caller.authorizer.view(...viewResources)
-      return request.rights === aclFilter || (request.rights === noFingerprint && !isExact(request.kind))
+      return request.fingerprint === aclFilter || (request.fingerprint === noFingerprint && !isExact(request.kind))
         ? { aclFilter, caller }
         : undefined
     }
@@ -274,15 +275,15 @@ export class ViewHub {
     return undefined
   }
 
-  #view({ kind, name, rights }: ViewId, { aclFilter, caller }: Visibility): SharedView {
+  #view({ kind, name, fingerprint }: ViewId, { aclFilter, caller }: Visibility): SharedView {
     const { ready, catalog } = this.#options
-    const key = `${aclFilter} ${viewKey({ kind, name, rights })}`
+    const key = `${aclFilter} ${viewKey({ kind, name, fingerprint })}`
     const known = this.#sharedViews.get(key)
     if (known !== undefined) return known
     const shared: SharedView = {
       key,
       aclFilter,
-      view: new LiveView({ kind, name, rights }, caller?.authorizer),
+      view: new LiveView({ kind, name, fingerprint }, caller?.authorizer),
       streams: new Set(),
       closed: new AbortController(),
     }

@@ -1,4 +1,5 @@
 import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
+import { fieldsOf, renameKeys } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
@@ -34,7 +35,7 @@ export interface ViewId {
    * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is
    * {@link noFingerprint} if ACLs are disabled, and for an agent's own views, which are filtered by its token.
    */
-  readonly rights: string
+  readonly fingerprint: string
 }
 
 /** The fingerprint of every caller when ACLs are disabled. */
@@ -58,10 +59,10 @@ export type ViewRow =
  * One line of the stream. Without `from` it is a full snapshot at `index`. With `from` it holds the changes since that
  * index: rows to insert or replace, and keys to remove.
  *
- * On the wire it is an object with `kind`, `name`, `rights` (omitted if {@link noFingerprint}), `from` and `remove`
- * (omitted in a snapshot), `rows` and `index`. A denied view has `refused` instead of rows. Row values are nested JSON
- * strings, so the server encodes each once per revision for all agents and views, and the client decodes it only when
- * it changes.
+ * On the wire it is an object with `kind`, `name`, `rights` (the fingerprint; omitted if {@link noFingerprint}), `from`
+ * and `remove` (omitted in a snapshot), `rows` and `index`. A denied view has `refused` instead of rows. Row values are
+ * nested JSON strings, so the server encodes each once per revision for all agents and views, and the client decodes it
+ * only when it changes.
  *
  * A different format needs a new {@link ViewProtocol}, because a missing field would be read as no change.
  */
@@ -75,7 +76,7 @@ export interface ViewUpdate extends Omit<ViewSubscriptionRequest, 'token'> {
   readonly remove: readonly string[]
 }
 
-export const viewKey = ({ kind, name, rights }: ViewId): string => `${kind} ${rights} ${name}`
+export const viewKey = ({ kind, name, fingerprint }: ViewId): string => `${kind} ${fingerprint} ${name}`
 
 export interface ViewStreamRequest {
   readonly stream: string
@@ -85,7 +86,7 @@ export interface ViewStreamRequest {
   readonly add: readonly ViewSubscriptionRequest[]
   readonly remove: readonly ViewSubscriptionRequest[]
   /** Per-view rate limit for changes, set when the stream opens. If omitted, each change is sent immediately. */
-  readonly pace?: RateLimit | undefined
+  readonly rateLimit?: RateLimit | undefined
   /** Requests regular {@link StreamStatus} lines, when the stream opens. */
   readonly withStatus?: boolean
 }
@@ -116,6 +117,15 @@ export function readStatus(value: unknown): StreamStatus {
 /** Whether views of this kind contain whole entries with their revisions. */
 export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactKinds.some(one => one === kind)
 
+/** Without a `datacenter`, the request is for the server's own. */
+export function encodeViewStreamRequest(
+  request: Omit<ViewStreamRequest, 'datacenter'> & { readonly datacenter?: string },
+): object {
+  const encode = (view: ViewSubscriptionRequest): object => renameKeys(view, { fingerprint: 'rights' })
+  const views = { add: request.add.map(encode), remove: request.remove.map(encode) }
+  return renameKeys({ ...request, ...views }, { rateLimit: 'pace' })
+}
+
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readViewStreamRequest(body: unknown): ViewStreamRequest {
   const reader = new MessageReader(body, 'a view request')
@@ -124,16 +134,25 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
     datacenter: reader.optionalText('datacenter') ?? '',
     add: reader.list('add', maxViews, readViewRequest),
     remove: reader.list('remove', maxViews, readViewRequest),
-    pace: reader.has('pace') ? readRateLimit(reader.object('pace')) : undefined,
+    rateLimit: reader.has('pace') ? readRateLimit(reader.object('pace')) : undefined,
     withStatus: reader.has('withStatus'),
   }
 }
 
-function readRateLimit(pace: MessageReader): RateLimit {
-  const [rate, burst] = [pace.number('rate'), pace.number('burst')]
+function readRateLimit(rateLimit: MessageReader): RateLimit {
+  const [rate, burst] = [rateLimit.number('rate'), rateLimit.number('burst')]
   if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
   return { rate, burst }
 }
+
+/** The line of the stream that denies a view. */
+export const encodeDeniedView = ({ kind, name, fingerprint }: ViewId): object => ({
+  kind,
+  name,
+  rights: fingerprint,
+  index: 0,
+  refused: true,
+})
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readUpdate(value: unknown): ViewUpdate {
@@ -168,20 +187,14 @@ function readKey(value: unknown): string {
 }
 
 function readViewRequest(value: unknown): ViewSubscriptionRequest {
-  const {
-    kind,
-    name,
-    index,
-    rights = noFingerprint,
-    token = '',
-  } = (value ?? {}) as Partial<Record<keyof ViewSubscriptionRequest, unknown>>
+  const { kind, name, index, rights: fingerprint = noFingerprint, token = '' } = fieldsOf(value)
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
     throw malformed('a view has a missing or invalid kind, name or index')
   }
-  if (typeof rights !== 'string' || typeof token !== 'string')
+  if (typeof fingerprint !== 'string' || typeof token !== 'string')
     throw malformed('the fingerprint or token of a view is not a string')
-  return { kind: known, name, index, rights, token }
+  return { kind: known, name, index, fingerprint, token }
 }
 
 const malformed = (message: string): MusterError =>

@@ -140,8 +140,8 @@ export const changeLine = (
 
 const filteredText = (isFiltered: boolean): string => (isFiltered ? ',"filtered":true' : '')
 
-const idText = ({ kind, name, rights }: ViewId): string =>
-  `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${rights === noFingerprint ? '' : `,"rights":${JSON.stringify(rights)}`}`
+const idText = ({ kind, name, fingerprint }: ViewId): string =>
+  `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${fingerprint === noFingerprint ? '' : `,"rights":${JSON.stringify(fingerprint)}`}`
 
 /** Returns the rows that changed between two states of a view, and the keys that were removed. */
 export function difference(

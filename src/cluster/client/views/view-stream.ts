@@ -2,7 +2,7 @@ import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { RpcSink } from '../../rpc/index.js'
 import type { LiveView } from './live-view.js'
 import { encodeAge } from '../../server-age.js'
-import { viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
+import { encodeDeniedView, viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
 import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
@@ -137,8 +137,8 @@ export class ViewStream {
   }
 
   /** Notifies the agent that a view is denied. */
-  deny({ kind, name, rights }: ViewId): void {
-    this.#sink.send({ kind, name, rights, index: 0, refused: true })
+  deny(id: ViewId): void {
+    this.#sink.send(encodeDeniedView(id))
   }
 
   close(): void {

@@ -68,7 +68,7 @@ class LiveViews implements Views {
 
   ready(kind: ViewKind, name: string): true | Promise<boolean> {
     const { clock, servers } = this.#options
-    const id = { kind, name, rights: noFingerprint }
+    const id = { kind, name, fingerprint: noFingerprint }
     const view = this.#reduced.get(viewKey(id)) ?? this.#subscribe(this.#reduced, this.#maxReduced, this.#newView(id))
     view.usedAt = clock.monotonic()
     if (view.source === 'disk' && this.age() > maxRestoredAgeMs) {
@@ -79,9 +79,9 @@ class LiveViews implements Views {
     return view.source === 'server' || this.#hasTried || servers.isDown === true || this.#wait(view, restoredWaitMs)
   }
 
-  exact(kind: ExactKind, name: string, rights: string, token: string): ExactView {
+  exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView {
     const { clock } = this.#options
-    const id = { kind, name: name.toLowerCase(), rights }
+    const id = { kind, name: name.toLowerCase(), fingerprint }
     const view =
       this.#exact.get(viewKey(id))
       ?? this.#subscribe(this.#exact, this.#maxExact, {
@@ -111,7 +111,7 @@ class LiveViews implements Views {
 
   restore(views: readonly SavedView[], age: number): void {
     for (const { kind, name, rows } of views) {
-      const view: View = { ...this.#newView({ kind, name, rights: noFingerprint }), source: 'disk', empty: false }
+      const view: View = { ...this.#newView({ kind, name, fingerprint: noFingerprint }), source: 'disk', empty: false }
       this.store.replace(view, rows)
       this.#subscribe(this.#reduced, this.#maxReduced, view)
     }
@@ -236,8 +236,14 @@ class LiveViews implements Views {
     view.empty = catalog.rows === 0
   }
 
-  #viewRequest({ kind, name, rights, index, token = this.#options.token?.() ?? '' }: View): ViewSubscriptionRequest {
-    return { kind, name, rights, index, token }
+  #viewRequest({
+    kind,
+    name,
+    fingerprint,
+    index,
+    token = this.#options.token?.() ?? '',
+  }: View): ViewSubscriptionRequest {
+    return { kind, name, fingerprint, index, token }
   }
 
   #scheduleSweep(): void {

@@ -15,6 +15,7 @@ import {
   probeTimeoutMs,
   proofOfLife,
   proofOfServer,
+  encodeEvidence,
   readEvidence,
   readIds,
   type Evidence,
@@ -50,7 +51,7 @@ export class Investigator {
 
   register(server: RpcServer): void {
     server.handle(probeMethods.investigate, serversOnly, body =>
-      this.#collect(readIds(new MessageReader(body, 'an investigation request'), 'ids')),
+      this.#collect(readIds(new MessageReader(body, 'an investigation request'), 'ids')).then(encodeEvidence),
     )
   }
 
@@ -62,7 +63,7 @@ export class Investigator {
     const hasAgents = all.some(evidence => evidence.hasAgents)
     return Promise.all(
       members.map(async ({ info }): Promise<Finding> => {
-        if (all.some(evidence => evidence.heard.includes(info.id))) return 'heartbeating'
+        if (all.some(evidence => evidence.heartbeating.includes(info.id))) return 'heartbeating'
         if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
         return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'cut off'
       }),
@@ -76,7 +77,7 @@ export class Investigator {
     } catch (error) {
       // An older server may have all the client agents, and must not make dead ones look cut off.
       const isOlder = error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD'
-      return { heard: [], reached: [], hasAgents: isOlder }
+      return { heartbeating: [], reached: [], hasAgents: isOlder }
     }
   }
 
@@ -85,7 +86,7 @@ export class Investigator {
     const { catalog, agents, clock } = this.#deps
     const heartbeating = ids.filter(id => agents.receivesHeartbeats(id))
     const silent = ids.filter(id => !heartbeating.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
-    if (silent.length === 0) return { heard: heartbeating, reached: [], hasAgents: heartbeating.length > 0 }
+    if (silent.length === 0) return { heartbeating, reached: [], hasAgents: heartbeating.length > 0 }
     const nonce = randomUUID()
     const [direct, reports] = await Promise.all([
       Promise.all(silent.map(member => this.#probe(member, nonce))),
@@ -98,7 +99,7 @@ export class Investigator {
     const interval = heartbeatInterval(leaseTtl(catalog.members.count)) * (1 + heartbeatJitter)
     const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
     return {
-      heard: heartbeating,
+      heartbeating,
       reached: reached.map(({ info }) => info.id),
       hasAgents:
         hasHeartbeats || reports.some(proofs => proofs !== undefined) || reached.some(({ info }) => !info.server),

@@ -1,5 +1,6 @@
 import { createHmac } from 'node:crypto'
 import { MessageReader } from '../../rpc/index.js'
+import { renameKeys } from '../../../lib/data/plain-data.js'
 
 export const probeMethods = {
   /** From the leader to a server: check for signs of life from these members. */
@@ -19,7 +20,7 @@ export const maxProbed = 32
 /** The response to `member/investigate`. */
 export interface Evidence {
   /** The members from which the server still receives heartbeats. It restores their markers. */
-  readonly heard: readonly string[]
+  readonly heartbeating: readonly string[]
   /** The members that responded to the server or to one of its witnesses. */
   readonly reached: readonly string[]
   /** Whether the server is in contact with any client agent. */
@@ -40,11 +41,13 @@ export const proofOfServer = (probeKey: string, nonce: string, ids: readonly str
 export const readIds = (message: MessageReader, name: string): readonly string[] =>
   message.list(name, maxProbed, id => (typeof id === 'string' ? id : ''))
 
+export const encodeEvidence = (evidence: Evidence): object => renameKeys(evidence, { heartbeating: 'heard' })
+
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readEvidence(body: unknown): Evidence {
   const message = new MessageReader(body, 'the result of an investigation')
   return {
-    heard: readIds(message, 'heard'),
+    heartbeating: readIds(message, 'heard'),
     reached: readIds(message, 'reached'),
     hasAgents: message.flag('hasAgents'),
   }

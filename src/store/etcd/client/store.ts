@@ -213,7 +213,7 @@ class EtcdStore implements Store {
   #createComponents(snapshot: Snapshot): Components {
     const [client, keys] = [this.#client, this.#keys]
     const { peers, instance = randomUUID() } = this.#options
-    const lease = peers && new ReadLease({ client, keys, peers, self: { instance, life: randomUUID() } })
+    const lease = peers && new ReadLease({ client, keys, peers, self: { instance, runId: randomUUID() } })
     const feed = new WatchFeed(client, keys, snapshot, {
       history: this.#options.history,
       silenceTimeoutMs: this.#options.silenceTimeout ?? 5000,

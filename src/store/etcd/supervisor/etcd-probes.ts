@@ -108,7 +108,7 @@ export class EtcdProbes {
     return queryPeerPort(
       { host: isWildcard ? advertiseAddress : bindAddress, port },
       probeTimeoutMs,
-      credentials.now.encrypted ? credentials.clientTls : undefined,
+      credentials.current.encrypted ? credentials.clientTls : undefined,
     )
   }
 }

@@ -177,10 +177,10 @@ class EtcdSupervisor implements EtcdProcess {
   async isPeerReachable(address: string): Promise<boolean> {
     const target = parseHostPort(address, 0)
     if (target === undefined) return false
-    const { clientTls, now } = this.#credentials
+    const { clientTls, current } = this.#credentials
     // Anyone can respond in plaintext, so try that only while the cluster still has a plaintext member.
     const mayBePlaintext =
-      !now.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
+      !current.encrypted || this.lastMembers.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('http:')))
     const responses = await Promise.all([
       ...(mayBePlaintext ? [queryPeerPort(target, probeTimeoutMs)] : []),
       ...(clientTls === undefined ? [] : [queryPeerPort(target, probeTimeoutMs, clientTls)]),
@@ -199,12 +199,13 @@ class EtcdSupervisor implements EtcdProcess {
   }
 
   async #changeSecurity(next: PeerSecurity): Promise<void> {
-    const { now } = this.#credentials
-    if (next.proves !== now.proves) this.#credentials.switchSigner(next.proves)
-    if (next.encrypted === now.encrypted && sameKeys(next.trusts, now.trusts)) return
+    const { current } = this.#credentials
+    if (next.signingKey !== current.signingKey) this.#credentials.switchSigner(next.signingKey)
+    if (next.encrypted === current.encrypted && sameKeys(next.trustedKeys, current.trustedKeys)) return
     this.#credentials.plan(next)
     try {
-      if (next.encrypted !== now.encrypted) await this.admin.update((await this.admin.status()).member, [this.peerUrl])
+      if (next.encrypted !== current.encrypted)
+        await this.admin.update((await this.admin.status()).member, [this.peerUrl])
     } catch (error) {
       this.#credentials.cancelPlan()
       throw error

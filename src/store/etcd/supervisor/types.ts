@@ -50,7 +50,7 @@ export interface EtcdProcess {
    */
   relocate(name: string, address: string): void
   /** The current peer TLS settings, and those that the keyring calls for. */
-  readonly security: { readonly now: PeerSecurity; readonly wanted: PeerSecurity }
+  readonly security: { readonly current: PeerSecurity; readonly target: PeerSecurity }
   /**
    * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster
    * first and then restarts etcd, with writes paused. Resolves once the change has started. Rejects, leaving the
@@ -76,8 +76,8 @@ export interface EtcdProcess {
 }
 
 /**
- * A last known member of the cluster. `previousUrls` are its previous URLs, newest last, which a member that was down, or
- * was stopped before replaying its log, may still use.
+ * A last known member of the cluster. `previousUrls` are its previous URLs, newest last, which a member that was down,
+ * or was stopped before replaying its log, may still use.
  */
 export interface KnownPeer {
   readonly name: string

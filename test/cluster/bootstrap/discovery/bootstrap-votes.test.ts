@@ -31,7 +31,7 @@ const at = (self: string, record: BootstrapRecord = {}, hasCatalog = false): Boo
   initialBootstrapState(self, Number(hasCatalog), record)
 
 t.test('a server chooses its next bootstrap action from its persisted vote and the reachable servers', async t => {
-  const promised = { promise: { to: 'a', token: 't1' } }
+  const withVote = { vote: { to: 'a', token: 't1' } }
   const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
     ['too few others', at('a'), peerSnapshot(['b']), []],
     ['enough, but another has the lower id', at('b'), peerSnapshot(['a', 'c']), []],
@@ -72,24 +72,24 @@ t.test('a server chooses its next bootstrap action from its persisted vote and t
       peerSnapshot(['b', { id: 'c', cluster: 'x' }]),
       [{ do: 'join', id: 'c', cluster: 'x' }],
     ],
-    ['a promise was given', at('c', promised), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
+    ['a vote was given', at('c', withVote), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
     [
-      'a promise was given, but a cluster is there',
-      at('c', promised),
+      'a vote was given, but a cluster is there',
+      at('c', withVote),
       peerSnapshot([{ id: 'b', cluster: 'x' }]),
       [{ do: 'join', id: 'b', cluster: 'x' }],
     ],
     [
       'gathering goes on after a restart',
-      at('a', promised),
+      at('a', withVote),
       peerSnapshot(['b', 'c']),
       [{ do: 'request-votes', ids: ['b', 'c'], token: 't1' }],
     ],
-    ['decided before a restart', at('a', { ...promised, decided: true }), peerSnapshot([]), [{ do: 'bootstrap' }]],
+    ['decided before a restart', at('a', { ...withVote, decided: true }), peerSnapshot([]), [{ do: 'bootstrap' }]],
   ]
   for (const [name, state, peers, expected] of rows) t.strictSame(planBootstrap(state, peers).actions, expected, name)
   t.strictSame(
-    planBootstrap(at('b', { promise: { to: 'b', token: 't' } }), peerSnapshot(['a', 'c'])).state.record,
+    planBootstrap(at('b', { vote: { to: 'b', token: 't' } }), peerSnapshot(['a', 'c'])).state.record,
     {},
     'it gives its own attempt up for a lower id',
   )
@@ -99,37 +99,37 @@ t.test('a server chooses its next bootstrap action from its persisted vote and t
 t.test('a server gives its bootstrap vote to one candidate at a time, and stale votes do not count', async t => {
   const candidate = (id: string, hasCatalog = false): { id: string; hasCatalog: boolean } => ({ id, hasCatalog })
   const voted = handleVoteRequest(at('c'), candidate('a'), 't1')
-  t.strictSame(voted.response, { promised: true })
-  t.strictSame(voted.state.record, { promise: { to: 'a', token: 't1' } })
-  t.strictSame(handleVoteRequest(voted.state, candidate('a'), 't1').response, { promised: true }, 'again')
+  t.strictSame(voted.response, { granted: true })
+  t.strictSame(voted.state.record, { vote: { to: 'a', token: 't1' } })
+  t.strictSame(handleVoteRequest(voted.state, candidate('a'), 't1').response, { granted: true }, 'again')
   t.strictSame(
     handleVoteRequest(voted.state, candidate('b'), 't2').response,
-    { promised: false, to: 'a' },
+    { granted: false, to: 'a' },
     'another founder',
   )
   t.strictSame(
     handleVoteRequest(voted.state, candidate('a'), 't0').response,
-    { promised: false, to: 'a' },
+    { granted: false, to: 'a' },
     'another token of the same founder might be an old one',
   )
   t.strictSame(
-    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' } }), candidate('a'), 't1').response,
-    { promised: true },
+    handleVoteRequest(at('b', { vote: { to: 'b', token: 't' } }), candidate('a'), 't1').response,
+    { granted: true },
     'the own attempt is given up for a lower id',
   )
   t.strictSame(
-    handleVoteRequest(at('b', { promise: { to: 'b', token: 't' }, decided: true }), candidate('a'), 't1').response,
-    { promised: false, to: 'b' },
+    handleVoteRequest(at('b', { vote: { to: 'b', token: 't' }, decided: true }), candidate('a'), 't1').response,
+    { granted: false, to: 'b' },
     'not when it was decided',
   )
-  t.strictSame(handleVoteRequest(at('a', { promise: { to: 'a', token: 't' } }), candidate('b'), 't1').response, {
-    promised: false,
+  t.strictSame(handleVoteRequest(at('a', { vote: { to: 'a', token: 't' } }), candidate('b'), 't1').response, {
+    granted: false,
     to: 'a',
   })
   t.strictSame(withdrawVote(voted.state, 'a', 't1').record, {})
   t.strictSame(withdrawVote(voted.state, 'a', 't0').record, voted.state.record, 'an answer about another token')
-  t.equal(isVoteValid(at('a', { promise: { to: 'a', token: 't' } }), 't'), true)
-  t.equal(isVoteValid(at('a', { promise: { to: 'b', token: 't' } }), 't'), false)
+  t.equal(isVoteValid(at('a', { vote: { to: 'a', token: 't' } }), 't'), true)
+  t.equal(isVoteValid(at('a', { vote: { to: 'b', token: 't' } }), 't'), false)
   const collecting = planBootstrap(at('a'), peerSnapshot(['b', 'c'])).state
   t.strictSame(
     recordVote(collecting, 'b', 'former', peerSnapshot(['b', 'c'])).granted.size,
@@ -202,7 +202,7 @@ class World {
         token,
       )
       this.persist(to, after)
-      if (response.promised) this.messages.push({ kind: 'granted', from: to, to: from, token })
+      if (response.granted) this.messages.push({ kind: 'granted', from: to, to: from, token })
     }
     if (message.kind === 'granted' && !this.formed.has(to))
       this.persist(

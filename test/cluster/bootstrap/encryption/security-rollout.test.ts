@@ -2,24 +2,24 @@ import t from 'tap'
 import { nextSecurityStep, type SecuredServer } from '../../../../src/cluster/bootstrap/encryption/security-rollout.js'
 import type { PeerSecurity } from '../../../../src/store/etcd/supervisor/index.js'
 
-const inClear: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
-const by = (proves: string, trusts: readonly string[] = [proves], encrypted = true): PeerSecurity => ({
+const inClear: PeerSecurity = { encrypted: false, trustedKeys: [], signingKey: '' }
+const by = (signingKey: string, trustedKeys: readonly string[] = [signingKey], encrypted = true): PeerSecurity => ({
   encrypted,
-  trusts,
-  proves,
+  trustedKeys,
+  signingKey,
 })
 
 const server = (
   id: string,
-  now: PeerSecurity,
-  wanted: PeerSecurity,
+  current: PeerSecurity,
+  target: PeerSecurity,
   more: Partial<SecuredServer> = {},
 ): SecuredServer => ({
   id,
   voter: true,
   leader: id === 'a',
   healthy: true,
-  security: { now, wanted },
+  security: { current, target },
   ...more,
 })
 
@@ -34,9 +34,11 @@ function run(from: readonly SecuredServer[]): readonly string[] {
       servers = servers.map(one => ({ ...one, leader: one.id === to }))
     } else {
       const { server: id, next } = step
-      steps.push(`${id}: ${next.encrypted ? 'encrypted' : 'clear'}, trusts ${next.trusts.join('+')}, is ${next.proves}`)
+      steps.push(
+        `${id}: ${next.encrypted ? 'encrypted' : 'clear'}, trusts ${next.trustedKeys.join('+')}, is ${next.signingKey}`,
+      )
       servers = servers.map(one =>
-        one.id === id && one.security !== undefined ? { ...one, security: { ...one.security, now: next } } : one,
+        one.id === id && one.security !== undefined ? { ...one, security: { ...one.security, current: next } } : one,
       )
     }
     if (steps.length > 30) throw new Error(`no end: ${steps.join('; ')}`)
@@ -46,14 +48,14 @@ function run(from: readonly SecuredServer[]): readonly string[] {
 }
 
 function requireTalk(caller: SecuredServer, called: SecuredServer): void {
-  const [from, to] = [caller.security?.now, called.security?.now]
+  const [from, to] = [caller.security?.current, called.security?.current]
   if (from === undefined || to?.encrypted !== true) return
-  if (!to.trusts.includes(from.proves) || !from.trusts.includes(to.proves))
+  if (!to.trustedKeys.includes(from.signingKey) || !from.trustedKeys.includes(to.signingKey))
     throw new Error(`${caller.id} cannot call ${called.id}`)
 }
 
-const three = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] =>
-  ['a', 'b', 'c'].map(id => server(id, now, wanted))
+const three = (current: PeerSecurity, target: PeerSecurity): readonly SecuredServer[] =>
+  ['a', 'b', 'c'].map(id => server(id, current, target))
 
 void t.test('the encryption rollout does nothing when all servers are already in their target state', async t => {
   t.strictSame(run(three(inClear, inClear)), [])
@@ -100,9 +102,9 @@ void t.test(
 
 void t.test('a Raft key change waits while the agent of one server does not respond', async t => {
   const away = server('c', by('k1'), by('k1'), { healthy: false, security: undefined })
-  const others = (now: PeerSecurity, wanted: PeerSecurity): readonly SecuredServer[] => [
-    server('a', now, wanted),
-    server('b', now, wanted),
+  const others = (current: PeerSecurity, target: PeerSecurity): readonly SecuredServer[] => [
+    server('a', current, target),
+    server('b', current, target),
     away,
   ]
   t.strictSame(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'it may not trust the other key')

@@ -257,10 +257,11 @@ void t.test('on the wire, a view row is a store key and the JSON that the catalo
 })
 
 void t.test('a valid view update is parsed, and one in another format is rejected', t => {
-  const view = { kind: 'service', name: 'web', rights: '', index: 1 }
+  const view = { kind: 'service', name: 'web', index: 1 }
   const rows = [['node/n1', '{}']]
   t.strictSame(readUpdate({ ...view, rows }), {
     ...view,
+    fingerprint: '',
     isFiltered: false,
     from: undefined,
     isDenied: false,
@@ -269,6 +270,7 @@ void t.test('a valid view update is parsed, and one in another format is rejecte
   })
   t.strictSame(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
     ...view,
+    fingerprint: '',
     isFiltered: true,
     from: 1,
     isDenied: false,

@@ -7,18 +7,18 @@ import {
   type ReadLeaseStatus,
 } from '../../../../src/store/etcd/client/read-lease/lease-status.js'
 
-const self = { instance: 'me', life: '1' }
-const record = (state: LeaseRecord['state'], instance: string, life: string): LeaseRecord => ({
+const self = { instance: 'me', runId: '1' }
+const record = (state: LeaseRecord['state'], instance: string, runId: string): LeaseRecord => ({
   state,
   instance,
-  life,
+  runId,
   address: `${instance}:8301`,
 })
 const free: ReadLeaseStatus = { kind: 'free' }
 const own: ReadLeaseStatus = { kind: 'own' }
-const other = (life: string, until: number): ReadLeaseStatus => ({
+const other = (runId: string, until: number): ReadLeaseStatus => ({
   kind: 'other',
-  runId: life,
+  runId,
   address: 'you:8301',
   until,
 })
@@ -56,5 +56,5 @@ void t.test('read lease records round-trip, and an unreadable one counts as a br
     '{"state":"mine"}',
     '{"state":"held","instance":1,"life":"7","address":""}',
   ])
-    t.matchStrict(decodeRecord(Buffer.from(text)), { state: 'broken', instance: '', life: '' }, text)
+    t.matchStrict(decodeRecord(Buffer.from(text)), { state: 'broken', instance: '', runId: '' }, text)
 })

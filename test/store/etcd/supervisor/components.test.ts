@@ -72,7 +72,7 @@ void t.test("etcd's flags reflect the options, and adoption ignores TLS and init
   )
   t.notOk(isSameEtcd(baseArguments({ ...options, quotaBytes: 1 }, plaintextSecurity, [], '3.4.23'), steady))
   t.notOk(isSameEtcd(baseArguments({ ...options, bindAddress: '10.0.0.2' }, plaintextSecurity, [], '3.4.23'), steady))
-  const secured = { encrypted: true, trusts: ['0a1b2c3d', '99887766'], proves: '0a1b2c3d' }
+  const secured = { encrypted: true, trustedKeys: ['0a1b2c3d', '99887766'], signingKey: '0a1b2c3d' }
   const encrypted = baseArguments(options, secured, [], '3.4.23')
   for (const [version, prefix] of Object.entries({ '3.5.30': 'experimental-', '3.6.0': '', '3.7.0-rc.1': '' })) {
     const args = baseArguments(options, secured, [], version)
@@ -84,8 +84,8 @@ void t.test("etcd's flags reflect the options, and adoption ignores TLS and init
   }
   t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
   t.ok(isSameEtcd(encrypted, steady), 'servers change how they talk one after the other, and not when an agent starts')
-  t.strictSame(securityOf(encrypted), { encrypted: true, trusts: secured.trusts })
-  t.strictSame(securityOf(steady), { encrypted: false, trusts: [] })
+  t.strictSame(securityOf(encrypted), { encrypted: true, trustedKeys: secured.trustedKeys })
+  t.strictSame(securityOf(steady), { encrypted: false, trustedKeys: [] })
   t.ok(
     baseArguments({ ...options, advertiseAddress: 'fd00::1' }, plaintextSecurity, [], '3.4.23').includes(
       '--initial-advertise-peer-urls=http://[fd00::1]:2380',

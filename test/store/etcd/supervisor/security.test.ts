@@ -35,7 +35,7 @@ async function change(members: readonly Child[], at: number, next?: Partial<Peer
   if (member === undefined) throw new Error('no such member')
   await until('there is a leader', async () => (await member.admin.status()).leader !== '')
   await until('its cluster can be told', () =>
-    member.secure({ ...member.security.wanted, ...next }).then(
+    member.secure({ ...member.security.target, ...next }).then(
       () => true,
       () => false,
     ),
@@ -115,7 +115,7 @@ void t.test('etcd members rotate to a new encryption key, and switch certificate
   for (const at of [0, 1]) await change(members, at)
   use([next, previous], true)
   const before = members.map(({ directory }) => livingPid(directory))
-  for (const { process } of members) await process.secure(process.security.wanted)
+  for (const { process } of members) await process.secure(process.security.target)
   t.strictSame(
     members.map(({ directory }) => livingPid(directory)),
     before,
@@ -124,5 +124,5 @@ void t.test('etcd members rotate to a new encryption key, and switch certificate
   use([next], true)
   for (const at of [0, 1]) await change(members, at)
   for (const { process } of members)
-    t.strictSame(process.security.now, { encrypted: true, trusts: [ids[1]], proves: ids[1] })
+    t.strictSame(process.security.current, { encrypted: true, trustedKeys: [ids[1]], signingKey: ids[1] })
 })

@@ -30,10 +30,10 @@ export function nextLeaseStatus(
   now: number,
 ): ReadLeaseStatus {
   if (record === undefined || record.state === 'released') return { kind: 'free' }
-  const { life, address } = record
+  const { runId, address } = record
   if (record.instance === self.instance)
     // A previous run of this server cannot be serving reads.
-    return record.state === 'held' && life === self.life ? { kind: 'own' } : { kind: 'free' }
-  if (record.state === 'broken' && before.kind === 'other' && before.runId === life) return before
-  return { kind: 'other', runId: life, address, until: now + honorMs }
+    return record.state === 'held' && runId === self.runId ? { kind: 'own' } : { kind: 'free' }
+  if (record.state === 'broken' && before.kind === 'other' && before.runId === runId) return before
+  return { kind: 'other', runId, address, until: now + honorMs }
 }

@@ -89,7 +89,7 @@ export class ReadLease implements ReadSource {
     if (revision <= this.#recordRevision) return
     this.#recordRevision = revision
     this.#record = value === undefined ? undefined : decodeRecord(value)
-    if (this.#record?.state === 'broken' && this.#record.life === this.#deps.self.life) {
+    if (this.#record?.state === 'broken' && this.#record.runId === this.#deps.self.runId) {
       this.#localLease.onBroken()
       this.#deps.client.report({
         kind: 'lease-broken',

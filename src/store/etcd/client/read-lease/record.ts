@@ -1,9 +1,9 @@
-import { isObject } from '../../../../lib/data/plain-data.js'
+import { isObject, renameKeys } from '../../../../lib/data/plain-data.js'
 
-/** Identifies a server process: `instance` is the server, and `life` is a random ID that changes with each restart. */
+/** Identifies a server process: `instance` is the server, and `runId` is a random ID that changes with each restart. */
 export interface ServerRun {
   readonly instance: string
-  readonly life: string
+  readonly runId: string
 }
 
 /**
@@ -16,18 +16,19 @@ export interface LeaseRecord extends ServerRun {
   readonly address: string
 }
 
-export const encodeRecord = (record: LeaseRecord): Buffer => Buffer.from(JSON.stringify(record))
+export const encodeRecord = (record: LeaseRecord): Buffer =>
+  Buffer.from(JSON.stringify(renameKeys(record, { runId: 'life' })))
 
 /** Treats an unreadable record as a broken lease with an unknown holder, so servers wait it out and continue. */
 export function decodeRecord(bytes: Uint8Array): LeaseRecord {
-  const unreadable: LeaseRecord = { state: 'broken', instance: '', life: '', address: '' }
+  const unreadable: LeaseRecord = { state: 'broken', instance: '', runId: '', address: '' }
   try {
     const parsed: unknown = JSON.parse(Buffer.from(bytes).toString())
     if (!isObject(parsed)) return unreadable
-    const { state, instance, life, address } = parsed
+    const { state, instance, life: runId, address } = parsed
     if (state !== 'held' && state !== 'released' && state !== 'broken') return unreadable
-    if (typeof instance !== 'string' || typeof life !== 'string' || typeof address !== 'string') return unreadable
-    return { state, instance, life, address }
+    if (typeof instance !== 'string' || typeof runId !== 'string' || typeof address !== 'string') return unreadable
+    return { state, instance, runId, address }
   } catch {
     return unreadable
   }

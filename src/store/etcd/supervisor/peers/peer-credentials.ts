@@ -56,9 +56,9 @@ const retryMs = 60_000
 export class PeerCredentials {
   readonly #deps: PeerCredentialDeps
   /** The settings of the running etcd; undefined if none is running. */
-  #running: Omit<PeerSecurity, 'proves'> | undefined
+  #running: Omit<PeerSecurity, 'signingKey'> | undefined
   /** The settings planned for the next start. */
-  #planned: Omit<PeerSecurity, 'proves'> | undefined
+  #planned: Omit<PeerSecurity, 'signingKey'> | undefined
   #certificate: MemberCertificate | undefined
   #failedAt = -Infinity
 
@@ -67,18 +67,18 @@ export class PeerCredentials {
   }
 
   /** The settings that etcd runs with, or will start with. */
-  get now(): PeerSecurity {
-    return { ...(this.#running ?? this.#initialSettings()), proves: this.#certificate?.signerKeyId ?? '' }
+  get current(): PeerSecurity {
+    return { ...(this.#running ?? this.#initialSettings()), signingKey: this.#certificate?.signerKeyId ?? '' }
   }
 
   /** The settings that this server's keyring calls for. */
-  get wanted(): PeerSecurity {
+  get target(): PeerSecurity {
     const [first] = this.#keys
     if (first === undefined) return plaintextSecurity
     return {
       encrypted: this.#deps.options.identity?.keyring.verifyOutgoing === true,
-      trusts: this.#keys.map(({ id }) => id),
-      proves: first.id,
+      trustedKeys: this.#keys.map(({ id }) => id),
+      signingKey: first.id,
     }
   }
 
@@ -89,9 +89,9 @@ export class PeerCredentials {
 
   /** TLS options for requests to peer ports; undefined without a key. */
   get clientTls(): PeerClientTls | undefined {
-    const trusts = this.#running?.trusts ?? []
+    const trustedKeys = this.#running?.trustedKeys ?? []
     const memberCert = this.#read(memberCertFile)
-    const ca = trusts.length === 0 ? undefined : this.#read(trustFileOf(trusts))
+    const ca = trustedKeys.length === 0 ? undefined : this.#read(trustFileOf(trustedKeys))
     return memberCert === undefined || ca === undefined ? undefined : { cert: memberCert, key: memberCert, ca }
   }
 
@@ -103,19 +103,19 @@ export class PeerCredentials {
     const next = this.#planned ?? this.#running ?? this.#initialSettings()
     this.#planned = undefined
     const { directory } = this.#deps.options
-    if (next.trusts.length > 0) {
-      replaceFileSync(join(directory, trustFileOf(next.trusts)), this.#caCertificates(next.trusts))
+    if (next.trustedKeys.length > 0) {
+      replaceFileSync(join(directory, trustFileOf(next.trustedKeys)), this.#caCertificates(next.trustedKeys))
       this.#certificate = this.#readCertificate()
       const signer = this.#signer
       if (signer !== undefined) this.#issueCertificate(signer)
     }
-    const needed = next.trusts.length === 0 ? [] : [memberCertFile, trustFileOf(next.trusts)]
+    const needed = next.trustedKeys.length === 0 ? [] : [memberCertFile, trustFileOf(next.trustedKeys)]
     for (const name of readdirSync(directory))
       if ((name === memberCertFile || isTrustFile(name)) && !needed.includes(name))
         removeFileSync(join(directory, name))
     this.#running = next
-    if (next.trusts.length === 0) this.#certificate = undefined
-    return this.now
+    if (next.trustedKeys.length === 0) this.#certificate = undefined
+    return this.current
   }
 
   /** Takes over the settings of an etcd that a previous agent started. */
@@ -131,8 +131,8 @@ export class PeerCredentials {
   }
 
   /** Plans these settings for the next start. */
-  plan({ encrypted, trusts }: Omit<PeerSecurity, 'proves'>): void {
-    this.#planned = { encrypted, trusts }
+  plan({ encrypted, trustedKeys }: Omit<PeerSecurity, 'signingKey'>): void {
+    this.#planned = { encrypted, trustedKeys }
   }
 
   /** Keeps the current settings for the next start. */
@@ -179,12 +179,12 @@ export class PeerCredentials {
    * Returns the settings for a first start: the scheme of the URL that the cluster knows, since peers dial that, and
    * the current keys. If no keys remain, the last run's files are used until the cluster has switched over.
    */
-  #initialSettings(): Omit<PeerSecurity, 'proves'> {
-    const { wanted } = this
+  #initialSettings(): Omit<PeerSecurity, 'signingKey'> {
+    const { target } = this
     const [known] = this.#deps.localUrls()
-    const encrypted = known === undefined ? wanted.encrypted : known.startsWith('https:')
-    const trusts = encrypted && wanted.trusts.length === 0 ? this.#lastTrusted() : wanted.trusts
-    return { encrypted: encrypted && trusts.length > 0, trusts }
+    const encrypted = known === undefined ? target.encrypted : known.startsWith('https:')
+    const trustedKeys = encrypted && target.trustedKeys.length === 0 ? this.#lastTrusted() : target.trustedKeys
+    return { encrypted: encrypted && trustedKeys.length > 0, trustedKeys }
   }
 
   /** Returns the key IDs in the last run's trust file; empty if those files are unusable. */
@@ -192,15 +192,15 @@ export class PeerCredentials {
     const file = tryListFolder(this.#deps.options.directory).find(isTrustFile)
     const memberCert = this.#readCertificate()
     if (file === undefined || memberCert === undefined || memberCert.until < this.#deps.options.clock.now()) return []
-    return securityOf([`--peer-trusted-ca-file=${file}`]).trusts
+    return securityOf([`--peer-trusted-ca-file=${file}`]).trustedKeys
   }
 
   /** Returns the CA certificates for the key IDs, from the keyring or else from the last run's files. */
-  #caCertificates(trusts: readonly string[]): string {
+  #caCertificates(trustedKeys: readonly string[]): string {
     const previous = tryListFolder(this.#deps.options.directory)
       .filter(isTrustFile)
       .flatMap(name => this.#read(name)?.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n/g) ?? [])
-    return trusts
+    return trustedKeys
       .map(
         id =>
           this.#keys.find(key => key.id === id)?.servers.certificate

@@ -5,12 +5,12 @@ export interface PeerSecurity {
   /** Whether its own peer URL is https. With a key, it can connect to https peers either way. */
   readonly encrypted: boolean
   /** IDs of the keys whose server certificates it trusts. */
-  readonly trusts: readonly string[]
+  readonly trustedKeys: readonly string[]
   /** ID of the key that signed its certificate; '' for none. */
-  readonly proves: string
+  readonly signingKey: string
 }
 
-export const plaintextSecurity: PeerSecurity = { encrypted: false, trusts: [], proves: '' }
+export const plaintextSecurity: PeerSecurity = { encrypted: false, trustedKeys: [], signingKey: '' }
 
 /** The member's certificate and private key in etcd's working directory, in one file so that both change atomically. */
 export const memberCertFile = 'own.pem'
@@ -19,31 +19,32 @@ export const memberCertFile = 'own.pem'
  * Returns the name of the trusted CA file in etcd's working directory. etcd reads it only at startup, so the name lists
  * the key IDs, which makes them visible on its command line.
  */
-export const trustFileOf = (trusts: readonly string[]): string => `trusted-${[...trusts].sort().join('-')}.pem`
+export const trustFileOf = (trustedKeys: readonly string[]): string =>
+  `trusted-${[...trustedKeys].sort().join('-')}.pem`
 
 export const isTrustFile = (name: string): boolean => /^trusted-[0-9a-f-]+\.pem$/.test(name)
 
 const trustFlag = '--peer-trusted-ca-file'
 
 /** The flags for this version of etcd; none without a key. */
-export const securityArguments = ({ trusts }: PeerSecurity, version: string): readonly string[] =>
-  trusts.length === 0
+export const securityArguments = ({ trustedKeys }: PeerSecurity, version: string): readonly string[] =>
+  trustedKeys.length === 0
     ? []
     : [
         `--peer-cert-file=${memberCertFile}`,
         `--peer-key-file=${memberCertFile}`,
-        `${trustFlag}=${trustFileOf(trusts)}`,
+        `${trustFlag}=${trustFileOf(trustedKeys)}`,
         '--peer-client-cert-auth',
         // A peer may connect from an address other than its advertised one, through NAT or a second interface.
         `--${isOlderMinor(version, '3.6') ? 'experimental-' : ''}peer-skip-client-san-verification`,
       ]
 
 /** Reads the TLS settings from an etcd command line. */
-export function securityOf(args: readonly string[]): Omit<PeerSecurity, 'proves'> {
+export function securityOf(args: readonly string[]): Omit<PeerSecurity, 'signingKey'> {
   const file = args.find(arg => arg.startsWith(`${trustFlag}=`))?.slice(trustFlag.length + 1) ?? ''
   return {
     encrypted: args.some(arg => arg.startsWith('--initial-advertise-peer-urls=https:')),
-    trusts: isTrustFile(file) ? file.slice('trusted-'.length, -'.pem'.length).split('-') : [],
+    trustedKeys: isTrustFile(file) ? file.slice('trusted-'.length, -'.pem'.length).split('-') : [],
   }
 }
 

@@ -1,0 +1,127 @@
+import t from 'tap'
+import * as votes from '../../src/cluster/bootstrap/discovery/vote-messages.js'
+import { encodeServerSecurity, readServerSecurity } from '../../src/cluster/bootstrap/encryption/security-messages.js'
+import { directoryFiles } from '../../src/cluster/bootstrap/files.js'
+import { FormationRecord } from '../../src/cluster/bootstrap/formation-record.js'
+import * as views from '../../src/cluster/client/views/view-messages.js'
+import { snapshotLine } from '../../src/cluster/client/views/view-rows.js'
+import { encodeEvidence, readEvidence } from '../../src/cluster/membership/probes/probe-messages.js'
+import { encodeServerReadiness, readServerReadiness } from '../../src/cluster/membership/server-readiness.js'
+import { encodeHelloResponse, readHelloResponse } from '../../src/cluster/server-messages.js'
+import { decodeRecord, encodeRecord } from '../../src/store/etcd/client/read-lease/record.js'
+
+/** Tests that `value` is encoded as `wire`, with the same key order, and decoded again. */
+function roundTrip<Value>(
+  subject: string,
+  encode: (value: Value) => unknown,
+  read: (body: unknown) => unknown,
+  value: NoInfer<Value>,
+  wire: object,
+): void {
+  void t.test(`${subject} has the field names of earlier releases`, t => {
+    t.equal(JSON.stringify(encode(value)), JSON.stringify(wire))
+    t.strictSame(read(wire), value)
+    t.end()
+  })
+}
+
+const self = {
+  id: 'a',
+  name: 'a',
+  datacenter: 'dc1',
+  address: '127.0.0.1',
+  wanAddress: '127.0.0.1',
+  ports: { raft: 1, lan: 2, wan: 3 },
+  build: '1',
+  server: true,
+}
+const hello = { self, datacenter: 'dc1', expect: 3 }
+roundTrip(
+  'a handshake response',
+  encodeHelloResponse,
+  readHelloResponse,
+  { ...hello, hasCatalog: true, servers: [] },
+  { ...hello, carries: true, servers: [] },
+)
+roundTrip(
+  'a vote request',
+  votes.encodeVoteRequest,
+  votes.readVoteRequest,
+  { from: 'a', hasCatalog: true, token: 't', etcd: '3.5.0' },
+  { from: 'a', carries: true, token: 't', etcd: '3.5.0' },
+)
+roundTrip(
+  'a vote response',
+  votes.encodeVoteResponse,
+  body => ({ granted: votes.readVoteGranted(body) }),
+  { granted: true },
+  { promised: true },
+)
+roundTrip('the response to a vote query', votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
+roundTrip(
+  'the security of a server',
+  encodeServerSecurity,
+  readServerSecurity,
+  {
+    current: { encrypted: false, trustedKeys: ['a'], signingKey: 'a' },
+    target: { encrypted: true, trustedKeys: ['b', 'a'], signingKey: 'b' },
+  },
+  {
+    now: { encrypted: false, trusts: ['a'], proves: 'a' },
+    wanted: { encrypted: true, trusts: ['b', 'a'], proves: 'b' },
+  },
+)
+roundTrip(
+  'the readiness of a server',
+  encodeServerReadiness,
+  readServerReadiness,
+  { writable: false, serving: true, reachable: ['a'], reason: 'r', hint: 'h' },
+  { writable: false, serving: true, heard: ['a'], reason: 'r', hint: 'h' },
+)
+roundTrip(
+  'the result of an investigation',
+  encodeEvidence,
+  readEvidence,
+  { heartbeating: ['a'], reached: ['b'], hasAgents: true },
+  { heard: ['a'], reached: ['b'], hasAgents: true },
+)
+roundTrip(
+  'the read lease',
+  (record: ReturnType<typeof decodeRecord>): unknown => JSON.parse(encodeRecord(record).toString()),
+  body => decodeRecord(Buffer.from(JSON.stringify(body))),
+  { state: 'held', instance: 'a', runId: '1', address: 'x' },
+  { state: 'held', instance: 'a', life: '1', address: 'x' },
+)
+
+const view = { kind: 'service', name: 'web', fingerprint: 'f', index: 0, token: 't' } as const
+const wireView = { kind: 'service', name: 'web', rights: 'f', index: 0, token: 't' }
+const limit = { rate: 1, burst: 2 }
+roundTrip(
+  'a view request',
+  views.encodeViewStreamRequest,
+  views.readViewStreamRequest,
+  { stream: 's', add: [view], remove: [view], rateLimit: limit, datacenter: 'dc2', withStatus: true },
+  { stream: 's', add: [wireView], remove: [wireView], pace: limit, datacenter: 'dc2', withStatus: true },
+)
+
+void t.test('the lines of a view stream have the field names of earlier releases', t => {
+  const denied = views.encodeDeniedView(view)
+  t.equal(JSON.stringify(denied), '{"kind":"service","name":"web","rights":"f","index":0,"refused":true}')
+  t.hasStrict(views.readUpdate(denied), { fingerprint: 'f', isDenied: true })
+  t.equal(
+    snapshotLine(view, 7, new Map(), false).toString(),
+    '{"kind":"service","name":"web","rights":"f","rows":[],"index":7}\n',
+  )
+  t.end()
+})
+
+void t.test('servers.json has the field names of earlier releases', t => {
+  const files = directoryFiles(t.testdir())
+  const vote = { to: 'a', token: 't' }
+  const data = { bootstrap: { vote, decided: true }, known: [], joining: true } as const
+  FormationRecord.open(files).set(data)
+  const stored = { version: 1, founding: { promise: vote, decided: true }, known: [], entering: true }
+  t.equal(files.read('servers.json'), `${JSON.stringify(stored, undefined, 2)}\n`)
+  t.strictSame(FormationRecord.open(files).data, data)
+  t.end()
+})
