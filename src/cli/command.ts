@@ -1,7 +1,7 @@
 import type { FlagSpec, ParsedFlags } from '../lib/process/flags.js'
 import type { Io } from './output/io.js'
 
-/** A CLI command. Its file exports it as `command`, and commands.ts lists it. */
+/** A CLI command. Its file exports it as `command`, or as one of its `commands`, and commands.ts lists it. */
 export interface CliCommand {
   /** What follows `muster` on the usage line: `validate [options] PATH...`. */
   readonly usage: string

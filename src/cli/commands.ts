@@ -1,4 +1,16 @@
-import type { CommandEntry, HelpSection } from './command.js'
+import type { CliCommand, CommandEntry, HelpSection } from './command.js'
+
+/** Lists the subcommands that one file exports as `commands`, in the order of their summaries. */
+const group = <Verb extends string>(
+  name: string,
+  load: () => Promise<{ readonly commands: Readonly<Record<NoInfer<Verb>, CliCommand>> }>,
+  summaries: Readonly<Record<Verb, string>>,
+): readonly CommandEntry[] =>
+  Object.entries<string>(summaries).map(([verb, summary]) => ({
+    name: `${name} ${verb}`,
+    summary,
+    load: async () => ({ command: (await load()).commands[verb as Verb] }),
+  }))
 
 const agent: readonly CommandEntry[] = [
   { name: 'agent', summary: 'Run an agent', load: () => import('./agent/run.js') },
@@ -208,84 +220,42 @@ const access: readonly CommandEntry[] = [
     summary: 'Create and set the tokens that an agent needs',
     load: () => import('./acl/commands/agent-tokens.js'),
   },
-  { name: 'acl token create', summary: 'Create a token', load: () => import('./acl/token/create.js') },
-  { name: 'acl token list', summary: 'List tokens', load: () => import('./acl/token/list.js') },
-  { name: 'acl token read', summary: 'Show a token', load: () => import('./acl/token/read.js') },
-  {
-    name: 'acl token update',
-    summary: 'Update a token',
-    load: () => import('./acl/token/update.js'),
-  },
-  {
-    name: 'acl token clone',
-    summary: 'Clone a token',
-    load: () => import('./acl/token/clone.js'),
-  },
-  { name: 'acl token delete', summary: 'Delete a token', load: () => import('./acl/token/delete.js') },
-  { name: 'acl policy create', summary: 'Create a policy', load: () => import('./acl/policy/create.js') },
-  { name: 'acl policy list', summary: 'List policies', load: () => import('./acl/policy/list.js') },
-  {
-    name: 'acl policy read',
-    summary: 'Show a policy with its rules',
-    load: () => import('./acl/policy/read.js'),
-  },
-  { name: 'acl policy update', summary: 'Update a policy', load: () => import('./acl/policy/update.js') },
-  { name: 'acl policy delete', summary: 'Delete a policy', load: () => import('./acl/policy/delete.js') },
-  { name: 'acl role create', summary: 'Create a role', load: () => import('./acl/role/create.js') },
-  { name: 'acl role list', summary: 'List roles', load: () => import('./acl/role/list.js') },
-  { name: 'acl role read', summary: 'Show a role', load: () => import('./acl/role/read.js') },
-  { name: 'acl role update', summary: 'Update a role', load: () => import('./acl/role/update.js') },
-  { name: 'acl role delete', summary: 'Delete a role', load: () => import('./acl/role/delete.js') },
-  {
-    name: 'acl auth-method create',
-    summary: 'Create an auth method',
-    load: () => import('./acl/auth-method/create.js'),
-  },
-  {
-    name: 'acl auth-method list',
-    summary: 'List auth methods',
-    load: () => import('./acl/auth-method/list.js'),
-  },
-  {
-    name: 'acl auth-method read',
-    summary: 'Show an auth method',
-    load: () => import('./acl/auth-method/read.js'),
-  },
-  {
-    name: 'acl auth-method update',
-    summary: 'Update an auth method',
-    load: () => import('./acl/auth-method/update.js'),
-  },
-  {
-    name: 'acl auth-method delete',
-    summary: 'Delete an auth method with its rules and tokens',
-    load: () => import('./acl/auth-method/delete.js'),
-  },
-  {
-    name: 'acl binding-rule create',
-    summary: 'Create a binding rule',
-    load: () => import('./acl/binding-rule/create.js'),
-  },
-  {
-    name: 'acl binding-rule list',
-    summary: 'List binding rules',
-    load: () => import('./acl/binding-rule/list.js'),
-  },
-  {
-    name: 'acl binding-rule read',
-    summary: 'Show a binding rule',
-    load: () => import('./acl/binding-rule/read.js'),
-  },
-  {
-    name: 'acl binding-rule update',
-    summary: 'Update a binding rule',
-    load: () => import('./acl/binding-rule/update.js'),
-  },
-  {
-    name: 'acl binding-rule delete',
-    summary: 'Delete a binding rule',
-    load: () => import('./acl/binding-rule/delete.js'),
-  },
+  ...group('acl token', () => import('./acl/token.js'), {
+    create: 'Create a token',
+    list: 'List tokens',
+    read: 'Show a token',
+    update: 'Update a token',
+    clone: 'Clone a token',
+    delete: 'Delete a token',
+  }),
+  ...group('acl policy', () => import('./acl/policy.js'), {
+    create: 'Create a policy',
+    list: 'List policies',
+    read: 'Show a policy with its rules',
+    update: 'Update a policy',
+    delete: 'Delete a policy',
+  }),
+  ...group('acl role', () => import('./acl/role.js'), {
+    create: 'Create a role',
+    list: 'List roles',
+    read: 'Show a role',
+    update: 'Update a role',
+    delete: 'Delete a role',
+  }),
+  ...group('acl auth-method', () => import('./acl/auth-method.js'), {
+    create: 'Create an auth method',
+    list: 'List auth methods',
+    read: 'Show an auth method',
+    update: 'Update an auth method',
+    delete: 'Delete an auth method with its rules and tokens',
+  }),
+  ...group('acl binding-rule', () => import('./acl/binding-rule.js'), {
+    create: 'Create a binding rule',
+    list: 'List binding rules',
+    read: 'Show a binding rule',
+    update: 'Update a binding rule',
+    delete: 'Delete a binding rule',
+  }),
   {
     name: 'acl templated-policy list',
     summary: 'List policy templates',

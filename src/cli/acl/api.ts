@@ -47,12 +47,11 @@ export async function resolveId(client: ApiClient, kind: KindWithId, prefix: str
 
 /**
  * Returns the ID of the policy or role selected by -id or -name.
- * @throws MusterError CLI_ACL if neither flag is set or the object does not exist
+ * @throws MusterError CLI_ACL if the object does not exist
  */
 export async function idFromFlags(client: ApiClient, kind: 'policy' | 'role', flags: ParsedFlags): Promise<string> {
   const [id = '', name = ''] = [flagValue(flags, 'id'), flagValue(flags, 'name')]
   if (id !== '') return resolveId(client, kind, id)
-  if (name === '') throw aclCommandError('Must specify either the -id or -name parameters')
   const response = await client.request('GET', `/v1/acl/${kind}/name/${encodeURIComponent(name)}`)
   if (isMissing(response))
     throw aclCommandError(`Error determining ${kind} ID: No such ${kind} with name ${name}`, listHint(kind))

@@ -25,6 +25,8 @@ export const tokenIdFlag: FlagSpec = {
 
 export const boolFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
 
+export const noMergeFlag = boolFlag('no-merge', 'clear the fields that are not specified')
+
 export const idFlag = (noun: string): FlagSpec => stringFlag('id', 'ID', `ID of the ${noun}, or a unique prefix`)
 
 export const nameFlag = (noun: string): FlagSpec => stringFlag('name', 'NAME', `name of the ${noun}`)
