@@ -1,5 +1,5 @@
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http'
-import { pollUntil } from '../../lib/async/poll-until.js'
+import { pause } from '../../lib/async/pause.js'
 import type { RouteDeps } from '../deps.js'
 import { plainText } from '../response/api-response.js'
 
@@ -21,25 +21,22 @@ export function withSettledReads(
   agent.onLeave(() => {
     for (const response of inProgress) response.destroy()
   })
-  const isDecided = (response: ServerResponse): boolean => {
-    const state = agent.settled()
-    return response.destroyed || state.ready || state.ending === true
-  }
-  const serve = (request: IncomingMessage, response: ServerResponse): void => {
+  const serve = (request: IncomingMessage, response: ServerResponse, deadline: number): void => {
     const state = agent.settled()
     if (response.destroyed) return
     if (state.ready) {
       inProgress.add(response)
       response.once('close', () => inProgress.delete(response))
       handle(request, response)
-    } else response.writeHead(503, { 'Content-Type': plainText, 'Retry-After': '1' }).end(state.reason)
+    } else if (state.ending === true || clock.monotonic() >= deadline) {
+      response.writeHead(503, { 'Content-Type': plainText, 'Retry-After': '1' }).end(state.reason)
+    } else
+      void pause(clock, holdMs.poll).then(() => {
+        serve(request, response, deadline)
+      })
   }
   return (request, response) => {
-    if (!settledParameter.test(request.url ?? '')) handle(request, response)
-    else if (isDecided(response)) serve(request, response)
-    else
-      void pollUntil(clock, holdMs, () => isDecided(response)).then(() => {
-        serve(request, response)
-      })
+    if (settledParameter.test(request.url ?? '')) serve(request, response, clock.monotonic() + holdMs.limit)
+    else handle(request, response)
   }
 }
