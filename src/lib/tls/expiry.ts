@@ -4,8 +4,8 @@ import type { Problem } from '../problem.js'
 
 const dayMs = 86_400_000
 /**
- * When to warn: this many days before the expiry, or in the last `lifetimeShare` of a certificate's lifetime. A CA takes
- * longer to replace, since every agent needs the new one.
+ * When to warn: this many days before the expiry, or in the last `lifetimeShare` of a certificate's lifetime. A CA
+ * takes longer to replace, since every agent needs the new one.
  */
 export const expiryWarning = { certificateDays: 14, caDays: 30, lifetimeShare: 0.1 } as const
 /** A certificate with a shorter lifetime in days is renewed by a program, so only its last tenth counts. */
@@ -39,12 +39,8 @@ export function expiriesOf(
     const { certificateDays, caDays, lifetimeShare } = expiryWarning
     const days = rest.isCa ? caDays : until - from > shortLifetimeDays * dayMs ? certificateDays : 0
     const name = rest.isCa ? `the CA "${one.subject.replaceAll('\n', ', ')}"` : 'the certificate'
-    return {
-      ...rest,
-      name,
-      until,
-      warnsAt: until - Math.max(days * dayMs, rest.isCa ? 0 : (until - from) * lifetimeShare),
-    }
+    const noticeMs = Math.max(days * dayMs, rest.isCa ? 0 : (until - from) * lifetimeShare)
+    return { ...rest, name, until, warnsAt: until - noticeMs }
   })
   return now =>
     watched
