@@ -1,0 +1,23 @@
+import t from 'tap'
+import { FormationRunner, type Effects } from '../../../src/cluster/bootstrap/state-machine/runner.js'
+import { nextTurn } from '../../../src/lib/async/next-turn.js'
+
+void t.test('a step that throws fails the finished job, and the next job does not start', async t => {
+  const error = new Error('disk full')
+  const disk = { hasData: false, listed: undefined, cluster: 'c1', decided: false, addressChanged: false }
+  const calls: unknown[] = []
+  const steps: Partial<Effects['steps']> = {
+    record: () => {
+      throw error
+    },
+    settle: step => calls.push(step),
+  }
+  const jobs: Partial<Effects['jobs']> = {
+    'read-disk': () => Promise.resolve({ type: 'disk-read', disk }),
+    'search': job => new Promise(() => calls.push(job)),
+  }
+  const runner = new FormationRunner({ steps, jobs } as Effects)
+  await nextTurn()
+  t.equal(runner.state.phase, 'halted')
+  t.strictSame(calls, [{ do: 'settle', to: 'start', error }])
+})
