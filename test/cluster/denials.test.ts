@@ -38,7 +38,7 @@ function serverAt(clock: FakeClock) {
   return { tracker, call }
 }
 
-void t.test('ACL denials from several agents are merged by token and permission, within the size limit', t => {
+void t.test('ACL denial counts from several agents are merged by token and permission, up to a size limit', t => {
   const denial = (name: string, count: number, last: number) => ({ permission: reads(name), count, last })
   const merged = mergeDenials(
     [
@@ -60,7 +60,7 @@ void t.test('ACL denials from several agents are merged by token and permission,
   t.end()
 })
 
-void t.test('a client agent reports new ACL denials with the denied token, and retries failed reports', async t => {
+void t.test('a client agent reports new ACL denials to a server using the denied token, and retries failed reports', async t => {
   const clock = new FakeClock()
   const server = serverAt(clock)
   const calls: string[] = []
@@ -126,7 +126,7 @@ void t.test('a client agent reports new ACL denials with the denied token, and r
   t.equal(clock.pending, 0)
 })
 
-void t.test('a malformed denial report is rejected, and exaggerated counts and times are capped', async t => {
+void t.test('a server rejects a malformed report of ACL denials, and caps exaggerated counts and times', async t => {
   const clock = new FakeClock()
   const { call, tracker } = serverAt(clock)
   const report = (overrides: object) =>

@@ -14,7 +14,7 @@ void t.test('heartbeats are aligned to time slots in large clusters, and the slo
     t.equal(delayToSlot(9000, 100, members), expected, `${members} members`)
 })
 
-void t.test('a heartbeat is moved to the nearest time slot, by at most half a slot', async t => {
+void t.test("a heartbeat's send time is rounded to the nearest time slot, so it shifts by at most half a slot", async t => {
   fc.assert(
     fc.property(fc.integer({ min: 2000, max: 60_000 }), fc.nat(), (delay, now) => {
       const moved = delayToSlot(delay, now, 2000)

@@ -4,7 +4,7 @@ import { MusterError } from '../../src/lib/errors.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { serverInfo } from './membership/samples.js'
 
-t.test('a key cannot be removed while an etcd authenticates with it or a server does not respond', async t => {
+t.test('an encryption key cannot be removed while an etcd authenticates with it or a server does not respond', async t => {
   const clock = new FakeClock()
   let respond = (): unknown => ({})
   const client = {

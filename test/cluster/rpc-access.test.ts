@@ -75,7 +75,7 @@ const inside: RpcRequirements = {
 }
 const ofServers: RpcRequirements = { from: 'servers', requires: 'server', filtersBy: 'nothing secret' }
 
-void t.test('an RPC is authorized by its token', async t => {
+void t.test('an RPC is allowed only if its ACL token is valid and has the permission that the method requires', async t => {
   const { access } = await denying()
   const denied = { code: 'ACL_DENIED', status: 403 }
   const cases: readonly (readonly [
@@ -111,7 +111,7 @@ async function withKey() {
   return parts
 }
 
-void t.test('servers authenticate to each other with a proof that is valid for one method and body', async t => {
+void t.test('servers authenticate RPCs to each other with a proof that is valid for only one method and body', async t => {
   const { access, key } = await denying()
   t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
   const persisted: string[] = []

@@ -44,9 +44,10 @@ const cases: readonly [states: readonly [State, State, State], waiting: string[]
   [['dark', 'stale', 'dark'], ['a'], 'a', []],
   [['dark', 'dark', 'dark'], ['a'], 'a', []],
 ]
+const label = { current: 'up to date', stale: 'stale', dark: 'unreachable', older: 'an older release' }
 for (const [[a, b, c], waiting, first, moved] of cases) {
   void t.test(
-    `with servers a ${a}, b ${b}, c ${c} and blocking queries at ${waiting.join()}, requests go to ${first}`,
+    `requests go to server ${first} if a is ${label[a]}, b ${label[b]}, c ${label[c]}, and queries block at ${waiting.join()}`,
     async t => {
       const states: Record<string, State> = { a, b, c }
       const { clock, monitor, interrupted } = monitored(states, waiting)
@@ -64,7 +65,7 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
   )
 }
 
-void t.test('a blocking query outlasts a restart of every server, but each dead server is tried only once', async t => {
+void t.test('a forwarded blocking query is retried across restarts of all servers, but tries each dead server only once', async t => {
   for (const [wait, isDown, expected] of [
     [60_000, true, 'a b a b a'],
     [3000, true, 'a b'],

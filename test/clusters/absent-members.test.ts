@@ -7,7 +7,7 @@ const root = '11111111-2222-4333-8444-555555555555'
 const shared = { encrypt: Buffer.alloc(32, 7).toString('base64'), performance: { leave_drain_time: '0s' } }
 const acl = (tokens: object) => ({ enabled: true, default_policy: 'allow', tokens })
 
-void t.test('nodes without heartbeats stay in DNS, and are shown as absent', async t => {
+void t.test('agents that are restarting or cannot send heartbeats stay in DNS, and the CLI and UI show them as absent', async t => {
   const cluster = newCluster(t)
   const conf = { 'a.json': { ...shared, acl: acl({ initial_management: root }) } }
   const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, flags: ['-ui'], conf })).start()

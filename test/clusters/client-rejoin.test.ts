@@ -4,7 +4,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { startSingleServer } from './single-server.js'
 
-t.test('an agent that joined as a client agent restarts as one without flags, and can rejoin or be joined', async t => {
+t.test('an agent that became a client by joining stays a client after a restart without flags, and can join again', async t => {
   const { cluster, server } = await startSingleServer(t)
   const statusOf = async (name: string): Promise<number | undefined> =>
     (await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')).find(member => member.Name === name)

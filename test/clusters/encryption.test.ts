@@ -11,7 +11,7 @@ import { until } from '../support/until.js'
 
 const encrypted = (encrypt: string) => ({ 'encrypt.json': { encrypt } })
 
-t.test('agents with the encryption key or its join key form a cluster, and other agents are rejected', async t => {
+t.test('agents with the encryption key, or the client-only join key derived from it, form a cluster; others cannot', async t => {
   const cluster = newCluster(t)
   const server = await (
     await cluster.add({ name: 's1', role: 'server', expect: 1, conf: encrypted(testKeys.one) })
@@ -76,7 +76,7 @@ async function methodsDeniedToClients(address: string): Promise<readonly string[
   return denied
 }
 
-t.test('a join key cannot call server-only RPC methods, and Raft traffic between servers is encrypted', async t => {
+t.test('an agent with the client-only join key cannot call server-only RPCs, and Raft traffic is encrypted', async t => {
   const conf = { ...encrypted(testKeys.one), 'acl.json': { acl: { enabled: true } } }
   const cluster = await startCluster(t, { servers: 2, conf })
   const [server] = cluster.servers

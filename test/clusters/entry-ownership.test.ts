@@ -4,13 +4,13 @@ import { until } from '../support/until.js'
 
 // Cluster guarantees that muster gives and Consul does not.
 
-t.test('an agent remains the owner of its services when other agents change them', async t => {
+t.test('the agent that registered a service remains its owner when other agents change the service', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 2 })
   const [owner, other] = cluster.clients
   const [server] = cluster.servers
   if (owner === undefined || other === undefined || server === undefined) throw new Error('no agents')
 
-  await t.test('a deregistration on another agent is forwarded to the owner and survives its restart', async t => {
+  await t.test("deregistering a service through another agent reaches the owning agent, and lasts across the owner's restart", async t => {
     await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
     await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
     const removed = await other.cli('services', 'deregister', '-id=web1')

@@ -15,7 +15,7 @@ const resolves = async ({ address }: ClusterAgent, name: string): Promise<boolea
   (await digAt(address, 8600, name)).answer.length > 0
 
 for (const enabled of [true, false])
-  t.test(`explain matches DNS across datacenters and outages, ${enabled ? 'with' : 'without'} ACLs`, async t => {
+  t.test(`muster explain agrees with DNS across datacenters and outages, ${enabled ? 'with' : 'without'} ACLs`, async t => {
     const cluster = newCluster(t)
     const start = async (name: string, role: 'server' | 'client', settings: object, more = {}) => {
       const tokens = { agent: root, dns: root, replication: root, ...more }

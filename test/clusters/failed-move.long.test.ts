@@ -39,10 +39,10 @@ const putLarge = (agent: ClusterAgent, bytes: number) => agent.put('/v1/kv/large
 
 for (const [cause, script, bytes, reason] of [
   ['etcd exits', '[ "$1" = --version ] || exit 1', 0, 'its move to etcd failed'],
-  ['etcd stops working after the check', '[ -e "$0.ran" ] && exit 1; touch "$0.ran"', 0, 'its move to etcd failed'],
-  ['a value is just too large', '', maxRequestBytes - 1, 'its move to etcd failed: the entry'],
+  ['etcd runs once and then fails', '[ -e "$0.ran" ] && exit 1; touch "$0.ran"', 0, 'its move to etcd failed'],
+  ['a value is slightly too large', '', maxRequestBytes - 1, 'its move to etcd failed: the entry'],
 ] as const)
-  t.test(`a single server rolls back its move to etcd if ${cause}, and moves after a fix`, async t => {
+  t.test(`a single server rolls back its LMDB-to-etcd migration if ${cause}, and migrates after a fix`, async t => {
     const { first, setEtcd, join } = await single(t)
     await putLarge(first, bytes)
     setEtcd(script)
@@ -57,7 +57,7 @@ for (const [cause, script, bytes, reason] of [
     t.equal(await valueOn(second, 'large'), 'x')
   })
 
-t.test("a value too large for etcd blocks a single server's move to etcd until it is replaced", async t => {
+t.test("a value too large for etcd blocks a single server's LMDB-to-etcd migration until the value is replaced", async t => {
   const { first, join } = await single(t)
   await putLarge(first, maxRequestBytes)
   const second = await join()
@@ -67,7 +67,7 @@ t.test("a value too large for etcd blocks a single server's move to etcd until i
   t.equal(await valueOn(second, 'small'), 'here')
 })
 
-t.test('a server whose import fails under bootstrap_expect serves again with its previous settings', async t => {
+t.test('a single server whose data fails to import into a new cluster serves that data again with bootstrap_expect 1', async t => {
   const { first, join } = await single(t)
   await putLarge(first, maxRequestBytes)
   await first.stop()

@@ -27,7 +27,7 @@ function sampleService(id: string, without: string[]) {
 
 const subset = (found: Json | undefined, expected: Json) => mapValues(expected, (_, key) => found?.[key])
 
-t.test('every key of the service schema is a described field, or stays on the agent', async t => {
+t.test('every key in the service JSON schema is either a catalog service field or an agent-only setting', async t => {
   const schema = JSON.parse(fs.readFileSync('schemas/service.schema.json', 'utf8')) as { properties: Json }
   const agentOnly = ['check', 'checks', 'tags_from_checks', 'token', 'connect', 'proxy', 'namespace', 'partition']
   t.strictSame(
@@ -36,7 +36,7 @@ t.test('every key of the service schema is a described field, or stays on the ag
   )
 })
 
-t.test('every service and check field survives sync, a client agent, a restart and a snapshot', async t => {
+t.test('every service and check field is preserved by catalog sync, reads via a client agent, restart and snapshot', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 1 })
   const [server, client] = [cluster.agents[0]!, cluster.agents[1]!]
   const [declared, registered, external] = ['file', 'api', 'catalog'].map(source =>

@@ -68,7 +68,7 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   t.match(await late.cli('join', server.address), { code: 1, err: /it has another encryption key \(09633f1e/ })
 })
 
-t.test('a key change is rejected while an agent lacks the new key, and applies to all datacenters', async t => {
+t.test('keyring -use is rejected while an agent lacks the new key, and a key rotation applies to all datacenters', async t => {
   const { one, other } = testKeys
   const near = await startCluster(t, { servers: 1, conf: encrypted(one) })
   const [server] = near.servers

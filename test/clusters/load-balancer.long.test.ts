@@ -125,7 +125,7 @@ t.test('HAProxy loses no request while all instances are replaced and the leader
   t.equal(Math.min(...read('sizes').trim().split('\n').map(Number)), size - 3, 'no file was shorter than intended')
 })
 
-t.test('restarting a client agent does not remove its own services from its rendered file', async t => {
+t.test('restarting a client agent does not remove its own services from a template file that it renders', async t => {
   const cluster = await startCluster(t, { servers: 1, clients: 1 })
   const [client] = cluster.clients
   if (client === undefined) throw new Error('the cluster has no client agent')

@@ -15,7 +15,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
     conf: { 'web.json': { service: { name: 'web', port: 80 } } },
   })
 
-  await t.test('a stopped server is marked failed, leaves with leave_on_terminate, and can -rejoin', async t => {
+  await t.test('a stopped server is marked as failed, or as left with leave_on_terminate, and can return with -rejoin', async t => {
     const [first, , third] = cluster.servers
     const [client] = cluster.clients
     if (first === undefined || third === undefined || client === undefined) throw new Error('no agents')

@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 const root = '11111111-2222-4333-8444-555555555555'
 const rules = ['agent', 'key', 'node', 'service'].map(word => `${word}_prefix "" { policy = "read" }`).join('\n')
 
-void t.test('a client agent ends long-lived responses without waiting for its token cache', async t => {
+void t.test('a client agent ends streams and blocking queries when their token loses access, before its token cache expires', async t => {
   const acl = {
     enabled: true,
     default_policy: 'deny',

@@ -11,7 +11,7 @@ import { rawValue } from './raw-value.js'
 const untilLogged = (agent: ClusterAgent, text: string) =>
   until(`${agent.name} logs "${text}"`, () => agent.output.includes(text))
 
-t.test('a single server preserves its data if it is killed during the move to etcd for a second server', async t => {
+t.test('a single server preserves its data if it is killed while migrating to etcd to admit a second server', async t => {
   const cluster = newCluster(t)
   const etcd = path.join(temporaryDirectory(t), 'etcd')
   const conf = { 'etcd.json': { store: { etcd: { program: etcd } } } }
@@ -35,7 +35,7 @@ t.test('a single server preserves its data if it is killed during the move to et
   }
 })
 
-t.test('a single server can join a second server, but an unconfigured agent does not accept one', async t => {
+t.test('a single server can join a second server, but an agent not configured as a server admits no server', async t => {
   const cluster = newCluster(t)
   const unconfigured = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
   const flags = [`-retry-join=${unconfigured.address}`, '-retry-interval=1s']

@@ -21,13 +21,13 @@ const currentPlan = {
   Diagnostics: [],
 }
 
-t.test('a plan report from any release gets both field spellings, the deprecated one first', async t => {
+t.test('a muster plan report from any release is given both the deprecated and the current field names, in that order', async t => {
   const both = { ...legacyPlan, ...currentPlan }
   for (const report of [legacyPlan, currentPlan, both])
     t.equal(JSON.stringify(fromAnyRelease(report)), JSON.stringify(both))
 })
 
-t.test('validate prints the JSON fields of release 0.1.0, whose diagnostics have a nested position', async t => {
+t.test('muster validate -format=json still prints the fields of release 0.1.0, including the nested error position', async t => {
   const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
   t.hasStrict(JSON.parse(out), {
     valid: false,
@@ -37,7 +37,7 @@ t.test('validate prints the JSON fields of release 0.1.0, whose diagnostics have
   })
 })
 
-t.test('a value that release 0.1.0 ignored is an error only where the agent needs it', async t => {
+t.test('an invalid config value that release 0.1.0 ignored is an error only if the agent uses the setting', async t => {
   const cases: readonly (readonly [settings: object, severity: string | undefined])[] = [
     [{ cache: { entry_fetch_rate: -1 } }, undefined],
     [{ cache: { entry_fetch_rate: 0 } }, 'warning'],
@@ -65,7 +65,7 @@ t.test('performance.readers is accepted with a warning', async t => {
   )
 })
 
-t.test('no server takes the read lease while one of version 0.1.0 may write', async t => {
+t.test('no server acquires the lease for quorum-free reads while a server of version 0.1.0 may still write', async t => {
   const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
   t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)
   t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'failed')]), false)

@@ -7,7 +7,7 @@ import { opened } from '../store/etcd/client/opened.js'
 import { startEtcd } from '../support/etcd.js'
 import { until } from '../support/until.js'
 
-t.test('the catalog in etcd gets a format marker, and a newer one stops running and starting stores', async t => {
+t.test('the catalog in etcd records its format version, and a newer version makes running and starting stores fail', async t => {
   const { endpoint } = await startEtcd(t)
   const channel = new EtcdChannel({ endpoints: [endpoint] })
   t.teardown(() => {

@@ -31,7 +31,7 @@ t.test('every data format up to the current one has a release in the compatibili
 for (const release of releases) {
   const expected = expectedOf(release)
 
-  t.test(`${nameOf(release)}: a server loads all data from this release's data directory, twice`, async t => {
+  t.test(`${nameOf(release)}: a server loads all data from this release's data directory, also after a restart`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const start of ['first', 'second']) {
       await server.start(program)
@@ -62,7 +62,7 @@ for (const release of releases) {
   })
 }
 
-t.test('a data directory gets a format marker, and one with a newer format is rejected and not modified', async t => {
+t.test('a data directory records its format version, and a directory with a newer format is rejected unmodified', async t => {
   const server = await unpacked(t, releases[0], 'server')
   const data = path.join(server.directory, 'data')
   const marker = path.join(data, 'format.json')

@@ -4,7 +4,7 @@ import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { testRpcServer } from '../support/rpc-server.js'
 
-void t.test('server/times reports the duration of a read barrier', async t => {
+void t.test('the RPC server/times reports how long the server took for a linearizable read barrier', async t => {
   const clock = new FakeClock()
   const server = testRpcServer()
   registerServerTimes(server, { barrier: () => clock.advance(7) }, clock)

@@ -43,7 +43,7 @@ async function legacyServer(t: Test) {
   return { address: `127.0.0.1:${server.ports.lan}`, rpc, add }
 }
 
-t.test('a client agent of release 0.1.0 receives the full view with all fields after each change', async t => {
+t.test('a client agent of release 0.1.0 is sent its whole cached catalog view, with all fields, after each change', async t => {
   const { address, rpc, add } = await legacyServer(t)
   const messages: WholeView[] = []
   const end = new AbortController()
@@ -67,7 +67,7 @@ t.test('a client agent of release 0.1.0 receives the full view with all fields a
   await t.rejects(stream)
 })
 
-t.test('a client agent replicates views from a 0.1.0 server, and fails fast on unsupported ones', async t => {
+t.test('a client agent caches catalog views from a 0.1.0 server, and fails fast on view kinds that the server lacks', async t => {
   const { address, rpc, add } = await legacyServer(t)
   const views = openViews({
     rpc: withWholeViews(rpc),

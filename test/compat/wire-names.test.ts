@@ -44,22 +44,22 @@ roundTrip(
   { ...hello, carries: true, servers: [] },
 )
 roundTrip(
-  'a vote request',
+  'a request for a bootstrap vote',
   votes.encodeVoteRequest,
   votes.readVoteRequest,
   { from: 'a', hasCatalog: true, token: 't', etcd: '3.5.0' },
   { from: 'a', carries: true, token: 't', etcd: '3.5.0' },
 )
 roundTrip(
-  'a vote response',
+  'a response with a bootstrap vote',
   votes.encodeVoteResponse,
   body => ({ granted: votes.readVoteGranted(body) }),
   { granted: true },
   { promised: true },
 )
-roundTrip('the response to a vote query', votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
+roundTrip('a bootstrap vote confirmation', votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
 roundTrip(
-  'the security of a server',
+  "a server's Raft encryption status",
   encodeServerSecurity,
   readServerSecurity,
   {
@@ -72,21 +72,21 @@ roundTrip(
   },
 )
 roundTrip(
-  'the readiness of a server',
+  "a server's readiness report",
   encodeServerReadiness,
   readServerReadiness,
   { writable: false, serving: true, reachable: ['a'], reason: 'r', hint: 'h' },
   { writable: false, serving: true, heard: ['a'], reason: 'r', hint: 'h' },
 )
 roundTrip(
-  'the result of an investigation',
+  'the result of probing members that sent no heartbeat',
   encodeEvidence,
   readEvidence,
   { heartbeating: ['a'], reached: ['b'], hasAgents: true },
   { heard: ['a'], reached: ['b'], hasAgents: true },
 )
 roundTrip(
-  'the read lease',
+  'the lease for quorum-free reads',
   (record: ReturnType<typeof decodeRecord>): unknown => JSON.parse(encodeRecord(record).toString()),
   body => decodeRecord(Buffer.from(JSON.stringify(body))),
   { state: 'held', instance: 'a', runId: '1', address: 'x' },
@@ -97,14 +97,14 @@ const view = { kind: 'service', name: 'web', fingerprint: 'f', index: 0, token: 
 const wireView = { kind: 'service', name: 'web', rights: 'f', index: 0, token: 't' }
 const limit = { rate: 1, burst: 2 }
 roundTrip(
-  'a view request',
+  "a client agent's catalog subscription",
   views.encodeViewStreamRequest,
   views.readViewStreamRequest,
   { stream: 's', add: [view], remove: [view], rateLimit: limit, datacenter: 'dc2', withStatus: true },
   { stream: 's', add: [wireView], remove: [wireView], pace: limit, datacenter: 'dc2', withStatus: true },
 )
 
-void t.test('the lines of a view stream have the field names of earlier releases', t => {
+void t.test('the catalog updates streamed to client agents have the field names of earlier releases', t => {
   const denied = views.encodeDeniedView(view)
   t.equal(JSON.stringify(denied), '{"kind":"service","name":"web","rights":"f","index":0,"refused":true}')
   t.hasStrict(views.readUpdate(denied), { fingerprint: 'f', isDenied: true })

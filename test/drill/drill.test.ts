@@ -9,7 +9,7 @@ const rounds = [
 ]
 
 // The slack is for a slow machine. A broken rule lasts as long as its fault.
-void t.test('healthy services stay discoverable during a short failure drill', t =>
+void t.test('healthy services stay discoverable during a short run of injected failures', t =>
   checkRounds(
     t,
     rounds.map(names => names.map(faultNamed)),

@@ -3,7 +3,7 @@ import { buildRelease, releases } from '../compat/releases.js'
 import { checkRounds } from './check-rounds.js'
 import { rollingUpgrade } from './faults.js'
 
-void t.test('a rolling upgrade from the last release violates no availability rule', async t => {
+void t.test('the cluster meets its availability guarantees during a rolling upgrade from the last release', async t => {
   const command = [process.execPath, await buildRelease(releases.at(-1) ?? releases[0])] as const
   await checkRounds(t, [[rollingUpgrade]], { product: { command } })
 })

@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 import { allAddresses, bootFleet, key, lookup, management } from './ansible-fleet.js'
 import { packageFile } from './packages.js'
 
-t.test("the manual's playbook installs a cluster in one batch", async t => {
+t.test('the Ansible playbook in the documentation installs a whole cluster in one run', async t => {
   const { s1, client } = await bootFleet(t, packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`))
   const [, playbook = ''] =
     /^```yaml\n(.*?)^```/ms.exec(fs.readFileSync('docs/kubernetes-and-ansible.md', 'utf8')) ?? []

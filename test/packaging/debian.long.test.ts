@@ -132,15 +132,15 @@ t.test('the Debian package installs a working systemd service', async t => {
 
   await t.test('script checks and muster template work under systemd', t => commands(t, machine))
 
-  await t.test('the unit reads /etc/default/muster, and can write to the example paths of the reference', t =>
+  await t.test('the systemd unit reads /etc/default/muster, and can write to the example paths in the config reference', t =>
     examplePaths(t, machine),
   )
 
-  await t.test('systemd gives up on an agent that cannot start, and the journal explains why', t =>
+  await t.test('systemd stops restarting an agent that cannot start, and the systemd journal explains why', t =>
     failingStart(t, machine),
   )
 
-  await t.test('the packaged agent listens on an address that appears after its start', async t => {
+  await t.test('the packaged agent listens on a configured IP address that the host gets only after the agent has started', async t => {
     machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
     await machine.get('systemctl restart muster && muster ready -wait=60s')
     await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))

@@ -20,7 +20,7 @@ const startAgent = (t: Test, from: Image, flags: readonly string[] = [], options
 const untilReady = (agent: Container) =>
   until('the agent is ready', async () => (await agent.exec('muster', 'ready')).code === 0)
 
-t.test("the image's default command runs an agent without root, until SIGTERM", async t => {
+t.test("the container image's default command runs an agent without root, until SIGTERM", async t => {
   t.not(image.User.split(':')[0], '0')
   const { exec, kill, exitCode, output } = startAgent(t, image)
   const [kind, ...check] = image.Healthcheck.Test
@@ -36,7 +36,7 @@ t.test("the image's default command runs an agent without root, until SIGTERM", 
   t.match(output(), /stopping: signal=SIGTERM/)
 })
 
-t.test("the image's entry point passes on arguments and exit codes", async t => {
+t.test("the container image's entry point passes on arguments and exit codes", async t => {
   for (const [args, code, output] of [
     [['version'], 0, /^muster v/],
     [['-v'], 0, /^muster v/],
@@ -50,7 +50,7 @@ t.test("the image's entry point passes on arguments and exit codes", async t => 
   }
 })
 
-t.test("the image's entry point sends signals to the agent, and not to its children", async t => {
+t.test("the container image's entry point sends signals to the agent, and not to the agent's children", async t => {
   const mounts = { '/etc/muster': createVolume(t) }
   const script = 'trap "echo > /var/lib/muster/signalled" HUP; echo > /var/lib/muster/started; sleep 600 & wait'
   const settings = { check: { name: 'long', args: ['sh', '-c', script], interval: '1s', timeout: '10m' } }
@@ -65,7 +65,7 @@ t.test("the image's entry point sends signals to the agent, and not to its child
   t.match(agent.output(), /stopping for a restart/)
 })
 
-t.test("the image's entry point reaps orphaned processes", async t => {
+t.test("the container image's entry point reaps orphaned processes", async t => {
   const agent = startAgent(t, image)
   await untilReady(agent)
   const orphan = (await agent.exec('sh', '-c', 'sleep 600 > /dev/null 2>&1 & echo $!')).out.trim()
@@ -73,7 +73,7 @@ t.test("the image's entry point reaps orphaned processes", async t => {
   await until('no zombie is left', async () => (await agent.exec('test', '-e', `/proc/${orphan}`)).code === 1, 30_000)
 })
 
-t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", async t => {
+t.test("the Kubernetes manifest's preStop hooks stop agents in restart mode, so they do not leave the cluster", async t => {
   const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
   const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
   const lookup = async (): Promise<string> =>
@@ -111,7 +111,7 @@ t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", asyn
     t.equal(await lookup(), '')
   })
 
-  await t.test('the preStop hook stops a server for a restart', async t => {
+  await t.test('the Kubernetes preStop hook stops a server in restart mode', async t => {
     const [container] = controllerOf('StatefulSet').spec.template.spec.containers
     await server.exec(...(container.lifecycle?.preStop.exec.command ?? []))
     t.equal(await server.exitCode(), 1)
@@ -119,10 +119,10 @@ t.test("the Kubernetes manifest's preStop hooks stop agents for a restart", asyn
   })
 })
 
-t.test('the current image upgrades agents from the image of 0.2.0', async t => {
+t.test('agents can be upgraded from the container image of 0.2.0 to the current image', async t => {
   const previous = await unpackImage(t, await imageOf('b2e9330c'))
 
-  await t.test("the current image opens a single server's volume from 0.2.0, whose locks name process 1", async t => {
+  await t.test("the current container image opens a single server's volume from 0.2.0, despite stale locks held by PID 1", async t => {
     const options = { mounts: { '/var/lib/muster': createVolume(t) } }
     const flags = ['-pid-file=/var/lib/muster/pid']
     const before = startAgent(t, previous, flags, options)
@@ -135,7 +135,7 @@ t.test('the current image upgrades agents from the image of 0.2.0', async t => {
     t.equal((await after.exec('muster', 'kv', 'get', 'color')).out, 'red\n')
   })
 
-  await t.test('the current image replaces the servers of a cluster one at a time, from etcd 3.4 to 3.5', async t => {
+  await t.test("a cluster's servers are upgraded to the current container image one at a time, from etcd 3.4 to 3.5", async t => {
     const network = await Network.open(3, { isolated: true })
     t.teardown(() => network.close())
     const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']

@@ -10,7 +10,7 @@ import {
 
 const build = (options?: FakeBuild): string => fakeNodeBuild(t, options)
 
-void t.test('a Node.js build is selected by its directory or executable, and determines the platform', async t => {
+void t.test("packaging accepts a Node.js build by its directory or executable, and detects the build's platform", async t => {
   const folder = build()
   const executable = path.join(folder, 'bin/node')
   const expected = { platform: `linux-${other}`, version: '22.1.0', executable, license: path.join(folder, 'LICENSE') }
@@ -18,7 +18,7 @@ void t.test('a Node.js build is selected by its directory or executable, and det
   t.strictSame(selectNodes([executable]), [expected])
 })
 
-void t.test('a Node.js build that cannot be shipped is rejected', async t => {
+void t.test('packaging rejects a Node.js build that is too old, needs extra libraries, lacks a license or is missing', async t => {
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
     [[build({ libraries: ['libnode.so.115', 'libc.so.6', 'libuv.so.1'] })], /it needs libnode\.so\.115, libuv\.so\.1:/],
     [[build({ text: 'node.js/v20.9.0' })], /is Node\.js 20\.9\.0, and muster needs 20\.19\.0/],
@@ -32,7 +32,7 @@ void t.test('a Node.js build that cannot be shipped is rejected', async t => {
   for (const [locations, message] of cases) t.throws(() => selectNodes(locations, [`linux-${other}`]), message)
 })
 
-void t.test('a Node.js build gets a warning from the day after its end of life', async t => {
+void t.test('packaging warns about a Node.js version from the day after its end of life', async t => {
   for (const [version, lastDay] of [
     ['20.20.2', '2026-04-30'],
     ['21.7.3', '2024-06-01'],

@@ -24,7 +24,7 @@ const probe = `while sleep 0.2; do
   curl -sf -m 10 -o /dev/null -H 'Host: shop' http://10.0.0.4/ || echo "$(date +%T) HAProxy"
 done >> /root/failures`
 
-t.test('the chapter "Deploy to production" works as documented', async t => {
+t.test('the steps in the documentation chapter "Deploy to production" work on fresh machines', async t => {
   const fleet = await Promise.all((await bootMachines(t, ['server1', 'server2', 'server3', 'client1'])).map(prepare))
   const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)

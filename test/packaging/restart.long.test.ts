@@ -104,7 +104,7 @@ t.test('a packaged client agent handles restarts, stops, upgrades and downgrades
   const session = await startApplication(machine)
   const status = (): Promise<string> => machine.get(`muster members -http-addr=${server}:8500 | grep ^client`)
 
-  await t.test("a client agent's services stay in DNS during an upgrade from a release without SIGUSR2", async t => {
+  await t.test("a client agent's services stay in DNS during an upgrade from a release without restart by SIGUSR2", async t => {
     await assertNoGap(t, machine, session, install('current'))
   })
 
@@ -145,12 +145,12 @@ t.test('the Ansible role upgrades and reconfigures a client agent while its serv
   t.match(log, /stopping for a restart/)
 })
 
-t.test('the package upgrades a server from a release without SIGUSR2', async t => {
+t.test('the Debian package upgrades a server from a release that does not support restart by SIGUSR2', async t => {
   const settings = { data_dir: '/var/lib/muster', bind_addr: '127.0.0.1', server: true, bootstrap_expect: 1 }
   const machine = await bootWithPreviousRelease(t, settings)
   await machine.get('muster ready -wait=60s && muster kv put greeting hello')
 
-  await t.test('an upgrade stops a server without SIGUSR2 support gracefully', async t => {
+  await t.test('a package upgrade uses SIGTERM to gracefully stop a server that does not support restart by SIGUSR2', async t => {
     const log = await restartWith(machine, install('current'))
     t.match(log, /signal=SIGTERM[^]*agent: stopped/)
     t.match(await restartWith(machine, install('current')), /stopping for a restart/, 'the next upgrade uses SIGUSR2')

@@ -27,7 +27,7 @@ async function forceFullSync(agent: AgentProcess, token: string): Promise<void> 
   await until('the node was compared', () => compared() > before)
 }
 
-t.test('with default-deny ACLs the agent logs the missing rules, and acl bootstrap grants them', async t => {
+t.test('with default-deny ACLs the agent logs the rules that its tokens lack, and muster acl bootstrap grants them', async t => {
   const agent = await startAgent(t, { conf: { 'acl.json': denying, 'web.json': web }, flags: ['-log-level=debug'] })
   const listing = await agent.api('/v1/agent/services')
   t.equal(listing.status, 200)

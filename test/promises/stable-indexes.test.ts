@@ -31,7 +31,7 @@ t.test('a check that flaps below failures_before_critical does not change its Mo
   t.equal((await check())?.ModifyIndex, settled.ModifyIndex)
 })
 
-t.test('check output that changes on every run does not raise the index, but the agent shows the latest', async t => {
+t.test('check output that changes on every run does not raise the catalog index, but the agent API shows the latest', async t => {
   const agent = await startAgent(t, {
     flags: ['-enable-local-script-checks'],
     conf: { 'web.json': { service: { name: 'web', port: 80, check: { args: ['date', '+%s.%N'], interval: '1s' } } } },

@@ -101,7 +101,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(await store.commit(always(remove('absent'), put('x'))), { ok: true, revision: start + 1 })
   },
 
-  'conditions are evaluated against the state before the transaction': async (t, store) => {
+  "a transaction's conditions are evaluated against the state before it": async (t, store) => {
     const { revision: made } = await store.commit(always(put('k', '1')))
     const attempt = async (...when: Transaction['when']): Promise<boolean> =>
       (await store.commit({ when, then: [] })).ok
@@ -152,7 +152,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(Buffer.from((await store.load()).entries.find(({ key }) => key === 'k1')?.value ?? []).toString(), '99')
   },
 
-  'a range condition holds until a key in the range is put': async (t, store) => {
+  'a condition that a key range is unchanged holds until a key in it is put': async (t, store) => {
     const { revision: since } = await store.commit(always(put('b/1'), put('b/2')))
     const quiet = async (from: string, to: string, after = since): Promise<boolean> =>
       (await store.commit({ when: [{ test: 'range-unmodified', from, to, since: after }], then: [] })).ok
@@ -355,7 +355,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(values, ['c'])
   },
 
-  'a watch older than the retained history receives the difference': async (t, store) => {
+  'a watch older than the retained history receives the net changes': async (t, store) => {
     const keys = Array.from({ length: 300 }, (_, i) => `k/${i}`)
     await Promise.all(keys.map(key => store.commit(always(put(key, 'old')))))
     const follower = new Follower(await store.load())

@@ -40,7 +40,7 @@ const summarize = (batches: readonly ChangeBatch[]): string[] =>
     changes.map(change => (change.kind === 'put' ? `+${change.entry.key}` : `-${change.key}`)),
   )
 
-void t.test('a late watcher gets a replay from the history, or one difference if the history is too short', t => {
+void t.test('a watch from a past revision replays the history, or gets one combined diff if the history is too short', t => {
   for (const limits of [
     { changes: 3, bytes: 1e6, deletions: 100 },
     { changes: 100, bytes: 2, deletions: 100 },
@@ -75,7 +75,7 @@ void t.test('a late watcher gets a replay from the history, or one difference if
   t.end()
 })
 
-void t.test('a watch from before discarded deletions is rejected, unless it starts at the empty store', t => {
+void t.test('a watch from a revision whose later deletions were compacted is rejected, unless the store was empty then', t => {
   const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 2 })
   for (const key of ['a', 'b', 'c']) put(key)
   for (const key of ['a', 'b', 'c']) remove(key)
@@ -101,7 +101,7 @@ void t.test('a watch from before discarded deletions is rejected, unless it star
   t.end()
 })
 
-void t.test('a key that was deleted and put again is not reported to a late watcher as deleted', t => {
+void t.test('a key that was deleted and put again is not reported as deleted to a watch from an earlier revision', t => {
   const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 10 })
   put('a')
   remove('a')

@@ -26,7 +26,7 @@ async function resultOf(t: Test, code: string): Promise<Result | undefined> {
   return result
 }
 
-void t.test('the runner counts tests without subtests, and reports title, diff and location', async t => {
+void t.test('the test runner counts only leaf tests, and reports the title, diff and location of a failure', async t => {
   const result = await resultOf(
     t,
     `t.test('outer', async t => {
@@ -37,12 +37,12 @@ void t.test('the runner counts tests without subtests, and reports title, diff a
   t.match(result, { passed: 1, failed: 1, errors: [/^outer > compares > [^]*lineNumber: 4[^]*-2\n +\+1/] })
 })
 
-void t.test('a carriage return in a comment does not hide a failure', async t => {
+void t.test('a carriage return in a TAP comment does not hide a test failure', async t => {
   const result = await resultOf(t, String.raw`t.test('fails', async t => { t.comment('a\rb'); t.fail() })`)
   t.match(result, { passed: 0, failed: 1 })
 })
 
-void t.test('a file fails if it runs no tests or crashes after they passed', async t => {
+void t.test('a test file fails if it runs no tests or crashes after they passed', async t => {
   t.match(await resultOf(t, ''), { errors: [/ran no tests/] })
   const crash = `await t.test('passes', async t => { t.pass() }); process.kill(process.pid, 'SIGKILL')`
   t.match((await resultOf(t, crash))?.errors.join(), /signal SIGKILL/)

@@ -44,7 +44,7 @@ const register = (served: Served, node: string, more: object = {}): Promise<unkn
 const agentNode = { Check: { CheckID: 'serfHealth', Name: 'Serf Health Status', Status: 'passing' } }
 const names = (catalog: Catalog): readonly string[] => [...catalog.nodes.all()].map(({ node }) => node).sort()
 
-void t.test('the mirror copies nodes and keys, replicates their changes and leaves local data alone', async t => {
+void t.test('mirroring Consul copies its nodes and keys, replicates their changes and leaves local data alone', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   await register(source, 'agent-1', { ...agentNode, Service: { Service: 'web', Port: 80, Tags: ['a'] } })
   await register(source, 'ext', {
@@ -78,7 +78,7 @@ void t.test('the mirror copies nodes and keys, replicates their changes and leav
   t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'keys that never were there are not deleted')
 })
 
-void t.test('writes and locks on mirrored keys and nodes are rejected with 409', async t => {
+void t.test('writes and locks on keys and nodes that are mirrored from Consul are rejected with 409', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   await register(source, 'ext', { Service: { Service: 'db' } })
   await source.put('/v1/kv/app/a', 'one')
@@ -115,7 +115,7 @@ void t.test('writes and locks on mirrored keys and nodes are rejected with 409',
   t.equal((await target.get('/v1/kv/app/a?raw')).body, 'one')
 })
 
-void t.test('a muster agent takes over its mirrored node, and external nodes remain when mirroring stops', async t => {
+void t.test('a joining agent takes over its node mirrored from Consul, and external nodes remain when mirroring stops', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
   const { catalog } = target
   for (const node of ['agent-1', 'agent-2']) await register(source, node, agentNode)
@@ -142,7 +142,7 @@ void t.test('a muster agent takes over its mirrored node, and external nodes rem
   t.match(await register(target, 'ext'), { status: 200 })
 })
 
-void t.test('keys from a previous mirror are not deleted when a new source lacks them', async t => {
+void t.test('keys mirrored from one Consul cluster are not deleted when mirroring switches to a cluster without them', async t => {
   const [first, second, target] = await Promise.all([serve(t), serve(t), serve(t)])
   const { catalog } = target
   for (const source of [first, second]) await register(source, 'ext')
@@ -158,7 +158,7 @@ void t.test('keys from a previous mirror are not deleted when a new source lacks
   t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
 })
 
-void t.test('mirrored nodes remain while the source is unreachable or lists no nodes', async t => {
+void t.test('nodes mirrored from Consul remain while Consul is unreachable or lists no nodes', async t => {
   const [source, target, empty] = await Promise.all([serve(t), serve(t), serve(t)])
   await register(source, 'ext')
   const { events, end } = mirror(t, source, target)
@@ -171,7 +171,7 @@ void t.test('mirrored nodes remain while the source is unreachable or lists no n
   t.strictSame(names(target.catalog), ['ext'])
 })
 
-void t.test('the mirror retains objects that its token can no longer read, but removes deleted ones', async t => {
+void t.test('mirroring Consul retains objects that the ACL token can no longer read, but removes deleted objects', async t => {
   const [source, target] = await Promise.all([serveAcl(t), serve(t)])
   const { catalog } = target
   const register = (Node: string, Service: string): Promise<unknown> =>

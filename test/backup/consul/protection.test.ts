@@ -85,7 +85,7 @@ const isEmpty = ({ catalog }: Served): boolean =>
   catalog.kv.get('db/password') === undefined && catalog.nodes.find('ext') === undefined
 
 for (const [why, open] of Object.entries(openDestinations))
-  t.test(`ACL-protected data is mirrored or imported only with an opt-in if ${why}`, async t => {
+  t.test(`mirroring or importing Consul's ACL-protected data needs an opt-in if, in the target, ${why}`, async t => {
     const [source, mirrored, imported] = await Promise.all([filled(cluster(t)), open(t), open(t)])
     const rejected = mirror(t, source, mirrored)
     await rejected.reports('refused')
@@ -109,14 +109,14 @@ for (const [why, open] of Object.entries(openDestinations))
 
 const denySecrets = 'key_prefix "db/" { policy = "deny" }'
 const equalPairs: Readonly<Record<string, (t: Test) => readonly [Promise<ServedAcl>, Promise<Served>]>> = {
-  'both deny': t => [cluster(t), cluster(t)],
-  'both publish the catalog': t => [cluster(t, catalogRules), cluster(t, catalogRules)],
-  'the source publishes everything': t => [cluster(t, '', allowByDefault), serve(t)],
-  'both deny the same keys': t => [cluster(t, denySecrets, allowByDefault), cluster(t, denySecrets, allowByDefault)],
+  'both clusters deny by default': t => [cluster(t), cluster(t)],
+  'both clusters have a public catalog': t => [cluster(t, catalogRules), cluster(t, catalogRules)],
+  'all data in the source is public': t => [cluster(t, '', allowByDefault), serve(t)],
+  'both clusters deny the same keys': t => [cluster(t, denySecrets, allowByDefault), cluster(t, denySecrets, allowByDefault)],
 }
 
 for (const [why, open] of Object.entries(equalPairs))
-  t.test(`data is mirrored and imported without an opt-in if ${why}`, async t => {
+  t.test(`Consul data is mirrored and imported without -allow-unprotected if ${why}`, async t => {
     const [starting, opening] = open(t)
     const [source, target] = await Promise.all([filled(starting), opening])
     t.match(await importInto(target, source), { code: 0, out: /keys: 1 added/ })
@@ -126,7 +126,7 @@ for (const [why, open] of Object.entries(equalPairs))
     t.equal(problem(), undefined)
   })
 
-t.test('an import checks for exposed data with the anonymous token that it is about to import', async t => {
+t.test('an import from Consul uses the imported anonymous token to check whether protected data would become public', async t => {
   const [denying, allowing] = await Promise.all([filled(cluster(t)), filled(cluster(t, denySecrets, allowByDefault))])
   const rules = ['key', 'node', 'service'].map(kind => `${kind}_prefix "" { policy = "deny" }`).join('\n')
   const target = await cluster(t, rules, allowByDefault)
@@ -136,7 +136,7 @@ t.test('an import checks for exposed data with the anonymous token that it is ab
   t.equal((await fresh.get('/v1/kv/db/password')).status, 403)
 })
 
-t.test('a mirror waits until ACLs are bootstrapped, and considers the default token', async t => {
+t.test('protected Consul data is not mirrored before ACLs are bootstrapped, or if the default token can read it', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), serveAcl(t, denyByDefault, false)])
   const { reports, copied, problem, stop } = mirror(t, source, target)
   await reports('refused')
@@ -150,7 +150,7 @@ t.test('a mirror waits until ACLs are bootstrapped, and considers the default to
   await mirror(t, source, await cluster(t), {}, master).reports('refused')
 })
 
-t.test('a mirror that already copied protected data continues, and reports that it is unprotected', async t => {
+t.test('a Consul mirror that already copied ACL-protected data to a cluster without ACLs continues, with a warning', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), serve(t)])
   const kvPrefixes = ['db/']
   const earlier = mirror(t, source, target, { allowUnprotected: true, kvPrefixes })
@@ -166,7 +166,7 @@ t.test('a mirror that already copied protected data continues, and reports that 
   t.strictSame(target.catalog.mirror.get()?.prefixes, kvPrefixes, 'more prefixes make a new mirror')
 })
 
-t.test('a running mirror reports a problem when its data becomes readable without a token', async t => {
+t.test('a running Consul mirror reports a problem when the copied data becomes readable without a token', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), cluster(t)])
   const { copied, reports } = mirror(t, source, target)
   await copied()
@@ -178,7 +178,7 @@ t.test('a running mirror reports a problem when its data becomes readable withou
   await reports(undefined)
 })
 
-t.test('adding a token to a mirror of public data does not start copying protected keys', async t => {
+t.test('giving a Consul mirror a token does not make it copy protected keys to a cluster without ACLs', async t => {
   const [source, target] = await Promise.all([filled(cluster(t, catalogRules)), serve(t)])
   const anonymous = mirror(t, source, target, { token: '' })
   await until('the node is copied', () => !isEmpty(target))
@@ -187,13 +187,13 @@ t.test('adding a token to a mirror of public data does not start copying protect
   t.equal(target.catalog.kv.get('db/password'), undefined)
 })
 
-t.test('an open cluster does not mirror a source that protects keys, even if it has none yet', async t => {
+t.test('a cluster without ACLs does not mirror a Consul whose ACLs protect keys, even if no key exists yet', async t => {
   const [source, target] = await Promise.all([filled(cluster(t, catalogRules), ''), serve(t)])
   await mirror(t, source, target).reports('refused')
   t.ok(isEmpty(target))
 })
 
-t.test('a Consul snapshot with ACLs is restored into an open cluster only with -allow-unprotected', async t => {
+t.test('restoring an ACL-protected Consul snapshot needs -allow-unprotected if its data would become public', async t => {
   const restore = (target: Served, name: string, ...flags: string[]) => {
     const file = fs.realpathSync(`test/fixtures/snapshots/consul-1.10-${name}.snap`)
     return commandLine(['snapshot', 'restore', `-http-addr=${addressOf(target)}`, `-token=${master}`, ...flags, file])

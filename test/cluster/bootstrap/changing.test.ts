@@ -50,7 +50,7 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   t.equal(health.servers.filter(({ leader }) => leader).length, 1)
 })
 
-t.test('a join tries every address of a host name, names each failure, and stops at the retry limit', async t => {
+t.test('a join tries every address of a host name, reports each failure, and stops at the retry limit', async t => {
   const servers = new TestServers(t)
   const one = await (await servers.make({ expect: 0 })).start()
   const nobody = await loopbackAddress()

@@ -186,7 +186,7 @@ t.test('damaged etcd data fails the start if no other server has a copy', async 
   t.ok(one.etcd.hasData, 'what may be saved yet is not moved aside')
 })
 
-t.test('raft/peers.json: the last of three servers recovers the cluster, and a lost server rejoins', async t => {
+t.test('raft/peers.json lets the only survivor of three servers recover the cluster, and a lost server rejoins', async t => {
   const world = new MemoryServers()
   const [one, , all] = await pair(world)
   for (const server of all) await server.kill()
@@ -231,7 +231,7 @@ t.test('raft/peers.json: of two survivors, the one with the longer Raft log reco
   )
 })
 
-t.test('raft/peers.json fails the start if it omits this server, and is deleted if there is no data', async t => {
+t.test('startup fails if raft/peers.json omits this server; with no data to recover, the file is deleted', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 })
   writeSurvivors(one, '["10.0.9.9:8300"]')
@@ -248,7 +248,7 @@ t.test('raft/peers.json fails the start if it omits this server, and is deleted 
   t.strictSame(one.starts, ['bootstrap'])
 })
 
-t.test('a server announces its new address before etcd starts, and all servers can move at once', async t => {
+t.test('a server announces its new address before etcd starts, and all servers can change addresses at once', async t => {
   const world = new MemoryServers()
   const [, last, all] = await pair(world)
   await last.stop()
@@ -266,7 +266,7 @@ t.test('a server announces its new address before etcd starts, and all servers c
   await world.waitForCluster(all)
 })
 
-t.test('a single-server catalog is imported once into the cluster that its server bootstraps', async t => {
+t.test('a server that has run as a single server bootstraps the new cluster and imports its own catalog once', async t => {
   const world = new MemoryServers()
   let attempts = 0
   let done = 0
@@ -293,7 +293,7 @@ t.test('a single-server catalog is imported once into the cluster that its serve
   t.equal(warned(two, 'failed to join or maintain'), 1)
 })
 
-t.test('the servers form exactly one cluster even if a write of servers.json fails on each', async t => {
+t.test('the servers form exactly one cluster even if each fails once to write its state file servers.json', async t => {
   const world = new MemoryServers()
   const all = [world.make().start(), world.make().start(), world.make().start()]
   await world.settle(all[0]?.formation.join(all.map(({ host }) => host)) ?? Promise.resolve(0))

@@ -34,7 +34,7 @@ void t.test('no server lists a Raft peer after its removal', async t => {
   for (const server of [follower, leader]) t.strictSame(await listed(world, server), expected(leader, follower))
 })
 
-void t.test('a leadership transfer to a peer that another server has just removed fails as unknown', async t => {
+void t.test('a leadership transfer to a peer that another server has just removed fails with CLUSTER_UNKNOWN_PEER', async t => {
   const [world, leader, follower, gone] = await calmCluster()
   await gone.kill()
   await world.settle(leader.formation.operator.removePeer({ id: gone.id }))

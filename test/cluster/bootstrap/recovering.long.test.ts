@@ -27,7 +27,7 @@ t.test('raft/peers.json lets the last of three servers continue as a single-memb
   t.equal(await one.get('k'), 'v')
   t.equal(fs.existsSync(file), false, 'the file is deleted')
 
-  t.test('a lost server that restarts after the recovery rejoins the cluster', async t => {
+  t.test('a lost server that restarts after a raft/peers.json recovery rejoins the cluster', async t => {
     await one.put('k', 'w')
     await three.start()
     await servers.waitForCluster([one, three])
@@ -115,7 +115,7 @@ t.test('the cluster survives when all servers change their addresses at once', a
   })
 })
 
-t.test('the server with a single-server catalog bootstraps the cluster and imports that catalog once', async t => {
+t.test('a server that has run as a single server bootstraps the new cluster and imports its own catalog once', async t => {
   const servers = new TestServers(t)
   let failures = 1
   let done = 0

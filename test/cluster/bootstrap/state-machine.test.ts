@@ -192,7 +192,7 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
   [states.closed, { type: 'close' }, 'closed: settle'],
 ]
 
-t.test('each formation phase handles each event with the expected next phase and actions', async t => {
+t.test('in each phase, the cluster formation state machine maps each event to the expected phase and actions', async t => {
   for (const [state, event, expected] of rows)
     t.equal(describeTransition(state, event), expected, `${state.phase}, ${event.type}`)
   const named = new Set(rows.map(([{ phase }]) => phase))
@@ -203,7 +203,7 @@ t.test('each formation phase handles each event with the expected next phase and
   )
 })
 
-t.test('formation actions carry the expected tokens, delays, record changes and errors', async t => {
+t.test('actions of the cluster formation state machine carry the right arguments, such as delays and errors', async t => {
   const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
   t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
   t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', through: 'b', token: 't2' })), [
@@ -250,7 +250,7 @@ t.test('formation actions carry the expected tokens, delays, record changes and 
     t.match(steps(next(state, { type: 'failed', job: 'search', error })), [{ do: 'log-failure', phase }])
 })
 
-t.test('a leave before becoming a voter aborts the running job, then releases the Raft membership', async t => {
+t.test('a server that leaves before it is a voter aborts its current startup task, then gives up its Raft membership', async t => {
   const jobsByPhase: Readonly<Partial<Record<FormationPhase, readonly JobName[]>>> = {
     'starting': ['read-disk'],
     'recovering': ['recover'],
@@ -285,7 +285,7 @@ t.test('a leave before becoming a voter aborts the running job, then releases th
     t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
 })
 
-t.test('a close in any formation phase stops etcd, after the running job has finished', async t => {
+t.test('closing a server in any phase of cluster formation stops etcd once the running task has finished', async t => {
   for (const state of Object.values<FormationPhaseState>(states)) {
     if (state.phase === 'closing' || state.phase === 'closed') continue
     const after = next(state, { type: 'close' })
@@ -347,7 +347,7 @@ function simulate(choices: readonly number[]): Simulation {
 
 const idlePhases: readonly FormationPhase[] = ['left', 'halted', 'closed']
 
-t.test('for any sequence of events, formation always has a job running until it reaches a final phase', async () => {
+t.test('for any sequence of events, the cluster formation state machine has a task running until a final phase', async () => {
   fc.assert(
     fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {
       const { state, inFlight, phases, settledCalls } = simulate(choices)
@@ -362,7 +362,7 @@ t.test('for any sequence of events, formation always has a job running until it 
   )
 })
 
-t.test('late job outcomes do not change the formation phases left and closed', async () => {
+t.test('once a server has left or closed, late task results do not change its cluster formation state', async () => {
   const late = fc.constantFrom<FormationEvent>(...(Object.keys(outcomes) as JobName[]).flatMap(outcomesOf))
   fc.assert(
     fc.property(late, event => {
@@ -378,7 +378,7 @@ t.test('late job outcomes do not change the formation phases left and closed', a
   )
 })
 
-t.test('every formation phase is reachable, and a server is reported as a member only while it is a voter', async t => {
+t.test('every phase of cluster formation is reachable, and a server is reported as a member only while it is a voter', async t => {
   const reached = new Set<FormationPhase>()
   fc.assert(
     fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {

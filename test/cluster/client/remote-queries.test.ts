@@ -49,7 +49,7 @@ void t.test('the last result of a prepared query is served while no server respo
 })
 
 void t.test(
-  'a client agent learns that a DNS name is the parent of a prepared query that its token can use',
+  'a client agent recognizes the DNS name prod as the parent of prepared query web.prod, if its token can use it',
   async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))

@@ -157,7 +157,7 @@ for (const [downPolicy, firstWait, isAllowed] of [
   })
 }
 
-void t.test('a token in use is refreshed before it expires', async t => {
+void t.test('a client agent refreshes a cached ACL token that is in use before the cache entry expires', async t => {
   const { clock, server, resolver, calls } = setUp({ downPolicy: 'deny' })
   await resolver.of('x')
   server.delay = 2000
@@ -169,7 +169,7 @@ void t.test('a token in use is refreshed before it expires', async t => {
 })
 
 void t.test(
-  'while the servers are down, an expired cached token is returned synchronously, even as time advances',
+  'while the servers are down, an ACL token past its cache TTL is returned from the cache synchronously',
   async t => {
     let now = 0
     const clock = { now: () => now, monotonic: () => ++now, after: () => ({ cancel: () => undefined }) }

@@ -80,7 +80,7 @@ async function agents(t: Test, names: readonly string[], off: readonly string[] 
   return all
 }
 
-void t.test('agents measure round-trip times to each other and report their coordinates', async t => {
+void t.test('agents measure round-trip times to each other and report their network coordinates', async t => {
   const all = await agents(t, ['a', 'b', 'c', 'd'], ['d'])
   const [a, , , d] = all
   for (const { name, coordinates } of all.slice(0, 3))
@@ -91,13 +91,13 @@ void t.test('agents measure round-trip times to each other and report their coor
   t.strictSame(d?.sent, [])
 })
 
-void t.test('an agent without peers reports the initial coordinate', async t => {
+void t.test('an agent without peers reports the initial network coordinate', async t => {
   const [alone] = await agents(t, ['a'])
   await until('it reports', () => alone?.sent.length === 1)
   t.strictSame(alone?.sent, [{ node: 'a', coordinate: startCoordinate }])
 })
 
-void t.test('a server writes coordinate updates in batches, and drops those above the limit', async t => {
+void t.test('a server writes network coordinate updates in batches, and drops updates above the batch limit', async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore(), clock: systemClock })
   const log = new RecordingLog()
@@ -166,7 +166,7 @@ void t.test('a server writes coordinate updates in batches, and drops those abov
   }
 })
 
-void t.test('an agent measures a few neighbors repeatedly, and rotates through all members over time', t => {
+void t.test('an agent measures round-trip times to a few neighbors repeatedly, and rotates through all members over time', t => {
   const lost: string[] = []
   const candidates = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}` }))
   const neighbours = new Neighbors({
@@ -187,7 +187,7 @@ void t.test('an agent measures a few neighbors repeatedly, and rotates through a
   t.end()
 })
 
-void t.test('a coordinate is reported again only if it changed by more than measurement noise', t => {
+void t.test('a network coordinate is reported again only if it changed by more than measurement noise', t => {
   const at = (x: number, more = {}) => ({
     ...startCoordinate,
     vec: startCoordinate.vec.map((one, i) => (i === 0 ? x : one)),

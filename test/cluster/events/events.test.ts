@@ -214,7 +214,7 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
   t.strictSame(requestedRevisions, [undefined, 100, 105, 90, 106, 106, 107])
 })
 
-void t.test("an agent retains the newest 256 events, and a list's index is derived from its last event", async t => {
+void t.test('an agent retains the newest 256 user events, and derives the index of the event list from the last event', async t => {
   let fire: (event: UserEvent) => void = () => undefined
   const clock = new FakeClock()
   const internal: string[] = []

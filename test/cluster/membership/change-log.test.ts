@@ -28,7 +28,7 @@ for (const [old, now, reason] of [
   ['left', undefined, /left long ago/],
   ['failed', undefined, /reconnect_timeout/],
 ] as const) {
-  void t.test(`a member's change from ${old ?? 'unknown'} to ${now ?? 'forgotten'} is reported with its reason`, t => {
+  void t.test(`a member's status change from ${old ?? 'unknown'} to ${now ?? 'forgotten'} is reported with its reason`, t => {
     const list = (status: MemberStatus | undefined): readonly Member[] => [
       member('n1'),
       ...(status === undefined ? [] : [member('n2', status)]),
@@ -59,7 +59,7 @@ void t.test('a leader change is reported with the node name and a reason', t => 
   t.end()
 })
 
-void t.test('each member change is logged on one line, and a burst of changes is capped', async t => {
+void t.test("each change of a member's status is logged on one line, and a burst of such lines is capped", async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const catalog = await Catalog.open({ store, clock })

@@ -10,7 +10,7 @@ const [s1, s2, s3] = [1, 2, 3].map(n => serverInfo(`s${n}`, String(n), { address
   ReturnType<typeof serverInfo>,
 ]
 
-void t.test('the Raft leader runs the leader tasks, or the live server with the lowest ID if its agent is down', async t => {
+void t.test('the Raft leader runs the leader tasks; if its agent is down, the live server with the lowest ID does', async t => {
   const { catalog } = await openCatalog(t)
   const mark = {} as LeaseMark
   for (const [leader, living, self, expected] of [

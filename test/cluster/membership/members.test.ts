@@ -209,7 +209,7 @@ void t.test('a heartbeat from a new address updates the member and its catalog n
   t.equal(server.membership.members()[0]?.address, '127.0.0.10')
 })
 
-void t.test("a node name in use is rejected until its owner's lease expires, and can then be taken over", async t => {
+void t.test("a node name in use is rejected until its owner's liveness lease expires, and can then be taken over", async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, clock, membership } = server
   const owner = client(server, 'web', 'c')
@@ -252,7 +252,7 @@ void t.test('a hundred agents that vanish at once are marked as failed in batche
   t.ok(catalog.revision - before <= 100 + 10, `${catalog.revision - before} revisions`)
 })
 
-void t.test('members of a large cluster get longer leases', async t => {
+void t.test('members of a large cluster get liveness leases with a longer TTL', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const infos = Array.from({ length: 260 }, (_, i) => agentInfo(`c${i}`, String(i + 1000)))
   const beat = (info = agentInfo('', '')) => server.calls.call(method.heartbeat, heartbeatOf(info))
@@ -283,7 +283,7 @@ void t.test(
   },
 )
 
-void t.test('a heartbeat with changed data is written, even after heartbeats that had nothing to write', async t => {
+void t.test('a heartbeat with a new address or tags updates the catalog, even after a run of unchanged heartbeats', async t => {
   const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
   const usual = heartbeatOf(agentInfo('c1', 'c'))
   const settle = async (): Promise<void> => {
@@ -303,7 +303,7 @@ void t.test('a heartbeat with changed data is written, even after heartbeats tha
   }
 })
 
-void t.test('a new leader waits one lease period before it marks members as failed', async t => {
+void t.test('a new leader waits one liveness lease TTL before it marks members as failed', async t => {
   const first = await startServer(t, serverInfo('s1', 'a'))
   const c1 = client(first, 'c1', 'c')
   await c1.beat()

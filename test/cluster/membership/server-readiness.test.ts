@@ -84,7 +84,7 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
   t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
 })
 
-t.test('the quorum is probed once a second, with at most one probe in flight', async t => {
+t.test('a server checks once a second whether it has a quorum, with at most one check in flight', async t => {
   const clock = new FakeClock()
   const probes: ((succeeds: boolean) => void)[] = []
   const quorum = new QuorumMonitor({

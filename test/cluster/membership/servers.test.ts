@@ -148,7 +148,7 @@ void t.test('a server that leaves rejects member RPCs, is removed from the catal
   t.equal(s2.membership.isTaskLeader, true)
 })
 
-void t.test('with a shared etcd, a join succeeds only for addresses of existing members', async t => {
+void t.test('when servers share an external etcd, a join succeeds only for addresses of existing members', async t => {
   const { s1, s2, network } = await twoServers(t)
   t.equal(await s1.membership.join(['127.0.0.1', '127.0.0.2:8301'], false), 2)
   // This agent belongs to a server of another cluster.

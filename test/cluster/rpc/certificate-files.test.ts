@@ -102,7 +102,7 @@ async function callAs(
   }
 }
 
-void t.test('a peer counts as a server only if its certificate has the server name', async t => {
+void t.test('a peer counts as a server only if its certificate is for server.<datacenter>.consul', async t => {
   const { lan, wan, log } = await listen(t, agent(t, server))
   t.equal(await callAs(agent(t, server), lan), 'server')
   t.equal(await callAs(agent(t, { name: 'client.dc1.consul' }), lan), 'client')
@@ -115,7 +115,7 @@ void t.test('a peer counts as a server only if its certificate has the server na
   t.equal(await callAs(agent(t, { name: 'any', hostname: false }), lan), 'client', 'it is the called agent that judges')
 })
 
-void t.test('with hostname verification, an RPC for a server requires a server certificate', async t => {
+void t.test('with hostname verification, an RPC meant for a server is sent only to a peer with a server certificate', async t => {
   const { lan } = await listen(t, agent(t, { name: 'client.dc1.consul' }))
   t.match(await callAs(agent(t, server), lan), /its certificate is not for server.dc1.consul/)
   t.equal(await callAs(agent(t, server), lan, 'agents'), 'server')

@@ -42,7 +42,7 @@ async function silentServer(t: Test) {
   }
 }
 
-void t.test('a silent peer is pinged less often the longer a request waits, and at once after a timeout', async t => {
+void t.test('a silent RPC peer is pinged less often the longer a request waits, and at once after a timeout', async t => {
   const { address, clock, client, pingsWithin } = await silentServer(t)
   const given = new AbortController()
   const held = failure(client.request(address, { method: 'GET', target: '/v1/held' }, given.signal))
@@ -60,7 +60,7 @@ void t.test('a silent peer is pinged less often the longer a request waits, and 
   await held
 })
 
-void t.test('a continuous long poll pings its peer at the lowest rate from the start', async t => {
+void t.test('during a continuously repeated long poll, the RPC peer is pinged at the lowest rate from the start', async t => {
   const { address, clock, client, pingsWithin } = await silentServer(t)
   const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isContinuous: true }))
   await until('the call is sent', () => clock.pending === 2)

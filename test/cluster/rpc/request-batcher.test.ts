@@ -124,7 +124,7 @@ void t.test(
   },
 )
 
-void t.test('a slow read does not delay the other reads in its batch', async t => {
+void t.test('a slow read does not delay the other reads that are forwarded to a server in the same batch', async t => {
   let release = (): void => undefined
   const { address } = await open(t, ({ target }) => {
     if (target !== '/v1/kv/slow') return textResponse(target)
@@ -142,7 +142,7 @@ void t.test('a slow read does not delay the other reads in its batch', async t =
 })
 
 void t.test(
-  'a read that is too large, unbatchable or fails is resent separately, and skips batching next time',
+  'a forwarded read that fails, is too large or cannot be batched is resent alone, and not batched next time',
   async t => {
     const seen: string[] = []
     const { address, alone } = await open(t, ({ target }) => {
@@ -183,7 +183,7 @@ void t.test('a batched read whose response is not valid HTTP is resent separatel
 })
 
 void t.test(
-  'when a batch connection breaks, complete responses are delivered and the rest may go elsewhere',
+  'when the connection of a forwarded batch breaks, complete responses are delivered and the rest get a 502',
   async t => {
     const { address, alone } = await open(t, ({ target }, { response }) => {
       if (target === '/v1/kv/whole') return textResponse('whole')
@@ -202,7 +202,7 @@ void t.test(
   },
 )
 
-void t.test('writes are batched with their method and body, unless they are large', async t => {
+void t.test('forwarded writes are batched with their method and body, unless they are large', async t => {
   const batches = new Set<http.ServerResponse>()
   const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
     batches.add(response)
@@ -258,7 +258,7 @@ void t.test('batched writes that no server has received may go to another server
   t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
 })
 
-void t.test('a server of an earlier release gets writes one by one', async t => {
+void t.test('writes are forwarded unbatched to a server of an earlier release', async t => {
   const seen: string[] = []
   const earlier = http.createServer(({ url = '' }, response) => {
     seen.push(url)
@@ -273,7 +273,7 @@ void t.test('a server of an earlier release gets writes one by one', async t => 
   t.strictSame(seen, ['/rpc/writes', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a'])
 })
 
-void t.test('a batch is canceled at the server once all its clients have disconnected', async t => {
+void t.test('a batch of forwarded requests is canceled at the server once all its HTTP clients have disconnected', async t => {
   const [come, closed]: [string[], string[]] = [[], []]
   const { address } = await open(t, ({ target }, { response }) => {
     come.push(target)
@@ -290,7 +290,7 @@ void t.test('a batch is canceled at the server once all its clients have disconn
   await until('the server has noticed', () => closed.length === 2)
 })
 
-void t.test('a stopping agent rejects a batch, so that its requests can go to another agent', async t => {
+void t.test('a stopping agent rejects a batch of forwarded requests, so that they can go to another agent', async t => {
   const { address, port, alone } = await open(t, () => textResponse('late'))
   await port.retire()
   const get = await openAgent(t, address)
@@ -298,7 +298,7 @@ void t.test('a stopping agent rejects a batch, so that its requests can go to an
   t.strictSame(alone, [])
 })
 
-void t.test('batch responses are parsed at any chunk size, and malformed batches are rejected', async t => {
+void t.test('responses to a batch of forwarded requests are parsed at any chunk size, and malformed batches are rejected', async t => {
   const parts = [
     encodePart(
       new Map([

@@ -90,7 +90,7 @@ void t.test('a client agent that poses as a server receives no RPC that is meant
   t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
 })
 
-void t.test('a certificate signed with a join key is never accepted as that of a server', async t => {
+void t.test('a certificate signed with the join key, which client agents hold, is never accepted as a server certificate', async t => {
   const { members } = readEncryptionKey(joinKey)
   const { privateKey } = generateKeyPairSync('ed25519')
   const now = Date.now()

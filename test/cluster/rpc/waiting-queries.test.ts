@@ -32,7 +32,7 @@ void t.test('many pending blocking queries do not delay other reads and writes',
   for (const method of ['GET', 'PUT']) t.equal((await sendRequest(port, '/v1/kv/a', { method })).body, 'at once')
 })
 
-void t.test('an interrupt fails the blocking queries at an address, and lets writes finish', async t => {
+void t.test("interrupting the RPC client's requests to a server fails its blocking queries, but lets writes finish", async t => {
   const server = testRpcServer()
   const held: http.ServerResponse[] = []
   server.serveApi((_request, response) => held.push(response))

@@ -46,7 +46,7 @@ async function federation(t: Test, secondary: Options = {}) {
   return { west, e1, e2, w1, startPrimary, stop }
 }
 
-void t.test('a replication token is enough to learn all servers of both datacenters', async t => {
+void t.test('an ACL replication token is enough for a WAN-joined server to discover all servers of both datacenters', async t => {
   const { west, e1, e2, w1 } = await federation(t)
   t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'))
   const w2 = await west.start('w2', { rules: true, token: () => secrets.replication })
@@ -54,7 +54,7 @@ void t.test('a replication token is enough to learn all servers of both datacent
     await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
 })
 
-void t.test('a secondary datacenter learns of a new primary server before the periodic exchange', async t => {
+void t.test('a secondary datacenter learns of a new server in the primary before the periodic exchange of server lists', async t => {
   const clock = new FakeClock()
   const { e1, e2, w1, startPrimary } = await federation(t, { clock })
   const e3 = await startPrimary('e3')

@@ -135,7 +135,7 @@ void t.test('a prepared query failover skips three silent servers that are not y
   t.equal(await result, 'dc3')
 })
 
-void t.test('a prepared query failover stays in a datacenter that has one working server', async t => {
+void t.test('a prepared query failover does not skip a datacenter in which only one server works', async t => {
   const { clock, failures, sent, dc2, query } = await federation(t)
   const run = await query(named)
   const [silent = '', leaderless = ''] = dc2
@@ -147,7 +147,7 @@ void t.test('a prepared query failover stays in a datacenter that has one workin
   t.equal(await result, 'dc2')
 })
 
-void t.test('only non-blocking reads are also sent to a second remote server while the first is silent', async t => {
+void t.test('when a server of another datacenter is silent, only non-blocking reads are also sent to a second server', async t => {
   const { e1, clock, failures, sent, dc2 } = await federation(t)
   const [silent = '', next] = dc2
   failures.set(silent, hang)

@@ -160,7 +160,7 @@ function spoil(bytes: Buffer, whole: string, spoilt: string): number {
   return count
 }
 
-void t.test('a record with a bad checksum is reported by key, and dropped if the drop-damaged file exists', async t => {
+void t.test('an LMDB record with a bad checksum is reported by key, and dropped if a file named drop-damaged exists', async t => {
   const directory = temporaryDirectory(t)
   await fill(directory)
   const file = join(directory, 'data.mdb')
@@ -237,7 +237,7 @@ async function writeFormat1Store(directory: string, records: number): Promise<vo
   await database.close()
 }
 
-void t.test('a migration from format 1 that was interrupted resumes', async t => {
+void t.test('an interrupted migration of an LMDB store from format 1 resumes', async t => {
   const directory = temporaryDirectory(t)
   await writeFormat1Store(directory, 3)
   const database = openRaw(directory)

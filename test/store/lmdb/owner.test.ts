@@ -10,7 +10,7 @@ const table = (overrides: Partial<ProcessTable>): ProcessTable => ({
   ...overrides,
 })
 
-void t.test('a directory lock is held only while the process that wrote it is still running', t => {
+void t.test('the LMDB directory lock is held only while the process that wrote it is still running', t => {
   const record: Owner = { pid: 20, token: 'x', boot: 'boot-1', started: '500' }
   const cases: [string, Owner, ProcessTable, boolean][] = [
     ['a living process', record, table({}), true],
@@ -29,7 +29,7 @@ void t.test('a directory lock is held only while the process that wrote it is st
   t.end()
 })
 
-void t.test('this process holds its own directory lock until it releases it', t => {
+void t.test('the process that creates an LMDB directory lock counts as its holder until it releases the lock', t => {
   const owner = createOwner(systemProcesses)
   t.equal(owner.pid, process.pid)
   t.equal(isHeld(owner, systemProcesses), true)
@@ -41,7 +41,7 @@ void t.test('this process holds its own directory lock until it releases it', t 
   t.end()
 })
 
-void t.test('an invalid owner record of a directory lock parses as undefined', t => {
+void t.test('an invalid owner record in the LMDB directory lock parses as undefined', t => {
   for (const text of ['', 'x', 'null', '[]', '{}', '{"pid":"1","token":"x"}', '{"pid":1}'])
     t.equal(parseOwner(text), undefined, text)
   t.end()

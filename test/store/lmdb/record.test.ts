@@ -65,7 +65,7 @@ void t.test('a truncated LMDB record decodes as undefined, and random bytes do n
   t.end()
 })
 
-void t.test('the stored revision round-trips, and a missing or short one decodes as undefined', t => {
+void t.test("the LMDB store's revision number round-trips, and a missing or truncated value decodes as undefined", t => {
   t.equal(decodeRevision(encodeRevision(revision(123_456_789_012_345))), 123_456_789_012_345)
   t.equal(decodeRevision(undefined), undefined)
   t.equal(decodeRevision(Buffer.alloc(5)), undefined)

@@ -67,7 +67,7 @@ async function runForOneMinute({
   return { removed: [...new Set(removed)], mayVote: autopilot.canPromote('three') }
 }
 
-t.test('autopilot removes a dead or departed server from Raft, but not one whose etcd still responds', async t => {
+t.test('autopilot removes a dead or departed server from Raft, but not a failed server whose etcd still responds', async t => {
   const cases: readonly (readonly [string, ThirdServer, readonly string[]])[] = [
     ['dead altogether', { status: 'failed', agent: false, etcd: false, voter: true }, ['three']],
     ['its agent is killed, its etcd goes on', { status: 'failed', agent: false, etcd: true, voter: true }, []],

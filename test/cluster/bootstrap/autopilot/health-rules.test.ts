@@ -40,7 +40,7 @@ t.test('failure tolerance is the number of healthy voters beyond the quorum', as
   t.strictSame([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
 })
 
-t.test('dead voters are removable only while a majority responds and minQuorum holds; learners always', async t => {
+t.test('autopilot can always remove a dead learner, but a dead voter only if a majority responds and minQuorum holds', async t => {
   const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): RemovalCandidate => ({
     id,
     voter: kind !== 'dead learner',

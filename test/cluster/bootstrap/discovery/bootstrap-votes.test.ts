@@ -30,7 +30,7 @@ const peerSnapshot = (
 const at = (self: string, record: BootstrapRecord = {}, hasCatalog = false): BootstrapState =>
   initialBootstrapState(self, Number(hasCatalog), record)
 
-t.test('a server chooses its next bootstrap action from its persisted vote and the reachable servers', async t => {
+t.test('a server decides whether to bootstrap the cluster from its persisted vote and the reachable servers', async t => {
   const withVote = { vote: { to: 'a', token: 't1' } }
   const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
     ['too few others', at('a'), peerSnapshot(['b']), []],
@@ -96,7 +96,7 @@ t.test('a server chooses its next bootstrap action from its persisted vote and t
   t.strictSame([votesNeeded(3, 3), votesNeeded(2, 5), votesNeeded(1, 1), votesNeeded(3, 2)], [3, 3, 1, 3])
 })
 
-t.test('a server gives its bootstrap vote to one candidate at a time, and stale votes do not count', async t => {
+t.test('in the election of who bootstraps the cluster, a server has one vote at a time, and stale votes do not count', async t => {
   const candidate = (id: string, hasCatalog = false): { id: string; hasCatalog: boolean } => ({ id, hasCatalog })
   const voted = handleVoteRequest(at('c'), candidate('a'), 't1')
   t.strictSame(voted.response, { granted: true })
@@ -310,7 +310,7 @@ t.test(
   },
 )
 
-t.test('no bootstrap vote counts twice, even if each server knows only some of the others', async () => {
+t.test("no server's vote on who bootstraps the cluster counts twice, even if the servers know only some of each other", async () => {
   class PartialKnowledge extends World {
     override known(): number {
       return 1

@@ -24,9 +24,9 @@ const warnings = ({ log }: MemoryServer) =>
 for (const [what, plans, expected] of [
   ['the only one with data', [{ records: 0 }, { records: 0 }, { records: 1 }], 's3'],
   ['the one with the most data', [{ records: 1 }, { records: 50 }, { records: 2 }], 's2'],
-  ['the lower ID of two with as much', [{}, { records: 5 }, { records: 5, expect: 0 }], 's2'],
-  ['one with data but no bootstrap_expect', [{ records: 0 }, {}, { records: 1, expect: 0 }], 's3'],
-  ['never an empty one without bootstrap_expect', [{ records: 0, expect: 0 }, {}, {}], 's2'],
+  ['the one with the lower ID if two tie on data', [{}, { records: 5 }, { records: 5, expect: 0 }], 's2'],
+  ['the one with data, even if it has no bootstrap_expect', [{ records: 0 }, {}, { records: 1, expect: 0 }], 's3'],
+  ['never a server with neither data nor bootstrap_expect', [{ records: 0, expect: 0 }, {}, {}], 's2'],
 ] as const)
   void t.test(`the server that bootstraps the cluster is ${what}`, async t => {
     const servers = await bootstrap(plans)
@@ -37,7 +37,7 @@ for (const [what, plans, expected] of [
   })
 
 void t.test(
-  'a new cluster continues from the highest single-server revision and logs catalogs it did not import',
+  'a cluster formed from single servers continues from their highest revision and logs unimported catalogs',
   async t => {
     const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
     t.equal(servers[2]?.etcd.firstRevision, 900)
@@ -46,7 +46,7 @@ void t.test(
   },
 )
 
-void t.test('a failed catalog import is reported after etcd has stopped, and leaves no etcd data', async t => {
+void t.test("a failed import of a single server's catalog at bootstrap stops etcd, deletes its data and is reported", async t => {
   const world = new MemoryServers()
   const reported: unknown[] = []
   const error = new Error('the disk is full')

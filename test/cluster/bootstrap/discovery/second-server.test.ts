@@ -23,7 +23,7 @@ function singleServer() {
   return { admitted, join }
 }
 
-t.test('a single server admits a second server only if its token has acl:write', async t => {
+t.test("a single-server cluster admits a second server only if the joining server's token has acl:write", async t => {
   const { admitted, join } = singleServer()
   await t.rejects(join('acl = "read" operator = "write" node_prefix "" { policy = "write" }'), { code: 'ACL_DENIED' })
   t.strictSame(admitted, [])

@@ -57,7 +57,7 @@ function requireTalk(caller: SecuredServer, called: SecuredServer): void {
 const three = (current: PeerSecurity, target: PeerSecurity): readonly SecuredServer[] =>
   ['a', 'b', 'c'].map(id => server(id, current, target))
 
-void t.test('the encryption rollout does nothing when all servers are already in their target state', async t => {
+void t.test('the rollout of Raft encryption does nothing when all servers already have the wanted settings', async t => {
   t.strictSame(run(three(inClear, inClear)), [])
   t.strictSame(run(three(by('k1'), by('k1'))), [])
 })
@@ -111,7 +111,7 @@ void t.test('a Raft key change waits while the agent of one server does not resp
   t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
 })
 
-void t.test('the encryption rollout waits for a restarted etcd to be healthy before it restarts the next', async t => {
+void t.test('the rollout of Raft encryption waits for a restarted etcd to be healthy before it restarts the next etcd', async t => {
   const servers = three(by('k1'), by('k1', ['k1', 'k2']))
   const [a, , c] = servers
   if (a === undefined || c === undefined) throw new Error('three servers')

@@ -34,7 +34,7 @@ for (const code of ['EROFS', 'EBUSY'])
     t.strictSame(server.starts, [])
   })
 
-void t.test('raft/peers.json does not recover the data of an interrupted bootstrap', async t => {
+void t.test('etcd data left by an interrupted bootstrap is not recovered by raft/peers.json; the bootstrap is repeated', async t => {
   const world = new MemoryServers()
   const server = world.make({ expect: 1 }).start()
   await world.until('etcd has data', () => server.etcd.hasData)

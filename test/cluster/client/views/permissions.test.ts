@@ -62,7 +62,7 @@ async function open() {
 
 const names = (catalog: CatalogReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
 
-void t.test('a catalog view is filtered by its token, and tokens with equal permissions share one view', async t => {
+void t.test("a client agent's cached catalog view is filtered by ACL token, and tokens with equal permissions share it", async t => {
   const { hub, views, fingerprintOf, close } = await open()
   t.teardown(close)
   const [one, two, other] = ['red1', 'red2', 'blue'].map(token =>
@@ -78,7 +78,7 @@ void t.test('a catalog view is filtered by its token, and tokens with equal perm
   t.equal(hub.size.views, 2)
 })
 
-void t.test('a view request is denied if its ACL fingerprint does not match its token', async t => {
+void t.test('a subscription to a catalog view is denied if the permissions hash that it claims is not that of its token', async t => {
   const { views, fingerprintOf, close } = await open()
   t.teardown(close)
   for (const [fingerprint, token] of [
@@ -91,7 +91,7 @@ void t.test('a view request is denied if its ACL fingerprint does not match its 
   t.equal(await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue').ready, true, 'the right token gets it')
 })
 
-void t.test('a view sends no more changes once its token is deleted or loses permissions', async t => {
+void t.test('a server stops streaming catalog changes to a client agent once the token is deleted or loses permissions', async t => {
   const { catalog, holders, views, fingerprintOf, close } = await open()
   t.teardown(close)
   const seen = await Catalog.open({ store: views.store, clock: systemClock })
@@ -115,7 +115,7 @@ void t.test('a view sends no more changes once its token is deleted or loses per
   await until('and blue, once its views are wanted anew', () => names(seen).join() === 'blue')
 })
 
-void t.test('a view change is delayed while its token cannot be resolved', async t => {
+void t.test('a server delays streaming a catalog change to a client agent while it cannot resolve the ACL token', async t => {
   const { catalog, holders, resolvedTokens, views, fingerprintOf, close } = await open()
   t.teardown(close)
   const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
@@ -130,7 +130,7 @@ void t.test('a view change is delayed while its token cannot be resolved', async
   await until('it is told once that is known again', () => port() === 81)
 })
 
-void t.test('a view is revoked when its token loses the permission, even if its content does not change', async t => {
+void t.test('a cached catalog view is revoked when its ACL token loses the permission, even if the data does not change', async t => {
   const { holders, hub, views, fingerprintOf, close } = await open()
   t.teardown(close)
   const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')

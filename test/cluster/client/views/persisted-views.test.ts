@@ -57,14 +57,14 @@ for (const [name, before, after, expected] of [
   ['without ACLs', {}, {}, '10.0.0.1'],
   ['with the same token', { token: secret }, { token: secret }, '10.0.0.1'],
   ['with another token', { token: secret }, { token: 'other' }, undefined],
-  ['with ACLs enabled since', {}, { token: '' }, undefined],
+  ['with ACLs newly enabled', {}, { token: '' }, undefined],
   ['with down_policy deny', { token: secret }, { token: secret, downPolicy: 'deny' }, undefined],
   ['with down_policy allow', { token: secret }, { token: secret, downPolicy: 'allow' }, undefined],
   ['as another node', {}, { nodeId: 'other' }, undefined],
   ['in another datacenter', {}, { datacenter: 'dc2' }, undefined],
 ] as const) {
   void t.test(
-    `after a restart during an outage ${name}, a persisted DNS view is ${expected ? 'served' : 'dropped'}`,
+    `a client agent restarted ${name} while the servers are down ${expected ? 'serves' : 'drops'} its saved DNS cache`,
     async t => {
       const { agent, start, outage } = await agentWithView(t, before)
       outage()
@@ -74,7 +74,7 @@ for (const [name, before, after, expected] of [
   )
 }
 
-void t.test('the DNS views file is written while the agent runs, is private, and contains no token secret', async t => {
+void t.test("a client agent's DNS cache file is written while the agent runs, is private, and contains no token secret", async t => {
   const { clock, file } = await agentWithView(t)
   await until('the view is on disk', async () => {
     await clock.advance(1000)
@@ -84,7 +84,7 @@ void t.test('the DNS views file is written while the agent runs, is private, and
   t.notMatch(fs.readFileSync(file, 'utf8'), secret)
 })
 
-void t.test('a restored DNS view retains its age across restarts, and expires after 24 hours', async t => {
+void t.test("DNS data restored from a client agent's cache file retains its age across restarts, and expires after 24 hours", async t => {
   const { clock, agent, start, outage } = await agentWithView(t)
   outage()
   await agent.stop()
@@ -100,7 +100,7 @@ void t.test('a restored DNS view retains its age across restarts, and expires af
   t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
 })
 
-void t.test('with a reachable server, the first DNS lookup after a restart returns current data', async t => {
+void t.test("with a reachable server, a restarted client agent's first DNS lookup returns current data, not the saved cache", async t => {
   const { agent, start, a } = await agentWithView(t)
   await agent.stop()
   await a.move('10.0.0.2')
@@ -108,7 +108,7 @@ void t.test('with a reachable server, the first DNS lookup after a restart retur
 })
 
 for (const reason of ['a token denial', 'a graceful leave'] as const) {
-  void t.test(`${reason} deletes the persisted DNS views`, async t => {
+  void t.test(`${reason} deletes a client agent's DNS cache file`, async t => {
     const { agent, start, tokenServer, file } = await agentWithView(t)
     await agent.stop()
     t.ok(fs.existsSync(file))
@@ -121,7 +121,7 @@ for (const reason of ['a token denial', 'a graceful leave'] as const) {
   })
 }
 
-void t.test('a damaged DNS views file is logged and ignored', async t => {
+void t.test('a client agent logs and ignores a damaged DNS cache file', async t => {
   const { agent, start, outage, file } = await agentWithView(t, {})
   outage()
   await agent.stop()

@@ -5,7 +5,7 @@ import { pass } from '../../membership/samples.js'
 import { viewServers } from './servers.js'
 
 for (const failure of ['is cut off from the others', 'stops responding'] as const) {
-  void t.test(`a client agent moves its views within 5 s from a server that ${failure}`, async t => {
+  void t.test(`a client agent moves its catalog stream within 5 s away from a server that ${failure}`, async t => {
     const { clock, network, a, b, client } = await viewServers(t)
     const { views, resolveDb } = await client()
     t.equal(await resolveDb(), '10.0.0.1')
@@ -18,7 +18,7 @@ for (const failure of ['is cut off from the others', 'stops responding'] as cons
 }
 
 void t.test(
-  "while all servers are stale, a client agent stays with its server and reports that server's age",
+  'while all servers are stale, a client agent stays with its server and reports how stale the data is',
   async t => {
     const { clock, a, b, client } = await viewServers(t)
     const { views, resolveDb } = await client()
@@ -34,7 +34,7 @@ void t.test(
   },
 )
 
-void t.test("the age of a client agent's views counts from the last line of a stream that went silent", async t => {
+void t.test('when its catalog stream goes silent, a client agent counts the age of its cache from the last message', async t => {
   const { clock, network, client } = await viewServers(t)
   const { views, resolveDb } = await client()
   await resolveDb()
@@ -44,7 +44,7 @@ void t.test("the age of a client agent's views counts from the last line of a st
   t.equal(await resolveDb(), '10.0.0.1')
 })
 
-void t.test('data from a stale server does not replace a newer view until that server has caught up', async t => {
+void t.test("data from a stale server does not replace a client agent's newer cached data until that server has caught up", async t => {
   const { clock, network, a, b, client } = await viewServers(t)
   b.state.staleSince = clock.monotonic()
   const { views, resolveDb } = await client()
@@ -60,7 +60,7 @@ void t.test('data from a stale server does not replace a newer view until that s
   t.strictSame([await resolveDb(), views.age()], ['10.0.0.3', 0])
 })
 
-void t.test('a new view from a stale server has the age that the server reports', async t => {
+void t.test('catalog data that a client agent first fetches from a stale server has the age that the server reports', async t => {
   const { clock, a, b, client } = await viewServers(t)
   a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
   const { views, resolveDb } = await client()
@@ -68,7 +68,7 @@ void t.test('a new view from a stale server has the age that the server reports'
   t.ok(views.age() >= 3_600_000)
 })
 
-void t.test('a client agent requests a denied view again', async t => {
+void t.test('after an ACL denial, a client agent requests the catalog data again at the next lookup', async t => {
   const token = { exists: false }
   const callerOf = () => {
     if (!token.exists) throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })
@@ -80,7 +80,7 @@ void t.test('a client agent requests a denied view again', async t => {
   t.equal(await resolveDb(), '10.0.0.1')
 })
 
-void t.test('a server that cannot resolve the token does not empty a view', async t => {
+void t.test('a client agent retains its cached catalog data when the server cannot resolve the ACL token', async t => {
   const token = { caller: unrestrictedCaller }
   const { clock, client } = await viewServers(t, { callerOf: () => token.caller })
   const { views, resolveDb } = await client()
@@ -97,7 +97,7 @@ void t.test('a server that cannot resolve the token does not empty a view', asyn
   t.ok(views.age() >= 10_000, 'and the view is not called current')
 })
 
-void t.test('a flood of lookups during an outage does not evict the views that have content', async t => {
+void t.test("a flood of lookups for unknown services during an outage does not evict a client agent's cached services", async t => {
   const { clock, network, client } = await viewServers(t)
   const { views, resolveDb } = await client({ maxViews: 5 })
   await resolveDb()
@@ -107,7 +107,7 @@ void t.test('a flood of lookups during an outage does not evict the views that h
   t.equal(await resolveDb(), '10.0.0.1')
 })
 
-void t.test('a client agent streams views again from a server that it has left before', async t => {
+void t.test('a client agent can switch its catalog stream back to a server that was unreachable earlier', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
   const { resolveDb } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
   network.cut('client', 'b')

@@ -92,7 +92,7 @@ const web = (node: string, status = 'passing') =>
     ],
   })
 
-void t.test("a client agent's view of a service matches the server's catalog and tracks its changes", async t => {
+void t.test("a client agent's cached view of a service matches the server's catalog and tracks its changes", async t => {
   const catalog = await catalogOf(t)
   await catalog.execute(web('n1'))
   await catalog.execute(register({ node: 'n9', address: '192.0.2.9', service: { name: 'other', port: 1 } }))
@@ -121,7 +121,7 @@ void t.test("a client agent's view of a service matches the server's catalog and
   t.equal(seen.nodes.find('n1'), undefined)
 })
 
-void t.test('a view of a service or node that does not exist yet receives it once it is registered', async t => {
+void t.test("a client agent's cached view of a missing service or node is filled once the service or node is registered", async t => {
   const catalog = await catalogOf(t)
   const server = await serverOf(t, catalog)
   const { views, seen } = await client(t, () => [server.address])
@@ -133,7 +133,7 @@ void t.test('a view of a service or node that does not exist yet receives it onc
   t.ok(seen.services.topics.names().index > before, 'and who kept an answer without it knows')
 })
 
-void t.test('views find a node by ID prefix, and nodes and services by address', async t => {
+void t.test("a client agent's cached catalog views find a node by ID prefix, and nodes and services by address", async t => {
   const catalog = await catalogOf(t)
   await catalog.execute(web('n7'))
   await catalog.execute(
@@ -149,7 +149,7 @@ void t.test('views find a node by ID prefix, and nodes and services by address',
   t.match(seen.services.at('198.51.100.1'), [{ name: 'db' }])
 })
 
-void t.test('thousands of views are requested over one stream', async t => {
+void t.test('a client agent subscribes to thousands of services over one stream', async t => {
   const catalog = await catalogOf(t)
   const server = await serverOf(t, catalog)
   for (let i = 0; i < 20; i++) {
@@ -169,7 +169,7 @@ void t.test('thousands of views are requested over one stream', async t => {
   t.equal(seen.health.instances('s19').length, 1)
 })
 
-void t.test('cached views are served while no server is reachable, and resume with the next server', async t => {
+void t.test('cached catalog views are served while no server is reachable, and are updated again by the next server', async t => {
   const catalog = await catalogOf(t)
   await catalog.execute(web('n1'))
   const [first, second] = [await serverOf(t, catalog), await serverOf(t, catalog)]
@@ -188,12 +188,12 @@ void t.test('cached views are served while no server is reachable, and resume wi
   t.equal(views.age(), 0)
 })
 
-void t.test('a view request fails at once if no server is known', async t => {
+void t.test("a client agent's lookup of uncached catalog data fails at once if no server is known", async t => {
   const { views } = await client(t, () => [])
   t.equal(await views.ready('service', 'web'), false)
 })
 
-void t.test('a flood of lookups evicts empty views before those with content', async t => {
+void t.test("a client agent's full catalog cache evicts empty results before results with content", async t => {
   const catalog = await catalogOf(t)
   await catalog.execute(web('n1'))
   const server = await serverOf(t, catalog)
@@ -207,7 +207,7 @@ void t.test('a flood of lookups evicts empty views before those with content', a
   await until('the server has forgotten the others', () => server.hub.size.views === 50)
 })
 
-void t.test('on the wire, a view row is a store key and the JSON that the catalog stores', async t => {
+void t.test('a catalog row is streamed to client agents as its store key and its stored JSON', async t => {
   const catalog = await catalogOf(t)
   await catalog.execute(web('n1'))
   const server = await serverOf(t, catalog)
@@ -256,7 +256,7 @@ void t.test('on the wire, a view row is a store key and the JSON that the catalo
   rpc.close()
 })
 
-void t.test('a valid view update is parsed, and one in another format is rejected', t => {
+void t.test('a client agent parses a valid update of a cached catalog view, and rejects an update in another format', t => {
   const view = { kind: 'service', name: 'web', index: 1 }
   const rows = [['node/n1', '{}']]
   t.strictSame(readUpdate({ ...view, rows }), {

@@ -3,7 +3,7 @@ import { heartbeatInterval, leaseTtl } from '../../../../src/cluster/index.js'
 import { shouldReuseLease } from '../../../../src/cluster/membership/leases/lease-ttl.js'
 import { seconds } from '../../../../src/lib/time/duration.js'
 
-void t.test('the lease TTL grows by one step each time the cluster doubles', async t => {
+void t.test("the TTL of a member's liveness lease grows by 8 s each time the cluster doubles beyond 128 members", async t => {
   for (const [members, seconds] of [
     [0, 8],
     [1, 8],
@@ -20,7 +20,7 @@ void t.test('the lease TTL grows by one step each time the cluster doubles', asy
   t.equal(heartbeatInterval(leaseTtl(1)), 8000 / 3)
 })
 
-void t.test('a lease whose TTL is slightly off is replaced gradually, and one that is far off at once', async t => {
+void t.test('members replace a liveness lease at a random time if its TTL is near the target, and at once if far from it', async t => {
   const stays = (ttl: number, due: number, random: number): boolean =>
     shouldReuseLease(seconds(ttl), seconds(due), random)
   for (const random of [0, 0.5]) {

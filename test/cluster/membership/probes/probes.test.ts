@@ -20,7 +20,7 @@ function endedBetween(t: Test, ended: Record<string, number>, names: readonly st
 for (const servers of [1, 3]) {
   const size = { servers, clients: 5 }
 
-  void t.test(`${servers} servers: a node that loses power or its agent is marked as failed within its lease`, async t => {
+  void t.test(`${servers} servers: a node that loses power or its agent is marked as failed within its lease TTL`, async t => {
     const cluster = await memoryCluster(t, size)
     cluster.powerOff('c1')
     cluster.kill('c2')
@@ -44,7 +44,7 @@ for (const servers of [1, 3]) {
     t.equal(catalog.members.topics.all().index, index, 'no member was even listed as silent')
   })
 
-  void t.test(`${servers} servers: agents that only another agent can reach fail after ten minutes`, async t => {
+  void t.test(`${servers} servers: agents that only another client agent can reach are marked as failed after ten minutes`, async t => {
     const cluster = await memoryCluster(t, size)
     const four = ['c1', 'c2', 'c3', 'c4']
     cluster.cut(four, cluster.serverNames)
@@ -56,13 +56,13 @@ for (const servers of [1, 3]) {
     endedBetween(t, await cluster.watch(610_000), four, 585_000, 600_000)
   })
 
-  void t.test(`${servers} servers: failures are deferred for a minute while no client agent is reachable`, async t => {
+  void t.test(`${servers} servers: if no client agent is reachable, none is marked as failed for the first minute`, async t => {
     const cluster = await memoryCluster(t, size)
     cluster.cut(cluster.clientNames, cluster.serverNames)
     endedBetween(t, await cluster.watch(80_000), cluster.clientNames, 60_000, 67_000)
   })
 
-  void t.test(`${servers} servers: after a partition from all client agents heals, only the node that died fails`, async t => {
+  void t.test(`${servers} servers: after a partition from all client agents heals, only a dead node is marked as failed`, async t => {
     const cluster = await memoryCluster(t, size)
     cluster.cut(cluster.clientNames, cluster.serverNames)
     t.strictSame(await cluster.watch(30_000), {})
@@ -74,13 +74,13 @@ for (const servers of [1, 3]) {
   })
 }
 
-void t.test('a client agent whose host rejects connections is marked as failed, even if it is the only one', async t => {
+void t.test('a client agent whose host rejects connections is marked as failed, even if it is the only client agent', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 1 })
   cluster.kill('c1')
   endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
 })
 
-void t.test('servers that receive heartbeats do not count as partitioned, even if they cannot probe any agent', async t => {
+void t.test('a server that receives heartbeats marks a dead node as failed, even if no agent helps it to probe the node', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
   for (const { end } of cluster.clients.values())
     end.server.handle(probeMethods.witness, openRpc, () => new Promise(() => undefined))
@@ -88,7 +88,7 @@ void t.test('servers that receive heartbeats do not count as partitioned, even i
   endedBetween(t, await cluster.watch(20_000), ['c1'], 5000, leaseMs)
 })
 
-void t.test('a node without heartbeats fails within a lease once it dies, and force-leave removes it at once', async t => {
+void t.test('a node that only peers can reach is marked as failed within a lease TTL of dying, or as left by force-leave', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
   cluster.cut(['c1', 'c2'], ['s1'])
   t.strictSame(await cluster.watch(20_000), {})
@@ -106,7 +106,7 @@ void t.test('a dead node is marked as failed even if another agent responds at i
   endedBetween(t, ended, ['c1'], 5000, leaseMs)
 })
 
-void t.test("an agent that probes for the servers cannot fake a dead node's response with its key or an old proof", async t => {
+void t.test("an agent that probes a dead node for the servers cannot fake the node's response, even by replaying an old one", async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
   const { end } = cluster.client('c2')
   const probe = (host: string, nonce: string) => end.client.call(`${host}:8301`, probeMethods.probe, { nonce })
@@ -121,7 +121,7 @@ void t.test("an agent that probes for the servers cannot fake a dead node's resp
   t.ok(lies > 0)
 })
 
-void t.test('a client agent probes only at the request of servers, and only known members', async t => {
+void t.test('a client agent probes other agents only at the request of a server, and only if they are known members', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
   const { client } = cluster.open('c7')
   const request = async (key: string, ids: readonly string[]) => {
@@ -134,7 +134,7 @@ void t.test('a client agent probes only at the request of servers, and only know
   t.match(await request(`key of ${idOf('c1')}`, [idOf('c2'), '10.0.1.7:8301']), { proofs: [/^.{43}$/, /^$/] })
 })
 
-void t.test('a server that cannot write its heartbeat retains its services, but is not offered to client agents', async t => {
+void t.test('a server that cannot write its heartbeat is not marked as failed, but client agents stop using it', async t => {
   const cluster = await memoryCluster(t, { servers: 3, clients: 1 })
   void cluster.servers[2]?.membership.announceRestart({ grace: 0, leaves: false })
   t.strictSame(await cluster.watch(20_000), {})
@@ -149,7 +149,7 @@ void t.test('a server that cannot write its heartbeat retains its services, but 
 })
 
 for (const leaves of [false, true]) {
-  void t.test(`a restarting node stays alive for its grace period, and then ${leaves ? 'leaves' : 'fails'}`, async t => {
+  void t.test(`a restarting node counts as alive for its grace period, and is then marked as ${leaves ? 'left' : 'failed'}`, async t => {
     const cluster = await memoryCluster(t, { servers: 3, clients: 3 })
     for (const name of ['c1', 'c2']) {
       const announced = cluster.client(name).membership.announceRestart({ grace: 30_000, leaves })
@@ -164,7 +164,7 @@ for (const leaves of [false, true]) {
   })
 }
 
-void t.test('a drained node leaves even if the leader reconciles after its grace period but before its lease ends', async t => {
+void t.test('with leave_after_restart_grace, a stopped node is marked as left even if its lease outlasts the grace period', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
   const { catalog, clock } = cluster
   await Promise.all([cluster.client('c1').membership.announceRestart({ grace: 1000, leaves: true }), pass(clock, 0)])
@@ -177,7 +177,7 @@ void t.test('a drained node leaves even if the leader reconciles after its grace
   t.equal(cluster.statusOf('c1'), 'left')
 })
 
-void t.test('a drained node leaves even if failures were deferred because no client agent was reachable', async t => {
+void t.test('with leave_after_restart_grace, a stopped node is marked as left even if no client agent is reachable', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 1 })
   const announced = cluster.client('c1').membership.announceRestart({ grace: 10_000, leaves: true })
   await Promise.all([announced, pass(cluster.clock, 0)])
@@ -186,7 +186,7 @@ void t.test('a drained node leaves even if failures were deferred because no cli
   t.equal(cluster.statusOf('c1'), 'left')
 })
 
-void t.test('an agent that dies after completing a restart gets no grace period', async t => {
+void t.test('an agent that dies after completing a restart is marked as failed without the restart grace period', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
   const announced = cluster.client('c1').membership.announceRestart({ grace: 30_000, leaves: false })
   await Promise.all([announced, pass(cluster.clock, 0)])

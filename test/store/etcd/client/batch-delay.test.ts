@@ -18,20 +18,20 @@ function newBatchDelay(): { clock: FakeClock; batchDelay: BatchDelay; readyCalls
   }
 }
 
-void t.test('a commit to an idle store is not delayed', async t => {
+void t.test('a commit to an idle etcd store is not delayed for batching', async t => {
   const { batchDelay } = newBatchDelay()
   batchDelay.onSubmit()
   t.equal(batchDelay.shouldWait(1), false)
 })
 
-void t.test('the commits of a single writer are never delayed', async t => {
+void t.test('the etcd commits of a single writer are never delayed for batching', async t => {
   const { batchDelay } = newBatchDelay()
   batchDelay.onComplete(1, 0)
   batchDelay.onSubmit()
   t.equal(batchDelay.shouldWait(1), false)
 })
 
-void t.test("a batch is delayed until 90% of the previous batch's writers have committed again", async t => {
+void t.test("an etcd write batch is delayed until 90% of the previous batch's writers have committed again", async t => {
   const { clock, batchDelay, readyCalls } = newBatchDelay()
   batchDelay.onComplete(30, 10)
   batchDelay.onSubmit()
@@ -42,7 +42,7 @@ void t.test("a batch is delayed until 90% of the previous batch's writers have c
   t.equal(readyCalls(), 1)
 })
 
-void t.test('a delayed batch is sent after 1 ms without a new commit', async t => {
+void t.test('a delayed etcd write batch is sent after 1 ms without a new commit', async t => {
   const { clock, batchDelay, readyCalls } = newBatchDelay()
   batchDelay.onComplete(30, 0)
   await clock.advance(0.8)
@@ -55,7 +55,7 @@ void t.test('a delayed batch is sent after 1 ms without a new commit', async t =
   t.equal(batchDelay.shouldWait(1), false)
 })
 
-void t.test('a batch waits at most 4 ms for returning writers, even if commits still arrive', async t => {
+void t.test('an etcd write batch waits at most 4 ms for more commits, even if they still arrive', async t => {
   const { clock, batchDelay } = newBatchDelay()
   batchDelay.onComplete(1000, 0)
   for (let submitted = 1; submitted <= 7; submitted++) {
@@ -68,7 +68,7 @@ void t.test('a batch waits at most 4 ms for returning writers, even if commits s
   t.equal(batchDelay.shouldWait(8), false)
 })
 
-void t.test('a small batch is not sent while a much larger one is in flight', async t => {
+void t.test('a small etcd write batch is not sent while a much larger batch is in flight', async t => {
   const { batchDelay } = newBatchDelay()
   t.equal(batchDelay.shouldWait(14, 20), true)
   t.equal(batchDelay.shouldWait(15, 20), false)
@@ -85,7 +85,7 @@ async function overloaded(): Promise<ReturnType<typeof newBatchDelay>> {
   return parts
 }
 
-void t.test('under overload, a small batch is delayed until the pacing interval has passed', async t => {
+void t.test('while etcd is overloaded, a small write batch waits for the minimum interval between batches', async t => {
   const { clock, batchDelay, readyCalls } = await overloaded()
   t.equal(batchDelay.shouldWait(1), true)
   await clock.advance(29)
@@ -94,7 +94,7 @@ void t.test('under overload, a small batch is delayed until the pacing interval 
   t.strictSame([batchDelay.shouldWait(2), readyCalls()], [false, 1])
 })
 
-void t.test('a short batch delay replaces a longer one that is already scheduled', async t => {
+void t.test('a shorter delay for an etcd write batch replaces a longer delay that is already scheduled', async t => {
   const { clock, batchDelay, readyCalls } = await overloaded()
   t.equal(batchDelay.shouldWait(1), true)
   batchDelay.onComplete(30, 5)
@@ -103,7 +103,7 @@ void t.test('a short batch delay replaces a longer one that is already scheduled
   t.strictSame([batchDelay.shouldWait(5), readyCalls()], [false, 1])
 })
 
-void t.test('closing the batch delay releases waiting commits and cancels its timer', async t => {
+void t.test("closing the etcd write batcher's delay timer releases the waiting commits", async t => {
   const { clock, batchDelay, readyCalls } = newBatchDelay()
   batchDelay.onComplete(30, 0)
   t.equal(batchDelay.shouldWait(1), true)

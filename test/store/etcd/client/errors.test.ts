@@ -32,7 +32,7 @@ const errors: readonly (readonly [code: number, text: string, reaction: string])
   [deadline, 'context deadline exceeded', 'switch uncertain'],
 ]
 
-void t.test('each etcd error is classified for login, failover and retry', t => {
+void t.test('each etcd error is classified by whether it calls for a new login, another endpoint or a retry', t => {
   for (const [code, text, expected] of errors) {
     const error = new GrpcError(code, text)
     const reaction = [

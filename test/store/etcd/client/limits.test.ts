@@ -85,7 +85,7 @@ void t.test('the store adapts its batches to low etcd limits and rejects only ov
   t.equal(follower.entries.size, 1000 + 2 + 4)
 })
 
-void t.test('only the commits with a revoked lease are rejected from a batch', async t => {
+void t.test('when commits are batched into one etcd transaction, only those that use a revoked lease are rejected', async t => {
   const etcd = await startEtcd(t)
   const { store } = opened(t, [etcd.socket])
   const follower = await loadAndWatch(store)

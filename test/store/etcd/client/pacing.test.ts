@@ -37,11 +37,11 @@ const cases: readonly (readonly [string, readonly Stretch[], number])[] = [
   ['a leader that is farther away for good', [calm, { ...overload, groups: 1000 }], 0],
 ]
 
-void t.test('small batches are paced only while etcd round trips are persistently above their minimum', async t => {
+void t.test('small write batches are spaced out only while etcd round-trip times stay above their minimum', async t => {
   for (const [what, stretches, ms] of cases) t.equal(Math.round(after(stretches).intervalBefore(1)), ms, what)
 })
 
-void t.test('a batch is not paced if it has all pending commits, or at least 16', async t => {
+void t.test('under overload, an etcd write batch is not held back if it has all pending commits, or at least 16', async t => {
   const few = after([calm, overload])
   t.not(few.intervalBefore(4), 0)
   t.equal(few.intervalBefore(5), 0)

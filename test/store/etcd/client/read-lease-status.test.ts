@@ -23,7 +23,7 @@ const other = (runId: string, until: number): ReadLeaseStatus => ({
   until,
 })
 
-void t.test('each read lease record leads to the expected lease status', async t => {
+void t.test('a server derives who holds the lease for quorum-free reads, and until when, from each stored lease record', async t => {
   const cases: readonly (readonly [string, ReadLeaseStatus, LeaseRecord | undefined, ReadLeaseStatus])[] = [
     ['there is none', free, undefined, free],
     ['none any more', other('7', 900), undefined, free],
@@ -41,11 +41,11 @@ void t.test('each read lease record leads to the expected lease status', async t
     t.strictSame(nextLeaseStatus(before, found, self, 1000), after, name)
 })
 
-void t.test('other servers honor a read lease for longer than its holder uses it', async t => {
+void t.test('other servers honor the lease for quorum-free reads for longer than its holder uses it', async t => {
   t.ok(honorMs > leaseMs)
 })
 
-void t.test('read lease records round-trip, and an unreadable one counts as a broken lease', async t => {
+void t.test('records of the lease for quorum-free reads round-trip, and an unreadable record counts as a broken lease', async t => {
   const held = record('held', 'you', '7')
   t.strictSame(decodeRecord(encodeRecord(held)), held)
   for (const text of [

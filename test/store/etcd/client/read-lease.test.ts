@@ -46,7 +46,7 @@ const acquireLease = ({ store, events }: Server): Promise<boolean> =>
 
 const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
-void t.test('a read under the read lease sees every write that another server acknowledged or exposed', async t => {
+void t.test('a quorum-free read on the read lease holder sees every write that another server acknowledged or exposed', async t => {
   const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
   t.comment(`LEASE_SEED=${seed}`)
   const random = seeded(seed)
@@ -105,7 +105,7 @@ void t.test('a read under the read lease sees every write that another server ac
 })
 
 void t.test(
-  'writes continue after the read lease holder is cut off, and another server acquires the lease',
+  'writes continue after the holder of the lease for quorum-free reads is cut off, and another server acquires it',
   async t => {
     const etcd = await startEtcd(t)
     const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
@@ -124,7 +124,7 @@ void t.test(
   },
 )
 
-void t.test('a read lease holder that its peers cannot reach loses the lease, and their writes continue', async t => {
+void t.test('a server that its peers cannot reach loses the lease for quorum-free reads, and their writes continue', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(2))
   const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
@@ -140,7 +140,7 @@ void t.test('a read lease holder that its peers cannot reach loses the lease, an
   await reading
 })
 
-void t.test('a starting server loads no change that the read lease holder could still miss', async t => {
+void t.test('a starting server loads no change that the holder of the lease for quorum-free reads could still miss', async t => {
   const etcd = await startEtcd(t)
   const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
   const peers = new MemoryPeers(seeded(3))
@@ -157,7 +157,7 @@ void t.test('a starting server loads no change that the read lease holder could 
   t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
 })
 
-void t.test('a quorum barrier waits for etcd even on the server that holds the read lease', async t => {
+void t.test('a read barrier that demands a quorum waits for etcd, even on the holder of the lease for quorum-free reads', async t => {
   const etcd = await startEtcd(t)
   const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
   const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
@@ -174,7 +174,7 @@ void t.test('a quorum barrier waits for etcd even on the server that holds the r
   t.ok((await ofMajority) >= underLease)
 })
 
-void t.test('the read lease is released when reads stop, and when its holder closes', async t => {
+void t.test('the lease for quorum-free reads is released when reads stop, and when its holder shuts down', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]

@@ -6,7 +6,7 @@ import { storeSuite } from '../../suite.js'
 let opened = 0
 let endpoint = ''
 
-void t.test('an etcd starts for the shared store test suite', async () => {
+void t.test('etcd starts, as setup for the tests that all store engines share', async () => {
   // Not of this subtest, whose end would stop it.
   endpoint = (await startEtcd(t, { args: ['--max-txn-ops=10000', '--max-request-bytes=10485760'] })).socket
 })

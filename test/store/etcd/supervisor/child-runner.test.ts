@@ -44,7 +44,7 @@ async function running() {
   return all
 }
 
-t.test('the supervisor starts etcd, polls it less often once it has settled, and stops it', async t => {
+t.test('the supervisor starts etcd, polls it less often once its membership is stable, and stops it', async t => {
   const { etcds, clock, runner, complete, outcome } = opened()
   const start = outcome(runner.start({ how: 'bootstrap' }))
   await complete('open', 'launch')
@@ -251,7 +251,7 @@ async function runStep(all: ReturnType<typeof opened>, calls: { value: unknown }
   await clock.advance(0)
 }
 
-t.test('for any event order, at most one etcd runs, all calls settle and a stop releases everything', async t => {
+t.test('for any event order, the supervisor runs at most one etcd, settles all calls and releases everything on stop', async t => {
   const seen = new Set<string>()
   await fc.assert(
     fc.asyncProperty(fc.nat(2), fc.array(step, { maxLength: 60, size: 'max' }), async (left, steps) => {

@@ -81,7 +81,7 @@ function check(t: Test, lines: readonly Line[]): void {
   }
 }
 
-t.test('the first start of etcd adopts or replaces running processes, and waits until it responds', async t => {
+t.test('at its first start, the supervisor adopts or replaces leftover etcd processes, and waits until etcd responds', async t => {
   check(t, [
     ['asked for', phases.stopped, { on: 'start', start }, 'opening', 'open'],
     ['nothing is found', phases.opening, { on: 'opened', found: [] }, 'launching', 'cancel-timer, launch'],
@@ -152,7 +152,7 @@ t.test('the first start of etcd adopts or replaces running processes, and waits 
   ])
 })
 
-t.test('a running etcd is polled, restarted after a crash, and given up on if damaged or removed', async t => {
+t.test('the supervisor polls etcd and restarts it after a crash, unless its data is damaged or its member was removed', async t => {
   check(t, [
     ['it serves', phases.waiting, { on: 'clients-probed', probeId: 0, serves: true }, 'up', 'probe members'],
     ['it waits for a quorum', phases.waiting, { on: 'clients-probed', probeId: 0, serves: false }, 'up', 'probe peers'],
@@ -280,7 +280,7 @@ t.test('a stop request is handled in every phase of the etcd supervisor', async 
   ])
 })
 
-t.test('each supervisor phase is reported to callers as the matching etcd state', async t => {
+t.test('each internal phase of the etcd supervisor maps to a public state, such as starting, running or restarting', async t => {
   const reportedAfter = (phase: ChildPhase, event: ChildEvent): string => {
     const { state } = next({ ...initialState, phase }, event)
     return publicState(state.phase)
@@ -294,7 +294,7 @@ t.test('each supervisor phase is reported to callers as the matching etcd state'
   t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true }, 'kept')
 })
 
-t.test('after a full disk, etcd gets one more start before its data counts as damaged', async t => {
+t.test('an etcd that crashed on a full disk is started once more before its data counts as damaged', async t => {
   const cut = '{"level":"fatal","msg":"failed to repair WAL","error":"unexpected EOF"}'
   const crash = (wasDiskFull: boolean, isDiskFull: boolean) =>
     next(

@@ -31,7 +31,7 @@ function fake(t: Test, text: string): string {
   return file
 }
 
-void t.test('the etcd version is detected, and a missing, foreign or too old program is rejected', async t => {
+void t.test('the etcd version is detected, and a program that is missing, too old or not etcd is rejected', async t => {
   t.match(await etcdVersion('etcd'), /^3\.\d+\.\d+/)
   t.equal(await etcdVersion(fake(t, 'etcd Version: 3.5.9\nGit SHA: x')), '3.5.9')
   t.equal(await etcdVersion(fake(t, 'etcd Version: 4.0.0-rc.1')), '4.0.0-rc.1')
@@ -57,7 +57,7 @@ void t.test('etcd is reachable in a directory whose path is too long for a Unix 
   t.match(await child.process.admin.status(), { leader: /./ })
 })
 
-void t.test("etcd's flags reflect the options, and adoption ignores TLS and initial cluster flags", async t => {
+void t.test("etcd's flags reflect the options, and a running etcd is reused even if its TLS or initial cluster flags differ", async t => {
   const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
   const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')
   t.notOk(
@@ -256,7 +256,7 @@ void t.test('the cause of an etcd exit is derived from its last log lines', asyn
   )
 })
 
-void t.test('the log tail delivers each line once across restarts, and truncates a large log', async t => {
+void t.test("tailing etcd's log file delivers each line once across restarts, and truncates a large file", async t => {
   const directory = temporaryDirectory(t)
   const received: string[] = []
   const tail = (): LogTail =>
@@ -301,7 +301,7 @@ void t.test('the log tail delivers each line once across restarts, and truncates
   t.strictSame(received, written)
 })
 
-void t.test("the peer proxy streams requests to a member's current address, and returns 502 for others", async t => {
+void t.test("the etcd peer proxy streams requests to a member's current address, and returns 502 if it cannot route them", async t => {
   const responses: http.ServerResponse[] = []
   const member = http.createServer((request, response) => {
     if (request.url === '/stream') {

@@ -13,7 +13,7 @@ async function probe(t: Test, respond: (response: ServerResponse) => unknown, ti
   return queryPeerPort({ host: '127.0.0.1', port: (server.address() as AddressInfo).port }, timeout)
 }
 
-void t.test('a peer probe returns the cluster ID and the members', async t => {
+void t.test('probing an etcd peer port returns the cluster ID and the members', async t => {
   const body = '[{"id":18446744073709551615,"name":"a","peerURLs":["http://a:2380"]}]'
   t.strictSame(await probe(t, response => response.setHeader('X-Etcd-Cluster-ID', 'c1').end(body)), {
     cluster: 'c1',
@@ -21,7 +21,7 @@ void t.test('a peer probe returns the cluster ID and the members', async t => {
   })
 })
 
-void t.test('a peer probe returns nothing for a failed, oversized or late response', async t => {
+void t.test('probing an etcd peer port returns nothing if the response fails, is oversized or is late', async t => {
   t.equal(await probe(t, response => response.writeHead(500).end('[]')), undefined, 'error status')
   t.equal(await probe(t, response => response.destroy()), undefined, 'closed connection')
   t.equal(await probe(t, response => response.end('[]'.padEnd(2_000_000))), undefined, 'oversized')

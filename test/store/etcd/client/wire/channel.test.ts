@@ -192,7 +192,7 @@ void t.test('a reset or malformed response fails with the matching gRPC code, an
   }
 })
 
-void t.test('after a GOAWAY, accepted calls complete and the others fail as not sent', async t => {
+void t.test('after a GOAWAY, accepted gRPC calls complete and the others are reported as never sent', async t => {
   let sessions = 0
   const calls: ServerHttp2Stream[] = []
   const endpoint = await node(t, {}, stream => {
@@ -220,7 +220,7 @@ void t.test('after a GOAWAY, accepted calls complete and the others fail as not 
 })
 
 void t.test(
-  'an open stream outlives its timeout for opening, and cancelling a call closes it on the server',
+  'an open gRPC stream outlives its timeout for opening, and canceling a call closes it on the server',
   async t => {
     let closed: (() => void) | undefined
     const cancelled = new Promise<void>(resolve => {
@@ -278,7 +278,7 @@ void t.test(
   },
 )
 
-void t.test('a call to an unreachable endpoint fails as not sent, and the channel can fail over', async t => {
+void t.test('a gRPC call to an unreachable endpoint is reported as never sent, and the channel can fail over', async t => {
   const endpoint = await node(t, {}, stream => {
     respond(stream, prefixed(Buffer.from('here')))
   })
@@ -290,7 +290,7 @@ void t.test('a call to an unreachable endpoint fails as not sent, and the channe
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
 })
 
-void t.test('a call that times out waiting for a free HTTP/2 stream fails as not sent', async t => {
+void t.test('a gRPC call that times out waiting for a free HTTP/2 stream fails, and is reported as never sent', async t => {
   let requests = 0
   const endpoint = await node(t, { maxConcurrentStreams: 1 }, () => {
     requests++

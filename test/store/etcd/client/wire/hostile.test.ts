@@ -29,7 +29,7 @@ void t.test('after a connection error, only calls above the last stream ID of a 
   }
 })
 
-void t.test('a call that fails with an HTTP/2 protocol error counts as sent', async t => {
+void t.test('a gRPC call that fails with an HTTP/2 protocol error counts as possibly received by the server', async t => {
   for (const response of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
     const { endpoint } = await hostile(t, introduction, response)
     await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {

@@ -254,7 +254,7 @@ void t.test('invalid protobuf bytes throw MalformedMessage and no other error', 
   t.end()
 })
 
-void t.test('decoded etcd values are views into the received buffer, not copies', t => {
+void t.test('decoded etcd values share memory with the received buffer instead of being copied', t => {
   const sent = encodeWith('RangeResponse', { kvs: [{ key: Buffer.from('k'), value: Buffer.alloc(1000, 'v') }] })
   const value = methods.range.decode(sent).kvs[0]?.value
   t.equal(value?.buffer, sent.buffer)

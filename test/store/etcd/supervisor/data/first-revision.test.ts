@@ -8,7 +8,7 @@ import { addLearner, openChild, type Child } from '../support/child.js'
 
 const revisionOf = async ({ process }: Child): Promise<number> => (await process.admin.status()).revision
 
-void t.test('a new cluster continues from a given revision, and so does a member that joins it', async t => {
+void t.test('a new etcd cluster starts at a given revision, and so does a member that joins it', async t => {
   const revision = 5_000_000_000
   const first = await openChild(t)
   await first.process.start({ how: 'bootstrap', revision })

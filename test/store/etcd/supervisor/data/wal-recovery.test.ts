@@ -138,7 +138,7 @@ t.test('WAL recovery finds the last entry in a log with several segments', async
   t.strictSame(await lastEntry(child.directory), before)
 })
 
-t.test('a Raft state record round-trips extreme terms and 64-bit votes', async t => {
+t.test("a Raft hard state record in etcd's WAL round-trips extreme terms and 64-bit votes", async t => {
   for (const state of [
     { term: 0n, vote: 0n, commit: 0n },
     { term: 300n, vote: 2n ** 64n - 1n, commit: 2n ** 40n },
@@ -153,7 +153,7 @@ t.test('a Raft state record round-trips extreme terms and 64-bit votes', async t
   }
 })
 
-t.test('a truncated or corrupt WAL is read up to the damage, and recovery edits only an intact one', async t => {
+t.test('a truncated or corrupt etcd WAL is read up to the damage, and recovery edits only an intact WAL', async t => {
   const both = await pair(t)
   const child = both.second
   await writeAndKill(both, ['one', 'second'])

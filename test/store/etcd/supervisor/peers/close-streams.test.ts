@@ -27,7 +27,7 @@ for (const [mode, key] of [
   ['plaintext', undefined],
   ['encrypted', randomBytes(32).toString('base64')],
 ] as const) {
-  void t.test(`the leader closes a full ${mode} stream to a member before that member is removed`, async t => {
+  void t.test(`the etcd leader closes its backed-up ${mode} Raft stream to a frozen member that is being removed`, async t => {
     const { leader, follower, target } = await cluster(t, key)
     const store = openEtcdStore({ connection: { endpoints: [leader.process.endpoint] }, prefix: 'test/' })
     t.teardown(() => store.close())
@@ -55,7 +55,7 @@ for (const [mode, key] of [
   })
 }
 
-void t.test('an unreachable member does not prevent the removal of another', async t => {
+void t.test('an unreachable etcd member does not prevent the removal of another member', async t => {
   const { leader, follower, target } = await cluster(t, undefined)
   const { member } = await until('etcd accepts a learner', () =>
     leader.process.admin.addLearner(['http://127.0.0.1:1']),
