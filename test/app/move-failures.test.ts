@@ -3,7 +3,7 @@ import { MoveFailures } from '../../src/app/roles/move-failures.js'
 
 const error = new Error('the disk is full')
 
-void t.test('a failure to move from LMDB to etcd counts as persistent after three attempts or 15 seconds', async t => {
+void t.test('a failing LMDB-to-etcd migration counts as persistent after three attempts or 15 seconds', async t => {
   let now = 100_000
   const failures = new MoveFailures({ monotonic: () => now })
   const fail = (): boolean => {
@@ -21,7 +21,7 @@ void t.test('a failure to move from LMDB to etcd counts as persistent after thre
   t.equal(failures.last, undefined)
 })
 
-void t.test('the delay before retrying a failed move to etcd doubles, up to an hour', async t => {
+void t.test('the delay before retrying a failed migration to etcd doubles, up to an hour', async t => {
   let now = 0
   const failures = new MoveFailures({ monotonic: () => now })
   const minutes = Array.from({ length: 8 }, () => {

@@ -6,7 +6,7 @@ import type { RoleDeps } from '../../src/app/roles/role.js'
 import { sharedPeers } from '../../src/app/roles/shared-store.js'
 import { testRpcServer } from '../support/rpc-server.js'
 
-void t.test('a server is a candidate for the read lease unless performance.read_lease is false', async t => {
+void t.test('a server offers to hold the lease for quorum-free reads unless performance.read_lease is off', async t => {
   const catalog = { members: { servers: () => [] } } as unknown as Catalog
   for (const [performance, offers] of [
     [{}, true],

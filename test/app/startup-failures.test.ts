@@ -184,7 +184,7 @@ void t.test('a server that is configured for a cluster fails to start if etcd is
   }
 })
 
-void t.test('an agent survives when the reader of its output exits', async t => {
+void t.test('an agent continues to run when its stdout and stderr pipes are closed', async t => {
   const agent = await startAgent(t, { dev: true })
   agent.child.stdout?.destroy()
   agent.child.stderr?.destroy()

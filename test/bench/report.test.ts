@@ -17,7 +17,7 @@ t.test('the benchmark ratio is the median of the per-round ratios, not the quoti
   )
 })
 
-t.test('a chart bar starts at 1, and the ratios 0.5 and 2 give bars of equal length', async t => {
+t.test('benchmark chart bars extend from ratio 1, so the ratios 0.5 and 2 give bars of equal length', async t => {
   const svg = ratioChart('a & b', [
     { label: '<', ratio: '0.5' },
     { label: 'b', ratio: '2' },
@@ -30,7 +30,7 @@ t.test('a chart bar starts at 1, and the ratios 0.5 and 2 give bars of equal len
   t.match(svg, /a &amp; b.*>&lt;</s)
 })
 
-t.test('the sizing table names the resource that is closest to its limit', async t => {
+t.test("the benchmark's cluster sizing table names the resource that is closest to its limit", async t => {
   const costs = { agents: 2000, baseMegabytes: 410, agentMegabytes: 0, agentCpu: 0, memberBytes: 300 }
   const section = sizingSection({ ...costs, watchMegabytes: 0, deliverySeconds: 0, writeRate: 1e4 })
   t.match(section, '| Member lists during churn | 1 MB/s | 10 MB/s | 1,000 MB/s |')

@@ -48,7 +48,7 @@ t.test('muster check exits with the worst status, ignoring tag checks and failur
   ])
 })
 
-t.test('muster check runs script checks, and reports one that times out as critical', async t => {
+t.test('muster check runs script checks, and reports a script that times out as critical', async t => {
   const script = (name: string, line: string, more = {}) => ({
     name,
     args: ['sh', '-c', line],
@@ -64,7 +64,7 @@ t.test('muster check runs script checks, and reports one that times out as criti
   })
 })
 
-t.test('muster check runs no check if a file is invalid', async t => {
+t.test('muster check runs no health check if a config file is invalid', async t => {
   const web = await startWebServer(t)
   const check = { name: 'a', http: `http://127.0.0.1:${web.port}/`, interval: '1h' }
   const invalid = await muster(['check', fileOf(t, { check }), fileOf(t, { service: { nmae: 'x' } })])

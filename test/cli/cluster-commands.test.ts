@@ -7,7 +7,7 @@ import type { RunResult } from '../support/run.js'
 const at = (stub: ApiStub, ...args: string[]): Promise<RunResult> =>
   muster(args, { env: { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` } })
 
-t.test('join counts the addresses that responded and prints an error for each of the others', async t => {
+t.test('muster join prints how many addresses it joined, and an error for each address that failed', async t => {
   const stub = await startApiStub(t, {
     'PUT /v1/agent/join/10.0.0.1': {},
     'PUT /v1/agent/join/%5B%3A%3A1%5D%3A8301': {},
@@ -226,7 +226,7 @@ const dead = [{ CheckID: 'serfHealth', Status: 'critical' }]
 const has = (service: string) => ({ body: { Node: {}, Services: [{ ID: 'web1', Service: service }] } })
 const hasNot = { body: { Node: {}, Services: [] } }
 
-t.test('services deregister finds the node that has the service, and requires -node if several do', async t => {
+t.test("services deregister finds the service's node, and requires -node if several nodes have it", async t => {
   const stubResponses = (nodes: Readonly<Record<string, { services: { body: unknown }; checks: unknown }>>) => ({
     'GET /v1/agent/services': { body: {} },
     'GET /v1/catalog/nodes': { body: Object.keys(nodes).map(Node => ({ Node })) },

@@ -9,7 +9,7 @@ import { EmptyArray } from '../support/empty.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-t.test('validate exits with 0 on warnings, unless -strict is given', async t => {
+t.test('muster validate exits with 0 on warnings, unless -strict is given', async t => {
   const folder = t.testdir({ without: {}, empty: { 'web.json': '// later' }, good: { 'web.json': '{}' } })
   for (const [name, code] of [
     ['without', 'empty-directory'],
@@ -25,7 +25,7 @@ t.test('validate exits with 0 on warnings, unless -strict is given', async t => 
   t.equal((await commandLine(['validate', '-strict', path.join(folder, 'good')])).code, 0)
 })
 
-t.test('if no agent is listening, commands print the address and how to start one', async t => {
+t.test('if no agent is listening, commands print the address and how to start an agent', async t => {
   const members = await muster(['members', '-http-addr=127.0.0.1:1'])
   t.equal(members.code, 1)
   t.match(members.err, /no agent answers at 127\.0\.0\.1:1/)
@@ -41,7 +41,7 @@ t.test('using https:// for a plaintext port fails with a hint to use http://', a
   t.match(err, /does not speak TLS\n {2}write http:\/\//)
 })
 
-t.test('the agent address comes from -http-addr, then MUSTER_*, then CONSUL_*, then the settings file', async t => {
+t.test('the CLI reads the agent address from -http-addr, then MUSTER_*, then CONSUL_*, then .musterrc', async t => {
   const agent = await startAgent(t, { dev: true })
   const here = `127.0.0.1:${agent.http}`
   const nowhere = '127.0.0.1:1'
@@ -180,7 +180,7 @@ t.test('members, info, catalog, services, maint, checks, reload and leave work a
   t.equal(await agent.stop(), 0, 'a left agent ends with 0')
 })
 
-t.test('monitor streams the log, and exits with 1 when the agent stops', async t => {
+t.test("muster monitor streams the agent's log, and exits with 1 when the agent stops", async t => {
   const agent = await startAgent(t)
   const monitor = spawn(
     ...withoutNodeOptions(process.execPath, [program, 'monitor', `-http-addr=127.0.0.1:${agent.http}`]),
@@ -200,7 +200,7 @@ t.test('monitor streams the log, and exits with 1 when the agent stops', async t
   t.equal(await ended, 1)
 })
 
-t.test('the debug log has a line for each HTTP request, cached ones included, with tokens hidden', async t => {
+t.test('the debug log has a line for each HTTP request, even on a cache hit, with tokens hidden', async t => {
   const agent = await startAgent(t)
   const requests = [
     '/v1/catalog/nodes?stale',

@@ -68,7 +68,7 @@ for (const [shell, completerFor] of Object.entries(shells))
     if (shell !== 'bash') await offers('muster snapshot inspect ', ['backup.snap'], ['kv'])
   })
 
-t.test('completion rejects a missing or unsupported shell', async t => {
+t.test('muster completion rejects a missing or unsupported shell name', async t => {
   t.match(await commandLine(['completion', 'csh']), { code: 1, err: /no script for csh.*\n.*bash, zsh, fish/ })
   t.match(await commandLine(['completion']), { code: 1, err: /no shell specified/ })
 })

@@ -99,7 +99,7 @@ void t.test('commands and flags that Consul added after 1.10 work against an age
   })
 })
 
-void t.test('import copies the ACL objects of Consul 1.21, and names those that the destination rejects', async t => {
+void t.test("muster import copies Consul 1.21's ACL objects, and lists those the destination rejects", async t => {
   const id = (n: number): string => `825194d1-7cb5-4005-a6a1-fcbf4b6fbef${n}`
   const method = {
     Name: 'ci',

@@ -8,7 +8,7 @@ import { muster } from '../support/muster.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
-t.test('debug stops capturing on SIGINT and still writes an archive, without KV values', async t => {
+t.test('muster debug stops capturing on SIGINT and still writes an archive, without KV values', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'a.json': { node_meta: { rack: 'r1' } } } })
   await agent.api('/v1/kv/secret', { method: 'PUT', body: 'opensesame' })
   const output = path.join(agent.directory, 'bundle')
@@ -41,7 +41,7 @@ t.test('debug stops capturing on SIGINT and still writes an archive, without KV 
   t.match(await muster(['debug', `-output=${output}`], { agent }), { code: 1, err: 'already exists' })
 })
 
-t.test('debug captures CPU and heap profiles, and skips them if enable_debug is off', async t => {
+t.test('muster debug captures CPU and heap profiles, and skips them if enable_debug is off', async t => {
   const agent = await startAgent(t, { dev: true })
   const output = path.join(agent.directory, 'profiles')
   t.matchStrict(

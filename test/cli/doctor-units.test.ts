@@ -1,7 +1,7 @@
 import t from 'tap'
 import { unitResult } from '../../src/cli/doctor/units.js'
 
-t.test('doctor rates a systemd unit by its active state and its status line', async t => {
+t.test('muster doctor rates a systemd unit as good, warning or bad by its ActiveState and StatusText', async t => {
   for (const [state, status, expected] of [
     ['inactive', '', undefined],
     ['active', '', 'good'],

@@ -14,7 +14,7 @@ interface Entry {
   readonly Session?: string
 }
 
-t.test('exec prints the output and exit code of each node, and removes its keys and session', async t => {
+t.test("muster exec prints each node's output and exit code, and removes its own KV keys and session", async t => {
   const agent = await startAgent(t, { dev: true })
   const jobs = async (): Promise<Entry[]> => {
     const response = await agent.api('/v1/kv/_rexec/?recurse')
@@ -55,7 +55,7 @@ t.test('exec prints the output and exit code of each node, and removes its keys 
   t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
-t.test('exec exits with 0 if no node responds, and with 1 for invalid arguments', async t => {
+t.test('muster exec exits with 0 if no node responds, and with 1 for invalid arguments', async t => {
   const agent = await startAgent(t, { dev: true })
   t.match(await muster(['exec', '-wait=200ms', 'true'], { agent }), {
     code: 0,
@@ -92,7 +92,7 @@ t.test('empty responses to blocking queries do not extend the -wait timeout of e
   t.match(stub.requests.at(-1), `DELETE /v1/kv/a%20%3F%2F${ID}%2F?recurse=`)
 })
 
-t.test('exec runs nothing if it is interrupted before it fires the event', async t => {
+t.test('muster exec runs no command if it is interrupted before it fires the remote-exec event', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'exec.json': { disable_remote_exec: false } } })
   const file = path.join(t.testdir(), 'ran')
   const exec = startCommand(t, agent, 'exec', '-verbose', '-wait-repl=60s', `touch ${file}`)

@@ -73,7 +73,7 @@ const fullNames = [
 ]
 const names = [...Object.keys(shortNames), ...fullNames]
 
-t.test('muster explain agrees with dig on whether a name resolves', async t => {
+t.test('muster explain agrees with dig on whether a DNS name resolves', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: tokens.root, agent: tokens.root } }
   const agent = await startAgent(t, { dev: true, conf: { 'agent.json': { acl, alt_domain: 'alt.test' } } })
   const older = await asOlderAgent(t, agent)
@@ -106,7 +106,7 @@ t.test('muster explain agrees with dig on whether a name resolves', async t => {
   const explain = (name: string, token: string, port = agent.http, ...flags: string[]) =>
     commandLine(['explain', `-token=${token}`, ...flags, name], { port })
 
-  await t.test('the exit code of explain matches dig for random catalogs, names, DNS tokens and callers', async t => {
+  await t.test("muster explain's exit code agrees with dig for random catalogs, names and ACL tokens", async t => {
     const dnsToken = fc.constantFrom(tokens.reader, tokens.reader, tokens.reader, tokens.narrow, '', secret(9))
     const property = fc.asyncProperty(
       fc.array(instance, { maxLength: 4 }),
@@ -146,7 +146,7 @@ t.test('muster explain agrees with dig on whether a name resolves', async t => {
   } as const
   const one = (changes: Partial<Instance> = {}): Instance => ({ ...db, Tags: [], ...changes })
 
-  await t.test('explain prints why an instance is or is not in DNS', async t => {
+  await t.test('muster explain prints why a service instance is or is not in DNS answers', async t => {
     const cases: readonly (readonly [Partial<Instance>, string, number, RegExp])[] = [
       [{ Address: 'http://192.0.2.7/x' }, 'db', 2, /Because: +its address is neither/],
       [{ Address: '2001:db8::7' }, 'db', 0, /Note: only AAAA and SRV queries get records/],
@@ -174,7 +174,7 @@ t.test('muster explain agrees with dig on whether a name resolves', async t => {
     t.match(await explain('db', tokens.reader, older), { code: 1, out: /unknown.*too old[^]*open-0 .* may be in DNS/ })
   })
 
-  await t.test('the DNS verdict does not reveal whether a name exists that the token may not read', async t => {
+  await t.test('/v1/agent/dns/verdict does not reveal the existence of names that the token may not read', async t => {
     const queried = ['db', 'near.query', 'secret.node.consul', '99.2.0.192.in-addr.arpa']
     const seen = (): Promise<unknown> =>
       Promise.all(

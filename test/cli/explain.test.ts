@@ -17,7 +17,7 @@ const explained = async (agent: AgentProcess, name: string, token = ''): Promise
 const put = (agent: AgentProcess, url: string, body?: unknown): Promise<Response> =>
   agent.api(url, { method: 'PUT', body: JSON.stringify(body), headers: { 'x-consul-token': root } })
 
-t.test('explain lists the same names and addresses as DNS, with a reason for each excluded instance', async t => {
+t.test('muster explain lists the same names and addresses as DNS, and why each other instance is excluded', async t => {
   const web = await startWebServer(t)
   const db = (n: number, status: string, more = {}) => ({
     name: 'db',
@@ -94,7 +94,7 @@ t.test('explain lists the same names and addresses as DNS, with a reason for eac
   t.match(await muster(['plan', '-config-expand-env'], { agent }), { code: 1, err: /runs without -config-expand-env/ })
 })
 
-t.test('with ACLs, explain reports a denied sync and whether the DNS token may read the instance', async t => {
+t.test('muster explain reports an ACL-denied catalog sync, and whether the DNS token can read an instance', async t => {
   const [dns, reader] = ['10000000-0000-4000-8000-000000000002', '10000000-0000-4000-8000-000000000003']
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root, agent: root, dns } }
   const services = [{ name: 'web', token: root }, { name: 'denied' }]

@@ -107,7 +107,7 @@ t.test('kv get writes a value unchanged to a pipe, and escaped to a terminal', a
   )
 })
 
-t.test("output escapes control characters but preserves Unicode text and the CLI's own colors", async t => {
+t.test("CLI output escapes control characters but preserves Unicode text and the CLI's own colors", async t => {
   t.equal(printable('a\tb\n\u001b[0m\u2028'), 'a\\u0009b\\n\\u001b[0m\\u2028')
   t.equal(printableLines('a\tb\nc\rd\u0000'), 'a\tb\nc\\u000dd\\u0000')
   t.equal(printable('gr\u00fc\u00df \u{1f600} e\u0301'), 'gr\u00fc\u00df \u{1f600} e\u0301')

@@ -9,7 +9,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const utf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le')
 
-void t.test('UTF-8 and UTF-16 are decoded, with or without a byte order mark', async t => {
+void t.test('CLI input in UTF-8 or UTF-16 is decoded, with or without a byte order mark', async t => {
   const text = 'größe 😀 \ufffd\r\n'
   const bare = Buffer.from(text, 'utf16le')
   const forms = [Buffer.from(text), Buffer.from(`\ufeff${text}`), utf16(text), utf16(text).swap16(), bare]
@@ -23,7 +23,7 @@ void t.test('UTF-8 and UTF-16 are decoded, with or without a byte order mark', a
     t.throws(() => decodeText(bytes, 'f'), { message })
 })
 
-void t.test('commands decode their files and trim tokens', async t => {
+void t.test('commands read UTF-16 input files, reject Latin-1 files and trim whitespace from ACL tokens', async t => {
   const token = '11111111-2222-4333-8444-555555555555'
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: token } }
   const agent = await startAgent(t, { dev: true, conf: { 'acl.json': { acl } } })
@@ -47,7 +47,7 @@ void t.test('commands decode their files and trim tokens', async t => {
   t.match(await withFile('kv import @f', '[{"key":"a","value":"","flag":1}]'), { code: 0, err: /"flag" is ignored/ })
 })
 
-void t.test('an argument that is not UTF-8 is rejected', async t => {
+void t.test('a command-line argument that is not UTF-8 is rejected', async t => {
   const outcome = await run('bash', ['-c', String.raw`"$0" "$1" kv put $'gr\xf6' 1`, process.execPath, program])
   t.match(outcome, { code: 1, err: /argument 1 of the command is not UTF-8/ })
 })

@@ -19,7 +19,7 @@ const silence = (signal: AbortSignal): Promise<never> =>
     })
   })
 
-t.test('a lock counts as lost once the agent has not responded to the configured number of retries', async t => {
+t.test('muster lock treats its lock as lost after the configured number of retries get no response', async t => {
   for (const retries of [0, 2]) {
     const requests: string[] = []
     const lost = await untilLost(
@@ -42,7 +42,7 @@ t.test('a lock counts as lost once the agent has not responded to the configured
   }
 })
 
-t.test('a successful response resets the failure count of the lock monitor', async t => {
+t.test('a successful response resets the failure count of the loop that monitors a held lock', async t => {
   let requests = 0
   const lost = await untilLost(
     {
@@ -56,7 +56,7 @@ t.test('a successful response resets the failure count of the lock monitor', asy
   t.strictSame([lost, requests], [true, 9], 'lost when it was said so, not before')
 })
 
-t.test('stopping the lock monitor does not report the lock as lost', async t => {
+t.test('stopping the loop that monitors a held lock does not report the lock as lost', async t => {
   const done = new AbortController()
   const watching = untilLost(
     {
@@ -111,7 +111,7 @@ async function startProxy(
   return { ...agent, http: (server.address() as AddressInfo).port }
 }
 
-t.test('a lock that is acquired after -timeout has expired is released without running the program', async t => {
+t.test('muster lock releases a lock acquired after -timeout has expired, without running its child', async t => {
   const agent = await startAgent(t, { dev: true })
   let acquisitions = 0
   // Long enough for a busy machine to request the lock.

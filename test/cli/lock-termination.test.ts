@@ -38,7 +38,7 @@ async function startSilentServer(t: Test): Promise<{ readonly port: number; read
 /** Shared by all tests, each of which uses its own keys. */
 const agent = await startAgent(t, { dev: true })
 
-t.test('losing the lock terminates the program and its child processes', async t => {
+t.test('when muster lock loses its lock, it terminates its child process and all descendants', async t => {
   const alive = path.join(agent.directory, 'alive')
   const holder = startCommand(
     t,
@@ -61,7 +61,7 @@ t.test('losing the lock terminates the program and its child processes', async t
   await until('what it started is gone', () => hasExited(pid))
 })
 
-t.test('lock forwards signals to the program, and releases the lock when it exits', async t => {
+t.test('muster lock forwards signals to its child, and releases the lock when the child exits', async t => {
   const script =
     "process.on('SIGHUP', () => console.log('hup')); process.on('SIGTERM', () => { console.log('term'); process.exit(0) }); setInterval(() => 0, 1e6); console.log('begun')"
   const holder = startCommand(t, agent, 'lock', '-shell=false', 'jobs/d', process.execPath, '-e', script)
@@ -75,7 +75,7 @@ t.test('lock forwards signals to the program, and releases the lock when it exit
   t.strictSame(await sessions(agent), [])
 })
 
-t.test('a program that ignores SIGTERM or SIGINT is killed with its children, and the lock is released', async t => {
+t.test('muster lock kills a process tree that ignores SIGTERM or SIGINT, and releases the lock', async t => {
   const pidFile = (name: string): string => path.join(agent.directory, `begun-${name}`)
   // Each waits out the grace time, so all of them do it at once. Neither shells nor what they wait for care for
   // signals.
@@ -124,7 +124,7 @@ t.test('a program that ignores SIGTERM or SIGINT is killed with its children, an
   t.strictSame(await sessions(agent), [])
 })
 
-t.test('lock lets the children of a shell finish their cleanup after the shell has exited on SIGTERM', async t => {
+t.test("muster lock lets a shell's children finish their cleanup after the shell has exited on SIGTERM", async t => {
   const holder = startCommand(
     t,
     agent,
@@ -139,7 +139,7 @@ t.test('lock lets the children of a shell finish their cleanup after the shell h
   t.strictSame(await entries(agent, 'jobs/tidy'), [], 'the lock was given back')
 })
 
-t.test('lock exits on SIGTERM while it waits for an unresponsive agent', async t => {
+t.test('muster lock exits on SIGTERM while it waits for an unresponsive agent', async t => {
   const stub = await startSilentServer(t)
   const waiting = startCommand(t, { http: stub.port }, 'lock', 'jobs/h', 'echo never')
   await until('it has asked', () => stub.requests() > 0, timeoutMs)

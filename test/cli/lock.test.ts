@@ -9,7 +9,7 @@ import { entries, sessions, timeoutMs } from './lock-entries.js'
 /** Shared by all tests, each of which uses its own keys. */
 const agent = await startAgent(t, { dev: true })
 
-t.test('lock runs the program while it holds the lock, then removes its key and session', async t => {
+t.test('muster lock runs its child while it holds the lock, then removes its key and session', async t => {
   const { code, out } = await muster(['lock', '-verbose', '/jobs/a/', 'echo "held $CONSUL_LOCK_HELD"'], { agent })
   t.equal(code, 0)
   t.equal(
@@ -78,7 +78,7 @@ t.test('lock runs the program while it holds the lock, then removes its key and 
   })
 })
 
-t.test('a semaphore counts holders whose contender keys lack the semaphore flags', async t => {
+t.test("lock -n counts other clients' semaphore holders even if their KV keys lack the semaphore flag", async t => {
   const semaphore = '16210313421097356768'
   const held = async (): Promise<string> => {
     const { ID: id } = (await (
@@ -115,7 +115,7 @@ t.test('a semaphore counts holders whose contender keys lack the semaphore flags
   t.strictSame(await entries(agent, 'jobs/g'), [])
 })
 
-t.test('a second lock command waits until the first one releases the lock', async t => {
+t.test('a second muster lock command waits until the first releases the lock', async t => {
   const first = startCommand(t, agent, 'lock', '-pass-stdin', 'jobs/b', 'echo first; cat')
   await until('the first holds it', () => first.out().includes('first'), timeoutMs)
   const [entry] = await entries(agent, 'jobs/b')
@@ -174,7 +174,7 @@ t.test("lock -n admits at most n holders and uses Consul's semaphore key layout"
   t.strictSame(await entries(agent, 'jobs/e'), [])
 })
 
-t.test('lock fails without changing an existing key that is not a lock or semaphore', async t => {
+t.test('muster lock fails on an existing key that is not a lock or semaphore, and leaves it unchanged', async t => {
   await agent.api('/v1/kv/jobs/f/.lock', { method: 'PUT', body: 'mine' })
   t.match(await muster(['lock', 'jobs/f', 'true'], { agent }), { code: 1, err: 'does not match lock use' })
   t.match(await muster(['lock', '-n=2', 'jobs/f', 'true'], { agent }), { code: 1, err: 'does not match semaphore use' })

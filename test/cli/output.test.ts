@@ -4,7 +4,7 @@ import { renderText } from '../../src/cli/output/style.js'
 import { pairs } from '../../src/cli/input/pairs.js'
 import { table } from '../../src/cli/output/table.js'
 
-t.test('a table aligns its columns and does not pad the last one', async t => {
+t.test('a CLI table aligns its columns and does not pad the last column', async t => {
   t.equal(
     table([
       ['Node', 'DC'],
@@ -16,7 +16,7 @@ t.test('a table aligns its columns and does not pad the last one', async t => {
   t.equal(table([]), '')
 })
 
-t.test('a plan shows each change with its marker and location, and the settings that need a restart', async t => {
+t.test('muster plan shows each change with +, ~ or - and its file, and the settings that need a restart', async t => {
   const report: ChangeReport = {
     Outcome: 'planned',
     Changes: [
@@ -41,7 +41,7 @@ conf/agent.json:3:12 ports.dns needs a restart: running 8600, file 8601
   t.equal(changeSummary(report), '1 added, 1 changed, 1 removed')
 })
 
-t.test('key=value flags are split at the first "=", and a value without one is rejected', async t => {
+t.test('key=value flags are split at the first "=", and rejected if they contain no "="', async t => {
   const flags = {
     values: new Map([
       ['meta', ['a=1', 'b=x=y', 'c=']],
@@ -54,7 +54,7 @@ t.test('key=value flags are split at the first "=", and a value without one is r
   t.throws(() => pairs(flags, 'bad'), { code: 'USAGE' })
 })
 
-t.test('a setting that needs a restart is shown with "none" for empty values and no empty location', async t => {
+t.test('a "needs a restart" line shows an empty value as "none" and omits an unknown file location', async t => {
   const NeedsRestart = [
     { Key: 'log_file', Running: 'x.log', Written: '', Origin: '' },
     { Key: 'retry_join', Running: [], Written: ['a'], Origin: 'a.json:1:2' },

@@ -3,7 +3,7 @@ import { startCoordinate } from '../../src/model/catalog/coordinate.js'
 import { commandLine } from '../support/command-line.js'
 import { serve } from '../http/support/serve.js'
 
-void t.test('rtt estimates the round-trip time between nodes, to the agent, and between WAN servers', async t => {
+void t.test('muster rtt estimates round-trip times between nodes, to the agent, and between WAN servers', async t => {
   const at = (x: number) => ({
     ...startCoordinate,
     height: 0,

@@ -56,7 +56,7 @@ t.test('template -config skips dotfiles, backups and unrelated files with a warn
   t.notMatch(err(), 'hunter2')
 })
 
-t.test('a template config error is fatal in a top-level .hcl file, and in any file that is in use', async t => {
+t.test('muster template fails on a syntax error in a top-level .hcl file or a config file it already uses', async t => {
   t.throws(() => configured(t, { 'a.hcl': template('a'), 'b.hcl': 'template {' }).read(), /has errors/)
   const { directory, read } = configured(t, { 'a.hcl': template('a'), 'b': template('b'), 'notes': '' })
   const running = read()
@@ -94,7 +94,7 @@ t.test("muster template accepts consul-template's alternative spellings of keys 
   t.match(await commandLine(['template', '-version']), { code: 0, out: /^muster v\d/ })
 })
 
-t.test('a template duration other than 0 requires a unit', async t => {
+t.test("a duration in muster template's settings requires a unit, unless it is 0", async t => {
   for (const text of [
     'command_timeout = 30',
     'exec { timeout = -1 }',
@@ -107,7 +107,7 @@ t.test('a template duration other than 0 requires a unit', async t => {
   }
 })
 
-t.test('template flags override environment variables, which override files; lists are concatenated', async t => {
+t.test('muster template flags override the environment, which overrides files; lists are concatenated', async t => {
   const text = 'exec { command = ["a", "b"] kill_timeout = "1s" splay = "1s" env { whitelist = "A,B" } }'
   const env = { CT_LOCAL_CONFIG: 'exec { kill_timeout = "2s" splay = "2s" }', CONSUL_TEMPLATE_LOG: 'DEBUG' }
   const { exec, log } = configured(t, { 'a.hcl': text }, env).read(['-exec-splay=3s', '-exec-env-allowlist=C'])
@@ -117,7 +117,7 @@ t.test('template flags override environment variables, which override files; lis
   )
 })
 
-t.test('template commands get environment variables that point to the same agent', async t => {
+t.test('commands run by muster template get CONSUL_HTTP_* variables for the agent that it queries', async t => {
   for (const [args, env, expected] of [
     [[], {}, { CONSUL_HTTP_ADDR: '127.0.0.1:8500' }],
     [[], { MUSTER_HTTP_ADDR: 'a:1' }, { CONSUL_HTTP_ADDR: 'a:1' }],

@@ -62,7 +62,7 @@ t.test('an invalid boolean environment variable counts as false and causes a war
   t.notMatch((await commandLine(['members'], { port, env: { CONSUL_HTTP_SSL: 'F' } })).err, 'counts as')
 })
 
-t.test("a result that ACLs have emptied prints the agent's hint once", async t => {
+t.test("if ACLs filter out a whole result, the CLI prints the agent's permission hint once", async t => {
   const hint = 'a request without a token lacks node:read'
   const { port } = await startApiStub(t, {
     'GET /v1/agent/members': { body: [], headers: { 'X-Muster-Hint': hint } },
@@ -91,14 +91,14 @@ t.test('-token and -token-file take precedence over a token file from the enviro
   )
 })
 
-t.test('an address without a port uses port 80, and the error mentions port 8500', async t => {
+t.test('-http-addr without a port uses port 80, and the connection error suggests port 8500', async t => {
   // Nothing listens on port 80 of this address, which no other test uses.
   const { code, err } = await commandLine(['members', '-http-addr=127.80.80.80'])
   t.equal(code, 1)
   t.match(err, /no agent answers at 127\.80\.80\.80:80\n.*agents listen on 8500/)
 })
 
-t.test("acl policy create prints the agent's warning about the rules", async t => {
+t.test("acl policy create prints the agent's warning about the policy's rules", async t => {
   const warning = '1:1: "kye" is not a rule keyword and has no effect; did you mean "key"?'
   const policy = { ID: 'p1', Name: 'colors', Description: '', Rules: 'kye "color" { policy = "write" }' }
   const { port } = await startApiStub(t, {

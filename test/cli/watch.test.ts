@@ -20,7 +20,7 @@ const agent = await startAgent(t, {
   conf: { 'web.json': { service: { name: 'web', port: 80, tags: ['a', 'b'] } } },
 })
 
-t.test('watch without a handler prints the current data as JSON and exits', async t => {
+t.test('muster watch without a handler prints the current data as JSON and exits', async t => {
   const show = async (...args: string[]): Promise<unknown> => {
     const { code, out, err } = await muster(['watch', ...args], { agent })
     t.equal(code, 0, err)
@@ -60,7 +60,7 @@ t.test('watch without a handler prints the current data as JSON and exits', asyn
   t.match(await muster(['watch', '-type=nodes', '-http-addr=127.0.0.1:1']), { code: 1, err: 'no agent answers' })
 })
 
-t.test('watch runs its handler once for each change, and exits with 1 when the handler fails', async t => {
+t.test('muster watch runs its handler once for each change, and exits with 1 when the handler fails', async t => {
   const file = path.join(agent.directory, 'seen')
   const lines = (): string[] =>
     fs.existsSync(file)
@@ -126,7 +126,7 @@ t.test('an agent_service watch detects changes by content hash, in the CLI and i
   )
 })
 
-t.test('watch stops its handler and exits with 0 on SIGTERM or SIGINT', async t => {
+t.test('muster watch stops its handler and exits with 0 on SIGTERM or SIGINT', async t => {
   const idle = startCommand(t, agent, 'watch', '-type=nodes', '-shell=false', 'cat')
   await until(
     'it has shown the first state',

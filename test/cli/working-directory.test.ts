@@ -23,7 +23,7 @@ function directoryWith(t: Test, files: Readonly<Record<string, string>>): string
   return root
 }
 
-t.test("in a deleted working directory, absolute paths work and the parent's settings file applies", async t => {
+t.test("in a deleted working directory, absolute paths work and the parent directory's .musterrc applies", async t => {
   const root = directoryWith(t, {
     'web.json':
       '{ enable_local_script_checks: true, check: { name: "up", args: ["tee", "/dev/stderr"], interval: "1s" } }',
@@ -53,7 +53,7 @@ t.test('in a deleted working directory, a relative path is an error without a st
   }
 })
 
-t.test('the search for a settings file runs no code from the working directory', async t => {
+t.test("the CLI's search for its settings file runs no code from the working directory", async t => {
   const cwd = directoryWith(t, {
     '.musterrc': 'address: 127.0.0.1:1',
     '.config/config.cjs': 'require("node:fs").writeFileSync("ran", "")',
@@ -62,7 +62,7 @@ t.test('the search for a settings file runs no code from the working directory',
   t.notOk(fs.existsSync(path.join(cwd, 'ran')))
 })
 
-t.test('the nearest settings file up to HOME applies, or else the one in the configuration directory', async t => {
+t.test('the CLI uses the nearest settings file up to HOME, or else the file in XDG_CONFIG_HOME', async t => {
   const cases: readonly (readonly [files: Record<string, string>, found: string])[] = [
     [{ 'home/a/.musterrc.yml': 'one: x', 'home/.musterrc': 'two: x' }, 'one'],
     [{ 'home/a/package.json': '{"muster":{"one":"x"}}', 'home/a/.musterrc': 'two: x' }, 'one'],

@@ -21,7 +21,7 @@ const healthEntry = (id: string, status: string): unknown => ({
   Checks: [{ Status: 'passing' }, { Status: status }],
 })
 
-t.test('a watch turns stale when its agent hangs, and retains the last known instances', async t => {
+t.test('a service watch turns stale when its agent hangs, and retains the last known instances', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': web1 } })
   const web = new Client({ address: `http://127.0.0.1:${agent.http}` }).service('web')
   const instances = web[Symbol.asyncIterator]()
@@ -36,7 +36,7 @@ t.test('a watch turns stale when its agent hangs, and retains the last known ins
   t.equal(((await next).value as Instance[]).length, 2, 'the loop goes on with the next change')
 })
 
-t.test('a watch resets its index after an error or a lower index, and stops when its signal aborts', async t => {
+t.test('a service watch resets its blocking index after an error or a lower index, and can be aborted', async t => {
   const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: ['passing', 'warning', 'critical'].map(one => healthEntry(one, one)) },
     { status: 403, body: 'Permission denied' },
@@ -80,7 +80,7 @@ t.test('a watch resets its index after an error or a lower index, and stops when
   t.equal(stub.headers[0]?.['x-consul-token'], 'secret')
 })
 
-t.test('a watch throws if the agent rejects its first query', async t => {
+t.test('a service watch throws if the agent rejects its first query', async t => {
   const stub = await startApiStub(t, { 'GET /v1/health/service/web': { status: 403, body: 'ACL not found' } })
   const loop = new Client({ address: `http://127.0.0.1:${stub.port}` }).service('web')[Symbol.asyncIterator]()
   await t.rejects(loop.next(), { name: 'AgentError', status: 403, message: /ACL not found/ })
@@ -115,7 +115,7 @@ t.test('a watch of a service that the token cannot read throws instead of yieldi
   await t.rejects(first('web', SecretID), { name: 'AgentError', status: 403, message: /service\/web: .*see|lacks/ })
 })
 
-t.test('a watch retains the known instances when its token loses read permission', async t => {
+t.test('a service watch retains the known instances when its token loses read permission', async t => {
   const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: [healthEntry('one', 'passing')] },
     { headers: { 'X-Consul-Index': '8', 'X-Consul-Results-Filtered-By-ACLs': 'true' }, body: [] },
@@ -192,7 +192,7 @@ t.test('an AgentError names the request and the reason for the failure', async t
   t.throws(() => new Client({ token: 'sec\nret' }), { message: /^(?!.*sec)/s }, 'and never have the token')
 })
 
-t.test('pick() selects instances by weight', async t => {
+t.test("the client library's pick() selects service instances by weight", async t => {
   const instances = [{ weight: 0 }, { weight: 1 }, { weight: 3 }]
   const picked = [0, 0.24, 0.25, 0.99].map(chance => pick(instances, () => chance)?.weight)
   t.strictSame(picked, [1, 1, 3, 3])

@@ -8,7 +8,7 @@ const entry = (ID: string, more: object, Status = 'passing') => ({
   Checks: [{ Status }],
 })
 
-t.test('a backup is picked only while no better instance is healthy', async t => {
+t.test('pick() selects a backup instance only while no instance of a preferred priority is healthy', async t => {
   const backup = entry('backup', { Priority: 2, Ports: [{ Name: 'metrics', Port: 90 }] })
   for (const chance of [0, 0.99]) t.equal(pick(usable([backup, entry('main', {})]), () => chance)?.id, 'main')
   t.hasStrict(pick(usable([backup, entry('main', {}, 'critical')])), { id: 'backup', ports: { metrics: 90 } })

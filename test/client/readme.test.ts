@@ -59,14 +59,14 @@ function start(t: Test, directory: string, example: number): { out: () => string
   }
 }
 
-t.test('the examples in the README of the client work as documented', async t => {
+t.test("the examples in the client library's README work as documented", async t => {
   t.equal(examples.length, 4)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
   const agent = await startAgent(t, { conf: { 'web.json': { service } } })
   const directory = await install(t, agent)
 
-  await t.test('the watch example survives a crash and restart of its agent', async t => {
+  await t.test("the README's service watch example survives a crash and restart of its agent", async t => {
     const { out } = start(t, directory, 0)
     await until('the instance is shown', () => out().includes(`[ '127.0.0.1:${web.port}' ]`))
     await agent.stop('SIGKILL')
@@ -80,13 +80,13 @@ t.test('the examples in the README of the client work as documented', async t =>
     await until('it is gone', async () => !(await (await agent.api('/v1/health/service/web')).text()).includes('web2'))
   })
 
-  await t.test('the request example reaches a service instance', async t => {
+  await t.test("the README's HTTP request example reaches a service instance", async t => {
     const { out, ended } = start(t, directory, 1)
     t.equal(await ended, 0, out())
     t.equal(out(), 'ok\n')
   })
 
-  await t.test('the KV example increments its counter on each run', async t => {
+  await t.test("the README's KV example increments its counter on each run", async t => {
     for (const done of [1, 2]) {
       const { out, ended } = start(t, directory, 2)
       t.equal(await ended, 0, out())
@@ -94,7 +94,7 @@ t.test('the examples in the README of the client work as documented', async t =>
     }
   })
 
-  await t.test('the lock example exits when its lock is lost', async t => {
+  await t.test("the README's lock example exits when its lock is lost", async t => {
     const { out, ended } = start(t, directory, 3)
     await until('the lock is held', () => out().includes('working'))
     const [entry] = (await (await agent.api('/v1/kv/jobs/nightly')).json()) as [{ Session: string; Value: string }]

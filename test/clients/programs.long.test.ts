@@ -327,9 +327,9 @@ async function prometheusCase(t: Test, agent: ClusterAgent): Promise<void> {
 const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
 
 for (const version of consulVersionNames)
-  void t.test(`programs work through a client agent of a secured cluster, consul_version ${version}`, async t => {
+  void t.test(`third-party tools work via a secured cluster's client agent, consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
-    await t.test('Traefik routes by tags and KV entries, and sees changes', { skip: traefik === undefined }, t =>
+    await t.test('Traefik routes by tags and KV entries, and applies changes', { skip: traefik === undefined }, t =>
       traefikCase(t, agent),
     )
     await t.test(

@@ -86,7 +86,7 @@ const answer = (responder: Responder, question: Question): unknown => {
   return { rcode, answers, authorities, additionals }
 }
 
-void t.test('after any catalog change, a cached answer equals an uncached one', async t => {
+void t.test('after any catalog change, a cached DNS answer equals a freshly built answer', async t => {
   let hits = 0
   await fc.assert(
     fc.asyncProperty(fc.array(change, { minLength: 1, maxLength: 12 }), async changes => {

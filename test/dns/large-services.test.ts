@@ -13,7 +13,7 @@ const instance = (at: number, address: string, status = 'passing'): RegisterRequ
 })
 const addressOf = (at: number): string => `10.0.${at >> 8}.${at & 255}`
 
-void t.test('a service too large for one packet is truncated, and every instance is eventually returned', async t => {
+void t.test('a DNS answer too large for one packet is truncated; repeated queries return every instance', async t => {
   const clock = new FakeClock()
   const entries = Array.from({ length: 400 }, (_, at) => instance(at, addressOf(at)))
   const dns = await startDns(t, { entries, clock })
@@ -34,7 +34,7 @@ void t.test('a service too large for one packet is truncated, and every instance
   t.strictSame([all.answers.length, all.answers.some(answer => answer.endsWith(' 10.0.0.0'))], [399, false])
 })
 
-void t.test('a rare address is found among many duplicates and host names', async t => {
+void t.test('a DNS answer includes an address that only one of 601 instances has, despite many duplicates', async t => {
   const common = Array.from({ length: 600 }, (_, at) => instance(at, at % 2 ? '10.0.0.1' : `h${at}.example.com`))
   const dns = await startDns(t, { entries: [...common, instance(600, '10.0.0.2')] })
   const { answers, tc } = await dns.query(name)

@@ -25,7 +25,7 @@ const read = (name: string, type: keyof typeof recordType = 'A'): string => {
   }
 }
 
-void t.test('every supported form of DNS name is parsed', async t => {
+void t.test('node, service, SRV, prepared-query and reverse DNS names parse into the matching lookup', async t => {
   const table: readonly [name: string, type: keyof typeof recordType, meaning: string][] = [
     ['web.service.consul', 'A', 'service web tag= dc= consul'],
     ['Web.SERVICE.Consul', 'A', 'service web tag= dc= consul'],
@@ -78,17 +78,17 @@ void t.test('every supported form of DNS name is parsed', async t => {
   for (const [name, type, meaning] of table) t.equal(read(name, type), meaning, `${name} ${type}`)
 })
 
-void t.test('if one domain is a suffix of the other, the longer one matches', async t => {
+void t.test('if alt_domain is a subdomain of domain, a DNS name matches the longer of the two', async t => {
   const nested = { domain: 'consul', altDomain: 'sub.consul' }
   const named = parseName('web.service.sub.consul'.split('.'), recordType.A, nested)
   t.matchStrict(named, { kind: 'service', zone: 'sub.consul', datacenter: '' })
 })
 
-void t.test('the root name is outside the zone', async t => {
+void t.test('the DNS root name "." is parsed as outside the agent\'s domain', async t => {
   t.equal(parseName([], recordType.A, zones).kind, 'outside')
 })
 
-void t.test('parsing a name never throws, whatever its labels', async t => {
+void t.test('parsing a DNS name never throws, whatever its labels', async t => {
   t.doesNotThrow(() => {
     fc.assert(
       fc.property(

@@ -17,7 +17,7 @@ const ports = (named: Record<string, number>) =>
 const data = ({ answers, rcode }: Reply): string =>
   answers.map(answer => answer.split(' ').slice(3).join(' ').replace('.node.dc1.consul', '')).join(', ') || rcode
 
-void t.test('a DNS name can select a named port and a datacenter', async t => {
+void t.test("a DNS name can select a service's named port and a datacenter", async t => {
   const dns = await startDns(t, {
     entries: [
       web(1, { ports: ports({ http: 80, Metrics: 9090, query: 81 }), tags: ['v2'] }),
@@ -80,7 +80,7 @@ void t.test('a prepared query resolves by its RFC 2782 name', async t => {
   t.equal(await srv('_absent._tcp.query.consul'), 'NXDOMAIN')
 })
 
-void t.test('address queries return only the best priority that has a healthy instance', async t => {
+void t.test('A queries return only the instances of the most preferred priority with a healthy instance', async t => {
   const cases = [
     [[web(1), web(2, { priority: 2 })], '10.0.0.1'],
     [[web(1), web(2, { priority: 0 }), web(3, { priority: 0 })], '10.0.0.2, 10.0.0.3'],
@@ -92,7 +92,7 @@ void t.test('address queries return only the best priority that has a healthy in
     t.equal(data(await (await startDns(t, { entries })).query('web.service.consul')), expected)
 })
 
-void t.test('SRV records carry the priority, and truncation drops the worst priorities first', async t => {
+void t.test("SRV records carry the instance's priority, and truncation drops the least preferred first", async t => {
   const backups = Array.from({ length: 600 }, (_, n) => web(n + 10, { priority: 9, tags: ['spare'] }))
   const dns = await startDns(t, { entries: [...backups, web(1, { priority: 2 }), web(2, { priority: 0 })] })
   for (let round = 0; round < 10; round++) {

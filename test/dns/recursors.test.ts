@@ -85,13 +85,13 @@ const addresses = ({ name, type }: { name: string; type: string }): Answer[] =>
 /** Where one keeps silent: long enough for those beside it that answer, on a busy machine too. */
 const quick = { recursorTimeout: milliseconds(4000) }
 
-void t.test('a recursor may be a host name', async t => {
+void t.test('a DNS recursor can be configured by host name', async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at.replace('127.0.0.1', 'localhost')] } })
   t.match(await dns.query('www.example.com'), { answers: ['www.example.com 300 A 198.51.100.7'] })
 })
 
-void t.test("names outside the zone are forwarded to a recursor over the client's transport", async t => {
+void t.test("names outside the agent's domain are forwarded to a recursor over the client's transport", async t => {
   const recursor = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [recursor.at] } })
   for (const transport of ['udp', 'tcp'] as const) {
@@ -145,7 +145,7 @@ void t.test('the next recursor is tried after SERVFAIL, REFUSED or a timeout', a
   t.equal((await dns.query('a.example')).rcode, 'REFUSED')
 })
 
-void t.test('NXDOMAIN from a recursor is final', async t => {
+void t.test('NXDOMAIN from a recursor is returned without trying the next recursor', async t => {
   const first = await startRecursor(t, () => 3)
   const second = await startRecursor(t, addresses)
   const dns = await startDns(t, { settings: { recursors: [first.at, second.at] } })

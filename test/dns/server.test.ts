@@ -80,7 +80,7 @@ void t.test(
   },
 )
 
-void t.test('the response echoes the EDNS size and client subnet, but no other options', async t => {
+void t.test('a DNS response echoes the EDNS size and client subnet, but no other options', async t => {
   const dns = await startDns(t, { entries: web })
   const opt = async (name: string): Promise<unknown> => {
     const reply = await dns.query({ name, edns: 1400, subnet: '192.0.2.0/24' })
@@ -100,7 +100,7 @@ void t.test('the response echoes the EDNS size and client subnet, but no other o
   t.equal((await dns.query('web.service.consul')).packet.additionals?.length, 0)
 })
 
-void t.test('the cache key includes letter case, flags and EDNS size, but not cookies', async t => {
+void t.test('the DNS cache key includes letter case, flags and EDNS size, but not cookies', async t => {
   const dns = await startDns(t, { entries: web })
   t.match((await dns.query('WEB.service.consul')).answers, [/^WEB\.service/, /^WEB/, /^WEB/])
   t.match((await dns.query('web.SERVICE.consul')).answers, [/^web\.SERVICE/, /^web/, /^web/])
@@ -117,7 +117,7 @@ void t.test('the cache key includes letter case, flags and EDNS size, but not co
   t.equal(dns.metrics.values.get('dns.queries'), 7)
 })
 
-void t.test('names in the zone get SERVFAIL while the agent is not ready', async t => {
+void t.test("DNS queries for the agent's domain get SERVFAIL while the agent is not ready", async t => {
   let ready = false
   const dns = await startDns(t, { entries: web, ready: () => ready })
   for (const name of ['web.service.consul', 'nope.service.consul', 'consul', '1.0.0.10.in-addr.arpa'])
@@ -129,7 +129,7 @@ void t.test('names in the zone get SERVFAIL while the agent is not ready', async
   t.equal((await dns.query('web.service.consul')).rcode, 'SERVFAIL', 'nor from an answer kept from before')
 })
 
-void t.test('with allow_stale off, every answer waits for a read barrier', async t => {
+void t.test('with allow_stale off, every DNS answer waits until the local catalog is confirmed current', async t => {
   let barriers = 0
   let age = 0
   const dns = await startDns(t, {
@@ -153,7 +153,7 @@ void t.test('with allow_stale off, every answer waits for a read barrier', async
   t.equal(barriers, 4, 'one more when the view is older than max_stale')
 })
 
-void t.test('a failed read barrier fails the query without crashing the server', async t => {
+void t.test('if the catalog cannot be confirmed current, a DNS query gets SERVFAIL instead of a crash', async t => {
   const dns = await startDns(t, {
     entries: web,
     settings: { dns: { allowStale: false } },
@@ -201,7 +201,7 @@ void t.test('arbitrary bytes do not crash the DNS server', async t => {
   t.strictSame(dns.log.messages('error'), [])
 })
 
-void t.test('a malformed query gets FORMERR if its header is readable, and no response otherwise', async t => {
+void t.test('a malformed DNS query gets FORMERR if its header is readable, and no response otherwise', async t => {
   const dns = await startDns(t, { entries: web })
   const broken = encodeQuestion({ name: 'web.service.consul' })
   broken[12] = 0xc0
@@ -224,7 +224,7 @@ void t.test('a malformed query gets FORMERR if its header is readable, and no re
   t.equal(answers.length, 1, 'only the query has an answer')
 })
 
-void t.test('TCP handles pipelined and fragmented queries, and clients that send something else', async t => {
+void t.test('DNS over TCP handles pipelined and fragmented queries, and disconnects non-DNS clients', async t => {
   const dns = await startDns(t, { entries: web })
   const queries = Array.from({ length: 200 }, (_, i) =>
     encodeQuestion({ name: i % 2 === 0 ? 'web.service.consul' : 'nope.service.consul' }),
@@ -263,7 +263,7 @@ void t.test('TCP handles pipelined and fragmented queries, and clients that send
   t.equal((await dns.query({ name: 'web.service.consul', transport: 'tcp' })).answers.length, 3)
 })
 
-void t.test('port 0 binds the same free port on every address, for UDP and TCP', async t => {
+void t.test('DNS port 0 binds the same free port on every address, for UDP and TCP', async t => {
   const dns = await startDns(t, {
     entries: web,
     settings: { addresses: { dns: ['127.0.0.1', '127.0.0.2'], http: [], https: [] } },
@@ -279,7 +279,7 @@ void t.test('port 0 binds the same free port on every address, for UDP and TCP',
   t.equal(packet.decode(await exchangeTcp(dns.port, query)).answers?.length, 3)
 })
 
-void t.test('a port in use fails the start with a hint and leaves nothing bound', async t => {
+void t.test('if its port is in use, the DNS server fails to start with a hint and leaves nothing bound', async t => {
   const first = await startDns(t)
   const make = (port: number, address = '127.0.0.1') =>
     createDnsServer({
@@ -321,7 +321,7 @@ void t.test('updated DNS settings take effect immediately', async t => {
   })
 })
 
-void t.test('a datacenter whose catalog is not loaded gets SERVFAIL', async t => {
+void t.test('a DNS query for a datacenter whose catalog is not loaded gets SERVFAIL', async t => {
   const catalog = await openCatalog(t, web)
   const unloaded = Object.create(catalog, { loaded: { value: false } }) as typeof catalog
   const dns = await startDns(t, { remote: () => unloaded })

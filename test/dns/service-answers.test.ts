@@ -11,7 +11,7 @@ const web = (
   checks: RegisterRequest['checks'] = [],
 ): RegisterRequest => ({ node, address, service: { id: 'web', name: 'web', port: 80, ...rest }, checks })
 
-void t.test("an instance is omitted while one of its checks or its node's checks is critical", async t => {
+void t.test("DNS omits an instance while one of its checks or its node's checks is critical", async t => {
   const dns = await startDns(t, {
     entries: [
       web('none', '10.0.0.1'),
@@ -112,7 +112,7 @@ void t.test('a node name that is invalid in DNS is replaced by its .addr name in
   t.equal((await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
 })
 
-void t.test('host names in the zone are resolved without loops, and used only if no instance has an IP', async t => {
+void t.test('DNS follows in-domain host names without looping, and prefers instances with an IP address', async t => {
   const dns = await startDns(t, {
     entries: [
       web('a', '10.0.0.1', { name: 'itself', id: 'itself', address: 'itself.service.consul' }),
@@ -143,7 +143,7 @@ void t.test('host names in the zone are resolved without loops, and used only if
   ])
 })
 
-void t.test('A and AAAA queries select the address of their family', async t => {
+void t.test("A queries return a service's IPv4 address, and AAAA queries its IPv6 address", async t => {
   const dual = { lan_ipv4: '10.0.0.1', lan_ipv6: '2001:db8::1', wan: '198.51.100.1' }
   const dns = await startDns(t, {
     entries: [
@@ -224,7 +224,7 @@ void t.test('service_ttl matches the exact name, then the longest prefix, then t
   t.strictSame(got, ['5', '7', '7', '8'])
 })
 
-void t.test("prepared queries get the client's address, and their result sets the TTL and order", async t => {
+void t.test("a prepared query over DNS gets the client's address, and sets the answer's TTL and order", async t => {
   const catalog = await openCatalog(t, [web('a', '10.0.0.1'), web('b', '10.0.0.2'), web('c', '10.0.0.3')])
   const instances = catalog.health.instances('web')
   const seen: string[] = []
@@ -260,7 +260,7 @@ void t.test("prepared queries get the client's address, and their result sets th
   )
 })
 
-void t.test('entries that the DNS token cannot read are treated as absent', async t => {
+void t.test('nodes and services that the DNS token cannot read are treated as absent', async t => {
   const access = {
     epoch: 0,
     hidden: new Set<string>(),
@@ -284,7 +284,7 @@ void t.test('entries that the DNS token cannot read are treated as absent', asyn
   t.equal(await count(), 2)
 })
 
-void t.test('a service or node whose address is a host name has its CNAME record for every type', async t => {
+void t.test('a service or node whose address is a host name returns a CNAME for every query type', async t => {
   const service = (name: string, id: string, address: string, node = 'n') => ({
     node,
     address: '10.0.0.1',

@@ -48,13 +48,13 @@ async function openClient(t: Test, port: number): Promise<Client> {
 
 const query = framed(encodeQuestion({ name: 'web.service.consul', type: 'SRV' }))
 
-void t.test('an idle TCP connection is closed', async t => {
+void t.test('the DNS server closes an idle TCP connection', async t => {
   const { open } = await listen(t, { connections: 10, idle: 50, pending: 4, perTurn: 32 })
   const client = await open()
   await until('it is closed', () => client.closed)
 })
 
-void t.test('a connection above the limit closes the oldest one', async t => {
+void t.test('a DNS TCP connection above the connection limit closes the oldest connection', async t => {
   const { open } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
   const [first, second, third] = [await open(), await open(), await open()]
   await until('the first is closed', () => first.closed)
@@ -62,7 +62,7 @@ void t.test('a connection above the limit closes the oldest one', async t => {
   await until('the others are answered', () => second.bytes > 0 && third.bytes > 0)
 })
 
-void t.test('the server stops reading queries from a client that does not read its responses', async t => {
+void t.test('the DNS server stops reading queries from a TCP client that does not read its responses', async t => {
   const { open, counts } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
   const client = await open()
   client.socket.pause()
@@ -81,7 +81,7 @@ void t.test('the server stops reading queries from a client that does not read i
   await until('it goes on when the client reads', () => counts.queries === total)
 })
 
-void t.test('a connection with many queries does not starve other connections', async t => {
+void t.test('a DNS TCP connection with many queries does not starve other connections', async t => {
   const perTurn = 5
   const { open, counts } = await listen(t, { connections: 10, idle: 60_000, pending: 4, perTurn })
   const [greedy, modest] = [await open(), await open()]

@@ -103,7 +103,7 @@ void t.test('a client agent returns the same DNS answers as a server, from the f
   t.equal((await query('nothing.nowhere.consul')).rcode, 'NXDOMAIN')
 })
 
-void t.test("a client agent's answers reflect changes, including names that were NXDOMAIN before", async t => {
+void t.test("a client agent's DNS answers reflect catalog changes, even for names that were NXDOMAIN", async t => {
   const { catalog, query } = await start(t)
   t.equal((await query('web.service.consul')).rcode, 'NXDOMAIN')
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
@@ -119,7 +119,7 @@ void t.test("a client agent's answers reflect changes, including names that were
   await until('the failure is seen', async () => (await query('web.service.consul')).rcode === 'NXDOMAIN')
 })
 
-void t.test('without a server, names with a view still resolve and others get SERVFAIL', async t => {
+void t.test('with no server reachable, a client agent resolves cached names; other names get SERVFAIL', async t => {
   const { catalog, query, cutOff, log } = await start(t, {
     queries: { resolve: () => Promise.reject(new Error('no server')) },
   })
@@ -134,7 +134,7 @@ void t.test('without a server, names with a view still resolve and others get SE
   t.strictSame(log.messages('error'), [], 'which is no defect')
 })
 
-void t.test('without allow_stale, answers reflect all earlier writes, and fail if no server is reachable', async t => {
+void t.test('without allow_stale, DNS reflects all earlier writes, and fails if no server is reachable', async t => {
   const { catalog, query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
   for (let last = 1; last <= 20; last++) {
     await catalog.execute(register({ node: 'n1', address: `192.0.2.${last}`, service: { name: 'web', port: 80 } }))
@@ -163,7 +163,7 @@ async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
   return { state, result }
 }
 
-void t.test("max_stale applies to answers from a client agent's views", async t => {
+void t.test("max_stale applies to DNS answers from a client agent's cached views", async t => {
   const { state, result } = await withFixedViews(t, { settings: dnsSettings({ dns: { maxStale: seconds(5) } }) })
   state.age = 5000
   for (let i = 0; i < 3; i++) t.equal(await result('web.service'), '192.0.2.1')
@@ -171,7 +171,7 @@ void t.test("max_stale applies to answers from a client agent's views", async t 
   t.equal(await result('web.service'), 'SERVFAIL')
 })
 
-void t.test('without a view, a client agent falls back to its own healthy instances, never to NXDOMAIN', async t => {
+void t.test("with no cached view, a client agent's DNS returns local healthy instances or else SERVFAIL", async t => {
   const local = await openCatalog(t)
   for (const name of ['web', 'own', 'sick', 'hidden']) {
     const checks = [{ name, serviceId: name, status: name === 'sick' ? 'critical' : 'passing' }]

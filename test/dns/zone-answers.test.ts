@@ -100,7 +100,7 @@ void t.test('a node resolves by its ID or an ID prefix', async t => {
   t.equal((await dns.query(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
 })
 
-void t.test('node metadata is served as TXT records (RFC 1464)', async t => {
+void t.test('a node resolves in DNS by its ID or an ID prefix', async t => {
   const long = 'v'.repeat(300)
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { 'a=b': 'c`d=e', ' lead ': 'x', 'rfc1035-a': 'plain', long } }],
@@ -130,12 +130,12 @@ void t.test('a .addr name resolves to the address that it encodes', async t => {
   ])
 })
 
-void t.test('zone transfers are not implemented', async t => {
+void t.test('the DNS server rejects zone transfers as not implemented', async t => {
   const dns = await startDns(t)
   t.match(await dns.query({ name: 'consul', type: 'AXFR', transport: 'tcp' }), { rcode: 'NOTIMP', answers: EmptyArray })
 })
 
-void t.test('cached answers expire by monotonic time, even if the wall clock jumps', async t => {
+void t.test('cached DNS answers expire by monotonic time, even if the wall clock jumps', async t => {
   let wall = 2_000_000_000_000
   let elapsed = 0
   const clock = {
@@ -162,7 +162,7 @@ void t.test('cached answers expire by monotonic time, even if the wall clock jum
   }
 })
 
-void t.test('a name that only has names below it exists (RFC 8020)', async t => {
+void t.test('a DNS name that only has names below it is not NXDOMAIN (RFC 8020)', async t => {
   const service = { id: 'web', name: 'web', tags: ['v1.2'] }
   const dns = await startDns(t, { entries: [{ node: 'a.example.com', address: '10.0.0.1', service }] })
   const empty =

@@ -7,7 +7,7 @@ import { until } from '../support/until.js'
 
 const root = 'c0ffee00-0000-4000-8000-000000000001'
 
-void t.test('a file of agent tokens works, also for a node name that no identity can have', async t => {
+void t.test('acl agent-tokens prints a working config file, even if the node name is no valid identity', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
   const node = 'Web-1.example.com'
   const agent = await startAgent(t, {

@@ -22,7 +22,7 @@ const agent = await startAgent(t, {
 })
 const file = (name: string): string => path.join(agent.directory, name)
 
-t.test('checks, watch handlers and remote commands can open their streams by name', async t => {
+t.test('checks, watch handlers and exec commands can open their stdio by path, as in /dev/stderr', async t => {
   await until('the check passes', async () =>
     (await (await agent.api('/v1/agent/checks')).text()).includes('"fine\\n"'),
   )
@@ -35,7 +35,7 @@ t.test('checks, watch handlers and remote commands can open their streams by nam
   t.match(watch.out(), '"Node":"n1"')
 })
 
-t.test("a daemon that a template's command starts survives muster", async t => {
+t.test("a daemon started by a template's command continues to run after muster template exits", async t => {
   fs.writeFileSync(file('in'), 'a')
   const daemon = `for i in $(seq 600); do test -e go && break; sleep 0.1; done; echo a; sleep 0.1; echo b > /dev/stderr`
   const args = ['template', '-once', '-template', `in:out:echo > /dev/stderr && { (${daemon}; touch alive) & }`]

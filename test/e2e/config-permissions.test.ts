@@ -8,7 +8,7 @@ const limited = 'c0ffee00-0000-4000-8000-000000000002'
 const check = { http: 'http://127.0.0.1:1/private-url', interval: '1h' }
 const hiddenWords = /payments|private/
 
-void t.test('configuration routes hide what the token cannot read', async t => {
+void t.test("the agent's config endpoints hide files and entries that the token cannot read", async t => {
   const agent = await startAgent(t, {
     conf: {
       'agent.json': {

@@ -8,7 +8,7 @@ import { startWebServer } from '../support/web-server.js'
 
 const [root, sourceToken] = ['10000000-0000-4000-8000-000000000001', '10000000-0000-4000-8000-000000000002']
 
-t.test("a container is registered in DNS with the Docker source's token, and the CLI reports on it", async t => {
+t.test('a Docker container is registered with sources.docker.token, and appears in DNS and the CLI', async t => {
   const [engine, web] = [await startEngine(t), await startWebServer(t)]
   const labels = { 'muster.name': 'web', 'muster.check.http': '/', 'muster.check.interval': '1s' }
   engine.start('web-1', { labels, ports: { '80/tcp': [web.port] }, health: 'healthy' })

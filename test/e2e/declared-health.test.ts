@@ -27,7 +27,7 @@ async function resolves(t: Test, agent: AgentProcess, name: string, expected: st
 const put = (agent: AgentProcess, url: string, body?: unknown): Promise<Response> =>
   agent.api(url, { method: 'PUT', body: JSON.stringify(body) })
 
-t.test("the manual's examples for ports, priority and expect work as documented", async t => {
+t.test('the manual\'s examples of named ports, priority and a check\'s "expect" work as documented', async t => {
   let status = 'UP'
   const server = createServer((_request, response) => {
     response.writeHead(401, { 'content-type': 'application/json' })

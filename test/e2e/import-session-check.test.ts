@@ -2,7 +2,7 @@ import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { muster } from '../support/muster.js'
 
-t.test('an imported session check is critical, because its session is not copied', async t => {
+t.test('an imported check of type "session" is critical, because sessions are not imported', async t => {
   const [from, to] = await Promise.all([startAgent(t, { dev: true }), startAgent(t, { dev: true })])
   const put = (url: string, body: unknown) => from.api(url, { method: 'PUT', body: JSON.stringify(body) })
   const Check = { CheckID: 'c', Name: 'c', Type: 'session', Definition: { SessionName: 'leader' } }

@@ -54,7 +54,7 @@ async function withMesh(t: Test, agent: AgentProcess): Promise<string> {
 }
 
 for (const engine of ['lmdb', 'etcd'] as const)
-  void t.test(`muster import copies another cluster's data to a cluster on ${engine}, and back`, async t => {
+  void t.test(`muster import copies data to a cluster on ${engine}, and back to the source`, async t => {
     const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
     const [source, target] = await Promise.all([
       ready(t, startAgent(t, { conf: withAccess(consulToken), flags: ['-node=old-1'] })),
@@ -108,7 +108,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.equal((await muster(['kv', 'get', 'app/config/db'], asConsul)).out, 'host=db2\n')
   })
 
-void t.test('muster import accepts a shared management secret and a policy with a repeated attribute', async t => {
+void t.test('muster import accepts a management secret both clusters have, and a repeated rule attribute', async t => {
   const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
   const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
   const empty = [

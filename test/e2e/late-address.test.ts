@@ -7,7 +7,7 @@ const script = (text: string) => step('sh', text)
 const session = (text: string) => step('console', text)
 const codes = `curl -s 127.0.0.1:8500/v1/agent/problems | tr -d ' ' | grep -o '"Code":"[a-z-]*"' | sort -u | xargs`
 
-t.test('the agent listens on an address that appears after its start', t =>
+t.test('the agent listens on a configured IP address that the host gets only after startup', t =>
   runBlocks(t, {
     before: `
 printf '#!/bin/sh\\n' > .programs/systemd-notify && chmod +x .programs/systemd-notify && mkdir conf

@@ -18,7 +18,7 @@ const put = (agent: AgentProcess, token: string, url: string, body: unknown): Pr
   agent.api(url, { method: 'PUT', headers: { 'X-Consul-Token': token }, body: JSON.stringify(body) })
 
 for (const engine of ['lmdb', 'etcd'] as const)
-  void t.test(`an agent on ${engine} mirrors another cluster read-only, and retains the data afterwards`, async t => {
+  void t.test(`an agent on ${engine} mirrors a cluster read-only, and retains the data after mirroring`, async t => {
     const consul = await startAgent(t, { conf: { 'agent.json': settings(consulToken) }, flags: ['-node=old-1'] })
     t.match(await muster(['ready', '-wait=60s'], { agent: consul }), { code: 0 })
     const ext = { Node: 'ext', Address: '192.0.2.1', Service: { Service: 'db', Port: 5432 } }

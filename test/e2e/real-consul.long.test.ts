@@ -114,7 +114,7 @@ void t.test('a snapshot of a real Consul can be inspected and restored', { skip 
     t.strictSame(names(await shown(path), field), names(await consul.api('GET', path), field), path)
 })
 
-void t.test('the mirror of a real Consul tracks changes, a restart and revoked permissions', { skip }, async t => {
+void t.test('an agent mirroring a real Consul tracks changes, a restart and revoked permissions', { skip }, async t => {
   const consul = await filledConsul(t)
   const { api } = consul
   const policy = (Rules: string, ID?: string): Promise<{ readonly ID: string }> =>

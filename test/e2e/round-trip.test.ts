@@ -162,7 +162,7 @@ const content = ({ ModifyIndex: _index, ...rest }: Fields): unknown =>
 const descriptions = { '1.10': 'Master Token', '1.21': 'Initial Management Token' }
 
 for (const version of consulVersionNames)
-  void t.test(`every writable object is accepted as it was read and stays the same, as ${version}`, async t => {
+  void t.test(`writing back any object read from the API leaves it unchanged, consul_version ${version}`, async t => {
     const [api, { port }] = await Promise.all([start(t, version), startWebServer(t)])
     t.equal((await api.read('acl/token/self')).Description, descriptions[version])
     const trips = [
@@ -179,7 +179,7 @@ for (const version of consulVersionNames)
     }
   })
 
-void t.test('a changed service or check retains the definitions that a read omits', async t => {
+void t.test('re-registering an edited API response retains the check definitions that the response omits', async t => {
   const web = await startWebServer(t)
   const check = { http: `http://127.0.0.1:${web.port}`, interval: '100ms', timeout: '20s' }
   const file = path.join(temporaryDirectory(t), 'secret')

@@ -99,7 +99,7 @@ for (const [from, to] of [
   ['lmdb', 'etcd'],
   ['etcd', 'lmdb'],
 ] as const) {
-  void t.test(`a snapshot saved on ${from} is restored on ${to}, and back`, async t => {
+  void t.test(`a snapshot saved on ${from} is restored on ${to}, and back on ${from}`, async t => {
     const [source, target] = await Promise.all([agentOn(t, from), agentOn(t, to)])
     const session = await fill(t, source)
     const saved = await contents(source)

@@ -37,7 +37,7 @@ const services = [
   { Service: 'odd', ID: 'weightless', Port: 80, Weights: { Passing: 0, Warning: 0 } },
 ]
 
-t.test('HAProxy, nginx and Prometheus accept the rendered example templates, even with odd registrations', async t => {
+t.test('HAProxy, nginx and Prometheus accept the example templates, even with malformed service addresses', async t => {
   for (const service of services) {
     const body = JSON.stringify({ Node: 'far', Address: '192.0.2.1', Service: { ...service, Tags: ['lb', 'metrics'] } })
     t.equal((await agent.api('/v1/catalog/register', { method: 'PUT', body })).status, 200)

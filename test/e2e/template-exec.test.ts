@@ -27,7 +27,7 @@ function setUp(t: Test, key: string) {
   return { file, logs, args: ['template', '-template', `${file('in')}:${file('out')}`] }
 }
 
-t.test('the -exec child starts after the first render, and receives reload, forwarded and kill signals', async t => {
+t.test('the template -exec child starts after the first render, and gets reload, kill and other signals', async t => {
   const { file, logs, args } = setUp(t, 'signals')
   const exec = ['-exec', `${file('app')} argument`, '-exec-reload-signal=SIGHUP', '-exec-kill-signal=SIGQUIT']
   const { child, exited, out } = startCommand(t, agent, ...args, ...exec, '-exec-splay=50ms')
@@ -43,7 +43,7 @@ t.test('the -exec child starts after the first render, and receives reload, forw
   await logs('start 1', 'reload 2', 'usr1 2', 'stop 2')
 })
 
-t.test('the -exec child is restarted if it has no reload signal, and killed if it ignores its kill signal', async t => {
+t.test('the template -exec child restarts if it has no reload signal, and is killed if it does not stop', async t => {
   const { file, logs, args } = setUp(t, 'restart')
   await put('restart', '1')
   const exec = ['-exec', file('app'), '-exec-kill-signal=SIGWINCH', '-exec-kill-timeout=100ms']
@@ -78,7 +78,7 @@ t.test('systemd is notified once every template is rendered', async t => {
   t.equal(fs.readFileSync(file('notified'), 'utf8'), 'READY=1 1\n')
 })
 
-t.test('a reload of muster template applies a new address, log, PID file, reload signal and child', async t => {
+t.test('reloading muster template applies a new agent address, log, PID file, signal and -exec setting', async t => {
   const { file, logs, args } = setUp(t, 'moved')
   const other = await startAgent(t, { dev: true })
   await put('moved', '1')

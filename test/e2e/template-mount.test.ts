@@ -6,7 +6,7 @@ import { program } from '../support/agent-process.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-t.test('a bind-mounted template destination is reported with the remedy', async t => {
+t.test('a template destination that is a bind mount fails with a hint to mount its directory instead', async t => {
   const cwd = temporaryDirectory(t)
   for (const name of ['in', 'host', 'my out']) fs.writeFileSync(path.join(cwd, name), name)
   const script = 'mount --bind host "my out" && exec "$@" template -once -template "in:my out"'

@@ -44,7 +44,7 @@ await put('kv/db', 'hunter2')
 await register('web', 'w1')
 await register('private', 'p1')
 
-t.test('an agent plans, renders and reports templates without leaking their data', async t => {
+t.test("muster plan and template status show a template's data only to tokens that may read it", async t => {
   fs.writeFileSync(file('db.ctmpl'), '{{key "db"}}\n')
   writeConf(
     path.join(agent.conf, 'templates.hcl'),
@@ -101,7 +101,7 @@ t.test('an agent plans, renders and reports templates without leaking their data
   await holds('db', 'hunter2\nmore\n')
 })
 
-t.test('a rendered file does not lose entries when its token loses a permission, also after a restart', async t => {
+t.test('a rendered template retains its entries when its token loses a permission, even after a restart', async t => {
   const own = await startAgent(t, {
     conf: { 'acl.json': { acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: root } } } },
   })
@@ -134,7 +134,7 @@ t.test('a rendered file does not lose entries when its token loses a permission,
   await holds('lb-once', 'a')
 })
 
-t.test('an agent applies a new default token to running queries, and gives commands its address', async () => {
+t.test('agent templates switch to a new default token, and their commands get CONSUL_HTTP_ADDR', async () => {
   const other = uuid(4)
   await put('acl/policy', { Name: 'other', Rules: 'key "shared/b" { policy = "read" }' })
   await put('acl/policy', { Name: 'shared', Rules: 'key_prefix "shared/" { policy = "read" }' })
@@ -154,7 +154,7 @@ t.test('an agent applies a new default token to running queries, and gives comma
   await put('agent/token/default', { Token: '' })
 })
 
-t.test('validate reports errors in declarations and in the templates themselves', async t => {
+t.test('muster validate reports errors in template config blocks and in template sources', async t => {
   const validate = async (value: unknown): Promise<string> => {
     const { err, out } = await muster(['validate', '-'], { input: JSON.stringify(value) })
     return err + out
@@ -226,7 +226,7 @@ t.test("muster template accepts consul-template's signal and retry settings", as
   t.match(await as('', ...args, '-reload-signal=SIGTERM'), { code: 1, err: /"SIGTERM" is not a signal that is free/ })
 })
 
-t.test("an agent that restarts without a template's source file uses its last version", async t => {
+t.test('after a restart, an agent renders a template whose source file is gone from its last known source', async t => {
   const own = await startAgent(t)
   const [source, destination] = [file('lost.ctmpl'), file('lost')]
   fs.writeFileSync(source, '{{keyOrDefault "a" "none"}}')

@@ -27,7 +27,7 @@ const definition = (id: string, name = id): ServiceDefinition => ({
   checks: [],
 })
 
-void t.test('the agent lists its services and checks with their origin', async t => {
+void t.test('the agent lists each service and check with its origin: a config file location or the API', async t => {
   const { get, put, agent } = await serve(t)
   agent.declare(definition('web3', 'web'), 'conf/web3.json', 4)
   t.equal((await put('/v1/agent/service/register', { Name: 'api', Port: 7 })).body, '')
@@ -109,7 +109,7 @@ void t.test('the agent lists its services and checks with their origin', async t
   t.ok(agent.calls.includes('register api replacing'))
 })
 
-void t.test('API registrations get the same warnings as configuration files', async t => {
+void t.test('registrations through the API get the same warnings as those in configuration files', async t => {
   const { put } = await serve(t)
   const warningOf = async (path: string, body: Json): Promise<string> => {
     const reply = await put(path, body)
@@ -148,7 +148,7 @@ void t.test('API registrations get the same warnings as configuration files', as
   )
 })
 
-void t.test('the service and check lists are serialized once per change and are never stale', async t => {
+void t.test("the agent's service and check lists are serialized once per change and are never stale", async t => {
   const { get, put, agent, metrics } = await serve(t)
   await put('/v1/agent/service/register', { Name: 'api', Port: 7, Tags: ['a'] })
   await put('/v1/agent/check/register', { ID: 'c', Name: 'c', TTL: '1h' })
@@ -347,7 +347,7 @@ void t.test('/v1/agent/self returns the configuration and member details of the 
   )
 })
 
-void t.test('/v1/agent/self is cached until the agent changes, and its statistics for one second', async t => {
+void t.test("/v1/agent/self is cached until the agent's state changes, and its statistics for one second", async t => {
   const clock = new FakeClock()
   const { get, put, agent, membership, server, settings } = await serve(t, {}, { clock })
   const self = async () => (await get('/v1/agent/self')).json() as Record<string, Record<string, Json>>
@@ -374,7 +374,7 @@ void t.test('/v1/agent/self is cached until the agent changes, and its statistic
   t.match(await self(), { Meta: { rack: 'r9' } })
 })
 
-void t.test('the join, leave and force-leave endpoints call the membership and the agent', async t => {
+void t.test('the join, leave and force-leave endpoints trigger their operation and report its errors', async t => {
   const { put, membership, agent } = await serve(t)
   t.equal((await put('/v1/agent/join/127.0.0.1:8301')).body, '')
   t.equal((await put('/v1/agent/join/127.0.0.1:8302?wan=1')).status, 200)

@@ -81,7 +81,7 @@ void t.test('each blocking endpoint wakes when the data that it reads changes', 
   }
 })
 
-void t.test('a read returns immediately for an old index, and otherwise after the wait time', async t => {
+void t.test('a blocking query returns at once for an outdated index, and otherwise after the wait time', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const first = await served.get('/v1/catalog/service/web')
@@ -117,7 +117,7 @@ void t.test('writing an unchanged entry wakes no blocking query', async t => {
   await waiting.reply
 })
 
-void t.test('identical blocking queries share one response, and disconnected ones are released', async t => {
+void t.test('identical blocking queries share one response, and are released when clients disconnect', async t => {
   const served = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 0 } })
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
@@ -151,7 +151,7 @@ void t.test('closing the server responds to blocking queries and closes their co
   await t.rejects(served.get('/v1/status/leader'), { code: 'ECONNREFUSED' })
 })
 
-void t.test('with an external store, default reads wait for a barrier and stale reads do not', async t => {
+void t.test('with an external store, default reads wait for the cache to catch up and ?stale reads do not', async t => {
   const served = await serve(t, {}, { alwaysCurrent: false })
   await register(served, 'a', 'web')
   let barriers = 0

@@ -176,7 +176,7 @@ void t.test('the interval of a check is returned as it was registered', async t 
   )
 })
 
-void t.test("catalog responses have exactly the fields of Consul's", async t => {
+void t.test("catalog responses have exactly the same fields as Consul's responses", async t => {
   const served = await serve(t)
   await populate(served)
   const shown = async (path: string): Promise<unknown> => withoutIndexes((await served.get(path)).json())
@@ -492,7 +492,7 @@ const definition = (id: string): ServiceDefinition => ({
   checks: [],
 })
 
-void t.test("a catalog write to the agent's own node warns that the agent owns it", async t => {
+void t.test("a catalog write to the agent's own node returns a warning that the agent manages that node", async t => {
   const { put, agent } = await serve(t)
   agent.declare(definition('filed'), 'conf/web3.json', 4)
   await agent.registerService({ definition: definition('asked'), replaceExistingChecks: false })

@@ -87,7 +87,7 @@ const ownedByNode = (path: string): boolean =>
 const ofOneAgent = (path: string): boolean =>
   path.startsWith('/v1/agent/') || ['/v1/event/list', '/v1/internal/ui/dns'].includes(path) || !path.startsWith('/v1/')
 
-void t.test('the cluster ports accept only requests that agents forward', async t => {
+void t.test('the agent-to-agent ports accept only the API requests that agents forward to each other', async t => {
   const { rpc } = await onPorts(t)
   const all = registered()
   t.ok(all.length > 80, `${all.length} paths are registered`)
@@ -112,7 +112,7 @@ void t.test('the cluster ports accept only requests that agents forward', async 
   }
 })
 
-void t.test('agent-local endpoints cannot be used over a cluster port', async t => {
+void t.test('agent-local endpoints cannot be used over an agent-to-agent port', async t => {
   const { rpc, agent, put } = await onPorts(t, { enableScriptChecks: true })
   const script = JSON.stringify({ Name: 'x', Args: ['sh', '-c', 'id'], Interval: '1s' })
   for (const port of Object.values(rpc.ports)) {
@@ -127,7 +127,7 @@ void t.test('agent-local endpoints cannot be used over a cluster port', async t 
   )
 })
 
-void t.test('a cached agent-local response is not served on a cluster port', async t => {
+void t.test('a cached agent-local response is not served on an agent-to-agent port', async t => {
   const { rpc, get } = await onPorts(t)
   for (const path of ['/v1/agent/services', '/v1/agent/checks', '/v1/catalog/nodes'])
     for (const round of ['built', 'kept']) t.equal((await get(path)).status, 200, `${path}, ${round}`)
@@ -138,7 +138,7 @@ void t.test('a cached agent-local response is not served on a cluster port', asy
   }
 })
 
-void t.test('block_endpoints and allow_write_http_from apply to peers on the cluster ports', async t => {
+void t.test('block_endpoints and allow_write_http_from also apply on the agent-to-agent ports', async t => {
   const guarded = (allowWriteHttpFrom: readonly string[]): Partial<Settings> => ({
     http: { ...settingsWith().http, blockEndpoints: ['/v1/kv/secret'], allowWriteHttpFrom },
   })

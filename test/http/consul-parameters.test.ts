@@ -105,7 +105,7 @@ const documented: Readonly<Record<string, string>> = {
 const hasNoEffect = (route: string, parameter: string): boolean =>
   parameter === 'merge-central-config' || (route === 'GET /v1/event/list' && parameter !== 'name')
 
-void t.test('a parameter that Consul documents is in the route table or is rejected', async t => {
+void t.test('each query parameter that Consul documents is supported, known to be a no-op, or rejected', async t => {
   const { call } = await serveAcl(t)
   const table = operations()
   for (const [route, names] of Object.entries(documented)) {
@@ -122,7 +122,7 @@ void t.test('a parameter that Consul documents is in the route table or is rejec
   }
 })
 
-void t.test('every route that lists the filter parameter evaluates it', async t => {
+void t.test('every route that declares ?filter evaluates the filter expression', async t => {
   const { call } = await serveAcl(t)
   for (const [route, { parameters }] of operations())
     if (parameters?.filter !== undefined)
@@ -133,7 +133,7 @@ void t.test('every route that lists the filter parameter evaluates it', async t 
       )
 })
 
-void t.test('an empty scope is accepted, and so is "default" for ACL objects and members', async t => {
+void t.test('empty ?peer and ?sg are accepted, as is a "default" ?ns on tokens or ?partition on members', async t => {
   const { ok } = await serveAcl(t)
   for (const path of [
     '/v1/health/service/web?peer=&sg=',

@@ -101,7 +101,7 @@ for (const [column, consulVersion] of consulVersionNames.entries())
     }
   })
 
-void t.test('the variable of a templated policy is spelled as the version spells it, in every response', async t => {
+void t.test('templated-policy variables are spelled "Name" with consul_version 1.10 and "name" with 1.21', async t => {
   for (const [consulVersion, key] of [
     ['1.10', 'Name'],
     ['1.21', 'name'],
@@ -125,7 +125,7 @@ void t.test('the variable of a templated policy is spelled as the version spells
   }
 })
 
-void t.test('consul_version 1.10 sorts identities, and 1.21 retains their order', async t => {
+void t.test('consul_version 1.10 sorts the identities of tokens and roles, and 1.21 retains their order', async t => {
   const inOrder = (names: readonly string[]) => ({
     ServiceIdentities: names.map(ServiceName => ({ ServiceName, Datacenters: names })),
     NodeIdentities: names.map(NodeName => ({ NodeName, Datacenter: 'dc1' })),
@@ -141,7 +141,7 @@ void t.test('consul_version 1.10 sorts identities, and 1.21 retains their order'
   }
 })
 
-void t.test('without ACLs, consul_version 1.21 also rejects unknown IDs', async t => {
+void t.test('consul_version 1.21 rejects unknown service and check IDs even when ACLs are disabled', async t => {
   const { put } = await serve(t, { consulVersion: '1.21' })
   t.equal(shown(await put('/v1/agent/service/deregister/x')), unknown('service'))
   t.equal(shown(await put('/v1/agent/service/maintenance/x?enable=true')), unknown('service'))
@@ -152,7 +152,7 @@ void t.test('without ACLs, consul_version 1.21 also rejects unknown IDs', async 
   )
 })
 
-void t.test('a denial in consul_version 1.21 names the missing permission, but no hidden name', async t => {
+void t.test('with consul_version 1.21, an ACL denial names the permission, but no unreadable resource', async t => {
   const { call, ok } = await serveAcl(t, { consulVersion: '1.21' })
   const { AccessorID, SecretID } = await ok('PUT', '/v1/acl/token', {})
   const lacks = `Permission denied: token with AccessorID '${AccessorID}' lacks permission`
@@ -218,7 +218,7 @@ void t.test('the agent reports the Consul version that consul_version selects', 
   t.match((await harness.get('/v1/agent/self')).json(), { Meta: { 'consul-version': '9.9.9' } })
 })
 
-void t.test('the consul_version of the receiving agent applies, whatever header the client sends', async t => {
+void t.test('the consul_version of the agent that a client calls applies, whatever the request headers', async t => {
   const upstream = await server(t)
   const [old, current] = [
     await client(t, [upstream.address]),
@@ -232,7 +232,7 @@ void t.test('the consul_version of the receiving agent applies, whatever header 
   t.strictSame(await statuses(), [200, 413, 200])
 })
 
-void t.test('consul_version is forwarded to another datacenter, through a server with a different one', async t => {
+void t.test("an agent's consul_version reaches another datacenter through a server with another version", async t => {
   const remote = await server(t, 0, {}, { datacenter: 'dc2' })
   const rpc = createRpcClient({ clock: systemClock })
   t.teardown(() => {

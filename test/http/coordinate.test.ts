@@ -88,7 +88,7 @@ void t.test('blocking coordinate reads wake only for the nodes that they cover',
   t.equal((await served.get('/v1/coordinate/node/')).status, 400)
 })
 
-void t.test('invalid coordinates are rejected', async t => {
+void t.test('invalid network coordinates are rejected', async t => {
   const served = await serve(t)
   await withNodes(served, 'a')
   for (const body of [
@@ -115,7 +115,7 @@ void t.test('invalid coordinates are rejected', async t => {
   t.equal((await served.put('/v1/coordinate/update', { Node: 'absent', Coord: coord(1) })).status, 200)
 })
 
-void t.test('the API returns the coordinates of the servers and of this agent', async t => {
+void t.test('the API returns the network coordinates of the servers and of the local agent', async t => {
   const alone = await serve(t)
   t.strictSame((await alone.get('/v1/coordinate/datacenters')).json(), [
     {

@@ -18,7 +18,7 @@ const instance = (Node: string, Service: string, Tags: readonly string[], env: s
 
 const filtered = (path: string, expression: string): string => `${path}?filter=${encodeURIComponent(expression)}`
 
-void t.test('a filtered service list is built from the instances that match', async t => {
+void t.test('/v1/catalog/services?filter lists only the names and tags of the matching instances', async t => {
   const upstream = await server(t)
   for (const one of [
     instance('a', 'web', ['x'], 'prod'),
@@ -46,7 +46,7 @@ void t.test('a filtered service list is built from the instances that match', as
   )
 })
 
-void t.test('members can be filtered, and a forced leave can be limited to the WAN', async t => {
+void t.test('/v1/agent/members supports ?filter, and force-leave supports ?wan', async t => {
   const { get, put, membership } = await serve(t)
   const names = async (target: string) => ((await get(target)).json() as { Name: string }[]).map(({ Name }) => Name)
   t.strictSame(await names(filtered('/v1/agent/members', 'Tags["dc"] == dc1 and Status == 1')), ['n1'])
@@ -57,7 +57,7 @@ void t.test('members can be filtered, and a forced leave can be limited to the W
   t.strictSame(membership.calls, ['force-leave n1.dc1'])
 })
 
-void t.test('tokens can be listed by service', async t => {
+void t.test('ACL tokens can be listed by service name', async t => {
   const { ok, call } = await serveAcl(t)
   const templated = (TemplateName: string) => ({
     TemplatedPolicies: [{ TemplateName, TemplateVariables: { Name: 'web' } }],
@@ -77,7 +77,7 @@ void t.test('tokens can be listed by service', async t => {
   })
 })
 
-void t.test('an unknown field is ignored if it is empty, and rejected otherwise', async t => {
+void t.test('an unknown field in a request body is ignored if it is empty, and rejected otherwise', async t => {
   const { call, membership } = await serveAcl(t)
   membership.operator = new FakeOperator()
   let n = 0
@@ -100,7 +100,7 @@ void t.test('an unknown field is ignored if it is empty, and rejected otherwise'
   }
 })
 
-void t.test('a prepared query takes its failover datacenters as targets', async t => {
+void t.test('a prepared query fails over to the datacenters in Failover.Targets, in order', async t => {
   const queried: string[] = []
   const others = {
     clock: new FakeClock(),
@@ -127,7 +127,7 @@ void t.test('a prepared query takes its failover datacenters as targets', async 
   t.match(await create('peer', { Targets: [{ Peer: 'other' }] }), { status: 400, body: '"Peer"' })
 })
 
-void t.test('get-or-empty returns an absent key without a value', async t => {
+void t.test('the transaction verb get-or-empty returns a missing key with a null value', async t => {
   const { put } = await serve(t)
   await put('/v1/kv/there', 'x')
   const reply = await put(
@@ -140,7 +140,7 @@ void t.test('get-or-empty returns an absent key without a value', async t => {
   })
 })
 
-void t.test('a session check reflects the sessions with its name', async t => {
+void t.test('a check of type "session" passes only while a session with its SessionName exists', async t => {
   const { get, put }: Served = await serve(t)
   const check = (CheckID: string, SessionName: string) => ({ CheckID, Type: 'session', Definition: { SessionName } })
   const Checks = [check('lead', 'leader'), check('other', 'other'), { CheckID: 'up', Status: 'passing' }]
@@ -194,7 +194,7 @@ void t.test('the metrics stream responds at once and sends an object for each in
   await until('the stream has stopped', () => clock.pending < waiting)
 })
 
-void t.test('usage is counted in every datacenter on request', async t => {
+void t.test('/v1/operator/usage?global=true includes the counts of every datacenter', async t => {
   const targets: string[] = []
   const remote = {
     proxy: () => Promise.resolve(false),

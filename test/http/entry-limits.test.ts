@@ -11,7 +11,7 @@ const checks = (count: number): object[] =>
 const node = { Node: 'n', Address: '192.0.2.1' }
 const longOutput = 'é'.repeat(200_000)
 
-void t.test('every way to register a service limits its tags', async t => {
+void t.test('every way to register a service enforces the limit on its tags', async t => {
   const { put } = await serve(t)
   await put('/v1/catalog/register', node)
   const cases = [
@@ -36,7 +36,7 @@ void t.test('every way to register a service limits its tags', async t => {
   }
 })
 
-void t.test('checks cannot multiply the tags of their service without limit', async t => {
+void t.test('a registration is rejected if copying its service tags into each check exceeds a size limit', async t => {
   const { put, catalog } = await serve(t)
   const Tags = tags(1, 100_000)
   await put('/v1/catalog/register', { ...node, Service: { Service: 'web', Tags } })
@@ -52,7 +52,7 @@ void t.test('checks cannot multiply the tags of their service without limit', as
   })
 })
 
-void t.test('a catalog write with too long a check output is rejected', async t => {
+void t.test("a catalog write is rejected if a check's output exceeds the size limit", async t => {
   const { put } = await serve(t)
   await put('/v1/catalog/register', node)
   const Check = { Node: 'n', Name: 'up', Output: longOutput }
@@ -61,7 +61,7 @@ void t.test('a catalog write with too long a check output is rejected', async t 
   t.match(await put('/v1/txn', [{ Check: { Verb: 'set', Check } }]), { status: 409, body })
 })
 
-void t.test('a sync is never rejected: the output is truncated, and tags from before the limit are stored', async t => {
+void t.test('an anti-entropy sync over the size limits succeeds: check output is cut and tags are stored', async t => {
   const { catalog, get } = await serve(t)
   const request = {
     node: { node: 'n', id: '', address: '192.0.2.1', taggedAddresses: null, meta: null },

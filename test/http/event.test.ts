@@ -10,7 +10,7 @@ interface Shown {
   readonly LTime: number
 }
 
-void t.test('events can be fired, listed and awaited with a blocking query', async t => {
+void t.test('user events can be fired, listed and awaited with a blocking query', async t => {
   const served = await serve(t)
   t.match(await served.get('/v1/event/list'), { status: 200, body: '[]', headers: { 'x-consul-index': '1' } })
   const fired = (await served.put('/v1/event/fire/deploy', 'now')).json() as Shown

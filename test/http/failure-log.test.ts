@@ -3,7 +3,7 @@ import { RequestFailureLog } from '../../src/http/server/failure-log.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
-t.test('request failures are logged a few times per code, followed by the suppressed count', async t => {
+t.test('only the first few request failures per error code are logged, then the number suppressed', async t => {
   const log = new RecordingLog()
   const clock = new FakeClock()
   const failureLog = new RequestFailureLog(log, clock)

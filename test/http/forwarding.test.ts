@@ -69,7 +69,7 @@ void t.test('a client agent forwards all but agent-local requests to a server', 
   t.strictSame([invalid.status, invalid.body], [400, 'Invalid value for ?passing'])
 })
 
-void t.test("forwarded sessions and near=_agent refer to the client agent's node", async t => {
+void t.test("forwarded session creation and ?near=_agent use the client agent's node, not the server's", async t => {
   const s1 = await server(t)
   const client = await serve(t, clientSettings, { forward: { servers: to(calls(t), s1.address) } })
   for (const node of ['a1', 'c1', 'z1'])
@@ -89,7 +89,7 @@ void t.test("forwarded sessions and near=_agent refer to the client agent's node
   t.ok(forged.status >= 400, 'a stranger cannot speak for an agent: n1 is no node')
 })
 
-void t.test('a batched write is subject to the same rules as a single one', async t => {
+void t.test('writes forwarded in a batch get the same size and endpoint checks as individual writes', async t => {
   const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } }, { debug: true })
   const batch = [
     ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],
@@ -127,7 +127,7 @@ void t.test('a server caches the responses for each consul_version separately', 
     t.equal((await agent.get('/v1/health/service/web')).body.split('"PeerName":""').length - 1, count)
 })
 
-void t.test('every agent that a request passes applies its own HTTP restrictions', async t => {
+void t.test("every agent on a forwarded request's path applies its own HTTP restrictions", async t => {
   const guarded = (...allowWriteHttpFrom: readonly string[]): Partial<Settings> => ({
     http: { ...settingsWith().http, allowWriteHttpFrom },
   })
@@ -325,7 +325,7 @@ void t.test('translate_wan_addrs returns WAN addresses for entries of other data
   }
 })
 
-void t.test('a deregistration with ?node is forwarded to the agent that owns the entry', async t => {
+void t.test('a deregistration with ?node is forwarded to the agent that registered the service or check', async t => {
   const owner = await server(t, { nodeName: 'n1' })
   const rpc = calls(t)
   const other = await serve(

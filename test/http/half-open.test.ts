@@ -4,7 +4,7 @@ import type { Forwarding } from '../../src/http/index.js'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-t.test('a half-closed connection gets its response, unless it is a blocking query', async t => {
+t.test('a client that half-closes its connection still gets a response, except to a blocking query', async t => {
   let gone = 0
   /** Answers only once the client's half of the connection is closed. */
   const servers: Forwarding['servers'] = {

@@ -148,7 +148,7 @@ const invalidRequests: readonly (readonly [
   ['PUT', '/v1/agent/service/deregister/web?node=__proto__', undefined, 404, /no live agent/],
 ]
 
-void t.test('invalid cluster requests are rejected with a reason and change nothing', async t => {
+void t.test('invalid event, coordinate and operator requests are rejected and change nothing', async t => {
   const served = await cluster(t)
   for (const [method, path, body, status, text] of invalidRequests) {
     const what = `${method} ${path.slice(0, 80)} ${typeof body === 'object' && !Buffer.isBuffer(body) ? JSON.stringify(body) : typeof body === 'string' ? body.slice(0, 40) : ''}`
@@ -287,7 +287,7 @@ const known = [
   /^failed to (decompress snapshot|read snapshot file)/,
 ]
 
-void t.test("random cluster requests get a 500 only with one of Consul's messages", async t => {
+void t.test('random event, coordinate and operator requests get a 500 only with a known error message', async t => {
   const served = await cluster(t)
   await fc.assert(
     fc.asyncProperty(

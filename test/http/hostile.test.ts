@@ -157,7 +157,7 @@ const body = fc.oneof(
   fc.uint8Array().map(bytes => Buffer.from(bytes)),
 )
 
-void t.test('random requests cause no crash, no hang, and no 5xx without a logged reason', async t => {
+void t.test('random HTTP requests cause no crash, no hang, and no 5xx without a logged reason', async t => {
   const { port, logs } = await serve(t)
   await fc.assert(
     fc.asyncProperty(
@@ -243,7 +243,7 @@ void t.test('the server survives bytes that are not valid HTTP', async t => {
   t.equal((await sendRequest(port, '/v1/status/leader')).status, 200)
 })
 
-void t.test('path cleaning yields a canonical path that cannot split a header', t => {
+void t.test('URL path normalization yields a canonical path that cannot inject a response header', t => {
   fc.assert(
     fc.property(
       fc.oneof(

@@ -92,7 +92,7 @@ void t.test('verify_incoming requires a client certificate from a trusted CA', a
   }
 })
 
-void t.test('a renewed certificate is used by the next handshake, and a broken one is not', async t => {
+void t.test('a renewed certificate is used for the next TLS handshake, and an invalid renewal is ignored', async t => {
   const { secure, folder, testCa } = await serveSecurely(t)
   const nameNow = async (): Promise<unknown> => (await shown(secure, testCa.ca)).subject.CN
   t.equal(await nameNow(), 'api.test')

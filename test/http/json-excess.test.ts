@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import t from 'tap'
 import { jsonExcess } from '../../src/http/request/json-limits.js'
 
-t.test('JSON depth and value limits ignore the contents of strings', async t => {
+t.test('the limits on JSON nesting depth and value count ignore the contents of strings', async t => {
   const deep = 'it is nested more than 100 deep'
   const many = 'it holds more than 16384 values'
   const cases: readonly [string, string | undefined][] = [
@@ -25,7 +25,7 @@ t.test('JSON depth and value limits ignore the contents of strings', async t => 
   for (const [text, excess] of cases) t.equal(jsonExcess(Buffer.from(text)), excess, text.slice(0, 20))
 })
 
-t.test('JSON within the limits is accepted, whatever its strings contain', async t => {
+t.test('JSON within the depth and value-count limits is accepted, whatever its strings contain', async t => {
   fc.assert(
     fc.property(fc.json({ maxDepth: 5 }), text => {
       if (jsonExcess(Buffer.from(text)) !== undefined) throw new Error(text)

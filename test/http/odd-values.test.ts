@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serve } from './support/serve.js'
 
-void t.test('invalid weights are both reset to 1, in registrations and transactions', async t => {
+void t.test('if either service weight is invalid, both become 1, in registrations and transactions', async t => {
   const { put, get } = await serve(t)
   const cases: readonly [weights: object | null, shown: { Passing: number; Warning: number }][] = [
     [null, { Passing: 1, Warning: 1 }],

@@ -38,7 +38,7 @@ t.test('the Raft endpoints list voters, remove a peer and transfer leadership', 
   t.match(await get('/v1/operator/raft/configuration?dc=nowhere'), { status: 500, body: 'No path to datacenter' })
 })
 
-t.test('with consul_version 1.21, the Raft configuration does not depend on the health report', async t => {
+t.test('with consul_version 1.21, the Raft configuration is returned even if server health is unavailable', async t => {
   const clock = new FakeClock()
   const { get, membership } = await serve(t, { consulVersion: '1.21' }, { clock })
   const operator = (membership.operator = new FakeOperator())
@@ -155,7 +155,7 @@ t.test('without encryption, keyring requests are rejected', async t => {
   })
 })
 
-t.test('error bodies that clients compare exactly omit the hint, which is logged', async t => {
+t.test('errors like "No cluster leader" have Consul\'s exact body, and their hint goes to the log', async t => {
   const { get, membership, logs } = await serve(t)
   const operator = (membership.operator = new FakeOperator())
   for (const [code, message] of [
@@ -190,7 +190,7 @@ t.test('the API does not reveal a password in the settings', async t => {
   t.match((await get('/v1/agent/config')).body, /"store.etcd.password":""/)
 })
 
-t.test('/v1/operator/usage counts what is registered', async t => {
+t.test('/v1/operator/usage counts the registered nodes, services and instances', async t => {
   const { get, put } = await serve(t)
   const before = (await get('/v1/operator/usage')).json() as {
     Usage: Record<

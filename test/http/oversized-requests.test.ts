@@ -59,7 +59,7 @@ void t.test('an oversized request gets an error message through a client agent',
   await check(t, () => net.connect(port, '127.0.0.1'))
 })
 
-void t.test('headers too large only for the cluster port get an error message through a client agent', async t => {
+void t.test('headers that a client agent accepts but are too large to forward get a 431 with a reason', async t => {
   const { address, settings } = await server(t)
   const { port } = await client(t, [address], { http: { ...settings.http, maxHeaderBytes: 4 * mebibyte } })
   const request = head('GET /v1/kv/a', `X-Large: ${large.slice(0, 3 * mebibyte)}`)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-void t.test('a profile runs for the requested time, and only one of each kind at once', async t => {
+void t.test('a pprof profile runs for the requested time, and a concurrent one of the same kind gets 409', async t => {
   const served = await serve(t, { enableDebug: true })
   const [cpu, again, heap] = await Promise.all(
     ['profile', 'profile', 'heap'].map(name => served.get(`/debug/pprof/${name}?seconds=1`)),
@@ -40,7 +40,7 @@ void t.test('the trace and goroutine endpoints for consul debug work if enable_d
     t.match(await served.get(`/debug/pprof/${name}`), { status: 404, headers: { 'x-muster-hint': /enable_debug/ } })
 })
 
-void t.test('a profile stops when its client disconnects', async t => {
+void t.test('a pprof profile stops when its client disconnects', async t => {
   const served = await serve(t, { enableDebug: true })
   const gone = new AbortController()
   const running = served.get('/debug/pprof/heap?seconds=300', { signal: gone.signal })

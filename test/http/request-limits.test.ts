@@ -29,7 +29,7 @@ void t.test('reads and writes over their rate limits are rejected until the limi
   t.equal((await put('/v1/kv/a', '2')).status, 200)
 })
 
-void t.test('permissive mode only logs, and a reload changes the limits', async t => {
+void t.test('permissive rate limiting only logs excess requests, and a reload changes the limits', async t => {
   const { get, put, logs, server, settings } = await serve(
     t,
     limited({ mode: 'permissive', readRate: 0, writeRate: 0 }),
@@ -41,7 +41,7 @@ void t.test('permissive mode only logs, and a reload changes the limits', async 
   t.strictSame(await statuses(2, () => put('/v1/kv/a')), [200, 200])
 })
 
-void t.test("a server's limits apply to forwarded requests, and a client agent's to none", async t => {
+void t.test("a server's rate limits apply to forwarded requests; a client agent ignores its own limits", async t => {
   const none = limited({ mode: 'enforcing', readRate: 0, writeRate: 0 })
   const upstream = await server(t)
   const { get, put } = await client(t, [upstream.address], none)

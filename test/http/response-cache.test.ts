@@ -20,7 +20,7 @@ const topicAt = (index: number): MovingTopic => ({ name: 'test', index: index as
 const bodyOf = (topic: Topic, text: string): PreparedBody =>
   new PreparedBody({ status: 200, type: 'application/json', bytes: Buffer.from(text) }, topic, topic.index)
 
-void t.test('the response cache respects its limits and retains entries in use', t => {
+void t.test('the HTTP response cache respects its size limits and retains frequently used entries', t => {
   const limits = { bodies: 8, bytes: 100_000, urlsPerBody: 2, urlLength: 64 }
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.nat(30), fc.nat(3), fc.nat(20_000)), { maxLength: 200 }), steps => {
@@ -63,7 +63,7 @@ const request = (path: string, search: string, pretty = false) => ({
   consul: consulVersions['1.10'],
 })
 
-void t.test('requests with different content get different cache keys', t => {
+void t.test('HTTP requests for different content get different response cache keys', t => {
   const key = (search: string): string =>
     contentKey(request('/v1/health/service/web', search), ['filter', 'near', 'node-meta', 'passing', 'tag'], unfiltered)
   t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'the manner of asking is no content')
@@ -163,7 +163,7 @@ const paths = [
   '/v1/catalog/service/absent',
 ]
 
-void t.test('a cached response always equals a freshly built one', async t => {
+void t.test('a cached HTTP response always equals a freshly built response', async t => {
   const step: fc.Arbitrary<Step> = fc.oneof(
     fc.tuple(fc.constant('write' as const), fc.nat(2), fc.nat(3), fc.constantFrom('passing', 'critical')),
     fc.tuple(fc.constant('drop' as const), fc.nat(2), fc.nat(3)),

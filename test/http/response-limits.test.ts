@@ -19,7 +19,7 @@ async function fill({ catalog }: Served, keys: number, bytes: number): Promise<v
 
 const times = (count: number, op: object): readonly object[] => Array.from({ length: count }, () => op)
 
-void t.test('a transaction with too large results is rejected, and not applied', async t => {
+void t.test('a transaction whose results exceed the response size limit is rejected and not applied', async t => {
   const served = await serve(t)
   await fill(served, 4, 500_000)
   const tree = { KV: { Verb: 'get-tree', Key: 'a/' } }
@@ -34,7 +34,7 @@ void t.test('a transaction with too large results is rejected, and not applied',
   t.equal(((await served.put('/v1/txn', times(2, tree))).json() as { Results: unknown[] }).Results.length, 8)
 })
 
-void t.test('every transaction verb that returns an entry counts toward the size limit', async t => {
+void t.test('every transaction verb that returns an entry counts toward the response size limit', async t => {
   const served = await serve(t, { limits: { ...limits, txnMaxResponseBytes: 20_000 } })
   const text = 'x'.repeat(500)
   await fill(served, 1, 500)
@@ -51,7 +51,7 @@ void t.test('every transaction verb that returns an entry counts toward the size
   }
 })
 
-void t.test('a read above the limit gets 413, also when only ?pretty makes it too large', async t => {
+void t.test('a response over http_max_response_bytes gets 413, even if only ?pretty makes it too large', async t => {
   const served = await serve(t, { limits: { ...limits, httpMaxResponseBytes: 10_000 } })
   await fill(served, 100, 1)
   t.equal((await served.get('/v1/kv/a?recurse')).status, 200)
@@ -76,7 +76,7 @@ void t.test('a read above the limit gets 413, also when only ?pretty makes it to
   }
 })
 
-void t.test('serializing a list stops at the size limit, and the next large body is delayed', async t => {
+void t.test('serializing a list stops at the response size limit, and the next large body waits its turn', async t => {
   const serializer = new BodySerializer()
   let serialized = 0
   const list = jsonList(times(1000, {}), () => `"${++serialized}${'x'.repeat(mebibyte)}"`)
@@ -101,7 +101,7 @@ void t.test('?pretty output matches that of JSON.stringify', async t => {
 })
 
 for (const role of ['a server', 'a client agent'])
-  void t.test(`a stream rejects a response that it has no room for, on ${role}`, async t => {
+  void t.test(`/v1/agent/stream sends 413 for a response over its size limit, on ${role}`, async t => {
     const upstream = await server(t)
     const value = Buffer.alloc(64 * mebibyte + 1)
     await upstream.catalog.execute(kvPut({ key: 'large', value, flags: 0n }))
@@ -112,7 +112,7 @@ for (const role of ['a server', 'a client agent'])
     t.strictSame(events.map(({ status, body }) => `${status} ${body}`).sort(), ['200 ["large"]', tooLarge, tooLarge])
   })
 
-void t.test('watches share a per-stream and a per-agent limit, and closing a stream frees its share', async t => {
+void t.test('watch streams have a per-stream and a per-agent memory limit, and free their share on close', async t => {
   const memory = new StreamMemory()
   const [first, second, third] = [memory.open(), memory.open(), memory.open()]
   for (const share of [first, first, second]) share.reserve(0, 64 * mebibyte)

@@ -205,7 +205,7 @@ for (const { phase, notReady } of [
   { phase: 'is starting', notReady: { ready: false, reason: 'not yet' } },
   { phase: 'syncs its entries to the catalog', notReady: { ready: false, reason: 'not yet', restored: true } },
 ] as const) {
-  void t.test(`a single server holds requests while it ${phase}`, async t => {
+  void t.test(`a single server delays requests while it ${phase}`, async t => {
     const { get, put, agent } = await serve(t, {
       cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(500) },
     })

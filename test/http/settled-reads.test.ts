@@ -5,7 +5,7 @@ import { serve } from './support/serve.js'
 
 const unsettled = { ready: false, reason: 'no result yet', restored: true } as const
 
-t.test('a request with ?settled waits for the agent, and fails after five seconds', async t => {
+t.test("a ?settled read waits for the agent's own services to sync, and gets 503 after five seconds", async t => {
   const clock = new FakeClock()
   const { agent, get } = await serve(t, {}, { clock })
   let calls = 0
@@ -24,7 +24,7 @@ t.test('a request with ?settled waits for the agent, and fails after five second
   t.equal((await held).status, 200)
 })
 
-t.test('a leave ends the requests with ?settled, and rejects new ones', async t => {
+t.test('a leaving agent aborts blocking queries with ?settled, and rejects new ?settled requests', async t => {
   const { agent, get } = await serve(t)
   let calls = 0
   agent.settled = () => (++calls === 1 ? agent.ready : { ready: false, reason: 'leaving', ending: true })

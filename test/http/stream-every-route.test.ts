@@ -34,7 +34,7 @@ async function busyTargets(t: Test, agent: Served): Promise<readonly string[]> {
 }
 
 for (const role of ['a server', 'a client agent'])
-  void t.test(`watching any route does not make a stream busy-loop on ${role}`, async t => {
+  void t.test(`/v1/agent/stream does not busy-loop for any watched route, on ${role}`, async t => {
     const upstream = await server(t)
     await upstream.catalog.execute(register({ node: 'web', address: '192.0.2.1', service: { name: 'web' } }))
     await upstream.catalog.execute(kvPut({ key: 'web', value: Buffer.from('x'), flags: 0n }))

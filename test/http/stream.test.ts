@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 import { openStream } from './support/open-stream.js'
 import { serve } from './support/serve.js'
 
-void t.test('a stream sends the responses to several requests, and resends each when it changes', async t => {
+void t.test('/v1/agent/stream sends the response of each watched request, and again when it changes', async t => {
   const served = await serve(t)
   const { put, membership } = served
   const { events, bodies } = openStream(t, served, ['/v1/kv/a?raw', '/v1/kv/list?keys', '/v1/agent/members'])
@@ -25,7 +25,7 @@ void t.test('a stream sends the responses to several requests, and resends each 
   t.equal(events.filter(({ watch }) => watch === 0).length, 2, 'nothing was told of what did not change')
 })
 
-void t.test('a stream sends only the changed part of a long response', async t => {
+void t.test('/v1/agent/stream sends only the changed part of a long response', async t => {
   const served = await serve(t)
   const { catalog } = served
   const value = (text: string): Buffer => Buffer.from(text)
@@ -38,7 +38,7 @@ void t.test('a stream sends only the changed part of a long response', async t =
   t.equal(bodies[0], (await served.get('/v1/kv/many?recurse')).body, 'that makes the whole')
 })
 
-void t.test('a watch with an index gets only newer responses', async t => {
+void t.test('a request with ?index watched through /v1/agent/stream gets only newer responses', async t => {
   const served = await serve(t)
   const { get, put } = served
   await put('/v1/kv/a', 'old')
@@ -50,7 +50,7 @@ void t.test('a watch with an index gets only newer responses', async t => {
   t.equal(events.filter(({ watch }) => watch === 0).length, 1)
 })
 
-void t.test("each watched request is authorized with the client's token, again for every response", async t => {
+void t.test("/v1/agent/stream authorizes each watched request with the client's token on every update", async t => {
   const served = await serve(t, {}, { acl: true })
   const { catalog } = served
   for (const key of ['mine', 'theirs']) await catalog.execute(kvPut({ key, value: Buffer.from(key), flags: 0n }))
@@ -71,7 +71,7 @@ void t.test("each watched request is authorized with the client's token, again f
   )
 })
 
-void t.test('a stream rejects requests that cannot be watched', async t => {
+void t.test('/v1/agent/stream rejects requests that cannot be watched', async t => {
   const { get } = await serve(t)
   for (const query of [
     '',

@@ -25,11 +25,11 @@ const request = (line: string, headers = ''): string => `${line} HTTP/1.1\r\nHos
 const blocking = (wait: string, headers = ''): string => request(`GET /v1/kv/a?index=99&wait=${wait}`, headers)
 const close = 'Connection: close\r\n'
 
-void t.test('read_header_timeout limits the time for the headers', async t => {
+void t.test('read_header_timeout limits the time to receive the request headers', async t => {
   t.match(await untilClosed(t, { readHeaderTimeout: 100 }, 'GET / HT'), /^HTTP\/1.1 408 [^]*0.1s for the headers/)
 })
 
-void t.test('read_timeout limits the time for the body, and for the headers too', async t => {
+void t.test('read_timeout limits the time to receive the request headers and body', async t => {
   for (const sent of [request('PUT /v1/kv/a', 'Content-Length: 9\r\n'), 'GET / HT'])
     t.match(await untilClosed(t, { readTimeout: 100 }, sent), /^HTTP\/1.1 408 [^]*0.1s in all/)
 })
@@ -43,11 +43,11 @@ void t.test('write_timeout closes the connection of a blocking query or a stream
   t.notMatch(await untilClosed(t, { writeTimeout: 100 }, request('GET /v1/agent/monitor')), /\r\n0\r\n\r\n$/)
 })
 
-void t.test('the other timeouts do not end a blocking query', async t => {
+void t.test('read_timeout and idle_timeout do not end a blocking query', async t => {
   t.match(await untilClosed(t, { readTimeout: 2000, idleTimeout: 50 }, blocking('2700ms', close)), /^HTTP\/1.1 404 /)
 })
 
-void t.test('zero and very long timeouts impose no limit', async t => {
+void t.test('HTTP timeouts that are zero or very long impose no limit', async t => {
   for (const ms of [0, 2 ** 40 + 0.5]) {
     const timeouts = { readHeaderTimeout: ms, readTimeout: ms, writeTimeout: ms, idleTimeout: ms }
     t.match(await untilClosed(t, timeouts, blocking('50ms', close)), /^HTTP\/1.1 404 /)

@@ -40,7 +40,7 @@ async function turns(count = 50): Promise<void> {
   for (let i = 0; i < count; i++) await new Promise(resolve => setImmediate(resolve))
 }
 
-void t.test('a pipelined response is not built while the previous one is unread', async t => {
+void t.test('a pipelined response is not built until the client has read the previous response', async t => {
   const served = await serveLarge(t)
   const before = served.metrics.now('http.requests') ?? 0
   // No two ask for the same, so that none can be answered with what was built for another.
@@ -62,7 +62,7 @@ void t.test('a pipelined response is not built while the previous one is unread'
   t.equal(served.built, paths.length)
 })
 
-void t.test('unknown query parameters do not create separate copies of a response', async t => {
+void t.test('requests that differ only in unknown query parameters share one response in memory', async t => {
   const served = await serveLarge(t)
   const sockets = await Promise.all(
     [1, 2, 3, 4].map(i => connectUnread(t, served.port, [`/v1/kv/big?recurse=${i}&x=${i}`])),
@@ -74,7 +74,7 @@ void t.test('unknown query parameters do not create separate copies of a respons
   await until('nothing is held for those who have gone', () => served.metrics.now('http.unread_bytes') === 0)
 })
 
-void t.test('large unread responses share one memory limit', async t => {
+void t.test('large responses that clients have not read share a memory limit; further ones get 503', async t => {
   const served = await serveLarge(t, { unreadLimits: { bytes: 20 * 1024 * 1024, small: 1024, timeoutMs: 60_000 } })
   const first = await connectUnread(t, served.port, ['/v1/kv/big?recurse'])
   const held = await until('the first is on its way', () => served.metrics.now('http.unread_bytes'))

@@ -60,7 +60,7 @@ const isForwarded = [
 
 const plus = (path: string, parameter: string): string => `${path}${path.includes('?') ? '&' : '?'}${parameter}`
 
-void t.test("a client agent's responses from views are byte for byte those of a server", async t => {
+void t.test("a client agent's responses from its cached views are byte for byte those of a server", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   // A question is handed on when its view takes longer than 2 s, which a busy machine may do: that is 40 s here.
@@ -93,7 +93,7 @@ void t.test("a client agent's responses from views are byte for byte those of a 
   }
 })
 
-void t.test('a client agent forwards reads that must reflect every acknowledged write', async t => {
+void t.test('a client agent forwards non-stale reads to a server instead of serving them from its cache', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -111,7 +111,7 @@ void t.test('a client agent forwards reads that must reflect every acknowledged 
   t.equal(s1.forwarded().length, 7)
 })
 
-void t.test('without use_streaming_backend, blocking reads are forwarded and ?cached reads use views', async t => {
+void t.test('without use_streaming_backend, blocking reads are forwarded and ?cached reads stay local', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -123,7 +123,7 @@ void t.test('without use_streaming_backend, blocking reads are forwarded and ?ca
   for (const { headers } of [blocked, cached]) t.equal(headers['x-consul-query-backend'], 'blocking-query')
 })
 
-void t.test('cache.entry_fetch_rate batches the changes of a view', async t => {
+void t.test("cache.entry_fetch_rate limits how often a client agent's cached view is updated", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   let pace = { rate: 0.001, burst: 2 }
@@ -146,7 +146,7 @@ void t.test('cache.entry_fetch_rate batches the changes of a view', async t => {
   await until('another pace is taken over', async () => (await port()) === '5')
 })
 
-void t.test('response headers show whether a view served the request', async t => {
+void t.test("response headers show whether a client agent's cached view served the request", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -163,7 +163,7 @@ void t.test('response headers show whether a view served the request', async t =
   })
 })
 
-void t.test("a blocking query on a view wakes with the server's index", async t => {
+void t.test("a blocking query served from a client agent's cached view wakes with the server's index", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -179,7 +179,7 @@ void t.test("a blocking query on a view wakes with the server's index", async t 
   t.strictSame(s1.forwarded(), [])
 })
 
-void t.test('1,000 watchers of 50 services on a client agent cost the servers 50 views', async t => {
+void t.test('1,000 blocking queries for 50 services on a client agent open only 50 server subscriptions', async t => {
   const s1 = await server(t)
   for (let i = 0; i < 50; i++)
     await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: `s${i}`, port: i + 1 } }))
@@ -198,7 +198,7 @@ void t.test('1,000 watchers of 50 services on a client agent cost the servers 50
   t.strictSame(s1.forwarded(), [], 'nothing else was asked of it')
 })
 
-void t.test('without servers, views serve data of increasing age and blocking queries continue to wait', async t => {
+void t.test('with no server reachable, cached views report a growing age and blocking queries still wait', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -231,7 +231,7 @@ void t.test('without servers, views serve data of increasing age and blocking qu
   await until('it is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
 })
 
-void t.test('after a server restarts empty, views adopt its lower indexes', async t => {
+void t.test("after a server restarts with no data, a client agent's cached views adopt its lower indexes", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   for (let i = 0; i < 20; i++) await s1.catalog.execute(instance(1, i % 2 === 0 ? 'critical' : 'passing'))
@@ -249,7 +249,7 @@ void t.test('after a server restarts empty, views adopt its lower indexes', asyn
   t.equal((await c1.get('/v1/health/service/web?cached')).body, (await s2.get('/v1/health/service/web')).body)
 })
 
-void t.test('the number of views is limited, and unused or empty ones are evicted first', async t => {
+void t.test('a client agent limits its cached views, and evicts unused or empty views first', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address], { maxExactViews: 10 })

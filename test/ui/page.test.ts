@@ -12,9 +12,9 @@ import { startBrowser } from './support/browser.js'
 const browser = await startBrowser(t)
 
 void t.test('the web UI updates as files change, a service fails and the agent restarts', t => filesAndAgent(t, browser))
-void t.test('the web UI shows container services, bad labels and an unreachable engine', t => containers(t, browser))
+void t.test('the web UI shows containers, bad labels and an unreachable Docker engine', t => containers(t, browser))
 void t.test('the KV editor reports a concurrent change instead of overwriting it', t => keyConflict(t, browser))
 void t.test('the web UI shows only what the token may read, and can create policies and tokens', t => access(t, browser))
-void t.test('the service list renders only visible rows of 5,000, and supports search and shortcuts', t => manyServices(t, browser))
+void t.test('every web UI page passes the accessibility checks and fits a narrow window', t => manyServices(t, browser))
 void t.test('every page passes the accessibility checks and fits a narrow window', t => allPages(t, browser))
 void t.test('the web UI works behind a proxy, under a path prefix', t => belowPath(t, browser))

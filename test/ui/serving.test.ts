@@ -50,7 +50,7 @@ void t.test('a HEAD request for the web UI does not count as a write', async t =
   t.equal((await agent.api('/v1/agent/leave', { method: 'PUT' })).status, 403)
 })
 
-void t.test('the web UI can be moved to another path, replaced or disabled', async t => {
+void t.test('the web UI can be served under another path, replaced or disabled', async t => {
   const folder = temporaryDirectory(t)
   fs.writeFileSync(path.join(folder, 'index.html'), '<h1>ours</h1>')
   const agent = await startAgent(t, {

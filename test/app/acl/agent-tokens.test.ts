@@ -24,7 +24,7 @@ function start(
 const fileIn = (dataDir: string): string => path.join(dataDir, 'acl-tokens.json')
 const read = (dataDir: string): unknown => JSON.parse(fs.readFileSync(fileIn(dataDir), 'utf8'))
 
-void t.test('unset agent tokens, except agent_recovery, use the default; changes notify listeners', async t => {
+void t.test('unset agent ACL tokens, except agent_recovery, use the default; changes notify listeners', async t => {
   const { tokens } = start('', 'none', { default: 'd' })
   const all = ({ agent, configFileServiceRegistration, dns, agentRecovery }: AgentTokens) => [
     agent,

@@ -62,7 +62,7 @@ void t.test('without token replication, a secondary datacenter resolves tokens t
   t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' })
 })
 
-void t.test('with token replication, the primary is queried only until tokens have been replicated', async t => {
+void t.test('with token replication, a secondary queries the primary only until tokens are replicated', async t => {
   const { permissions, primary, catalog } = await secondary(true)
   t.equal((await permissions.of('new')).token?.accessor, 'a')
   const local = await addToken(catalog, { local: true })

@@ -15,7 +15,7 @@ const policy = (name: string, line: number): DeclaredAclEntry => ({
   location: `conf/acl.hcl:${line}`,
 })
 
-t.test('a server warns if ACL objects declared in its files do not appear in the catalog', async t => {
+t.test('a server warns if ACL objects declared in its config files do not appear in the catalog', async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   await catalog.execute(initializeAcls({ now: clock.now() }))

@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-void t.test('certificate files that stay invalid are reported once, and again when they are fixed', async t => {
+void t.test('TLS certificate files that stay invalid are reported once, and again when they are fixed', async t => {
   const folder = temporaryDirectory(t)
   const ca = testCa()
   const files = writePem(folder, ca.sign('a.test'))

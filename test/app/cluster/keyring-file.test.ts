@@ -9,7 +9,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 
 const { one, other } = testKeys
 
-t.test('"encrypt" initializes the keyring file, which takes precedence afterwards', async t => {
+t.test('the "encrypt" setting initializes the keyring file, which takes precedence afterwards', async t => {
   const dataDir = t.testdir()
   const file = path.join(dataDir, 'serf', 'local.keyring')
   const log = new RecordingLog()

@@ -54,7 +54,7 @@ const damages: Record<string, (file: string, dataDir: string) => void> = {
 
 for (const [what, damage] of Object.entries(damages))
   for (const hasStateDirectory of /key|parsed/.test(what) ? [true, false] : [true])
-    void t.test(`data_dir is found if its file ${what}${hasStateDirectory ? '' : ' (no state dir)'}`, async t => {
+    void t.test(`data_dir is found if its config ${what}${hasStateDirectory ? '' : ' (no state dir)'}`, async t => {
       const directory = temporaryDirectory(t)
       const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
       fs.mkdirSync(path.dirname(file))

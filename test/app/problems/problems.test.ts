@@ -29,7 +29,7 @@ const untilCodes = (agent: AgentProcess, ...codes: readonly string[]) =>
     return problems
   })
 
-void t.test('the API, doctor, the web UI, the metric and systemd show the same problems until fixed', async t => {
+void t.test('the API, doctor, web UI, metrics and systemd status list the same agent problems until fixed', async t => {
   const folder = temporaryDirectory(t)
   const [notified, blocker] = [path.join(folder, 'notified'), path.join(folder, 'blocker')]
   fs.writeFileSync(path.join(folder, 'systemd-notify'), `#!/bin/sh\necho "$*" >> ${notified}\n`, { mode: 0o755 })
@@ -110,12 +110,12 @@ void t.test('the agent reports why an external etcd is unusable, and that its CA
   await until('the log has the reason', () => /WARN.*cannot use etcd.*127\.0\.0\.1.*certificate/.test(agent.output()))
 })
 
-void t.test('a client agent that reaches no server reports the problem no-servers', async t => {
+void t.test('a client agent that reaches no server reports the problem code "no-servers"', async t => {
   const agent = await startAgent(t, { flags: [...freePorts, '-retry-join=127.0.0.1:1'] })
   t.match(await until('it is listed', async () => (await problemsOf(agent))[0]), { Code: 'no-servers', Subject: 'dc1' })
 })
 
-void t.test('the agent reports the problem mirror-failing if the mirrored Consul cluster is unreachable', async t => {
+void t.test('the agent reports "mirror-failing" if the Consul cluster that it mirrors is unreachable', async t => {
   const agent = await startAgent(t, { dev: true, conf: { 'a.json': { mirror: { address: 'http://127.0.0.1:1' } } } })
   t.match(await untilCodes(agent, 'mirror-failing'), [{ Subject: 'http://127.0.0.1:1', Cause: /ECONNREFUSED/ }])
 })

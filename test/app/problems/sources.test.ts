@@ -20,7 +20,7 @@ void t.test('docs/troubleshooting.md lists every problem code with its severity'
   t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
 })
 
-void t.test('stale views, sync lag, etcd usage and other conditions are reported above a threshold', async t => {
+void t.test('stale cached views, catalog sync lag and etcd usage count as problems only above a threshold', async t => {
   const clock = new FakeClock()
   const facts = {
     state: undefined,
@@ -73,7 +73,7 @@ void t.test('etcd counts as unreachable after two seconds of failures, until any
   t.strictSame(failures.problems(), [])
 })
 
-void t.test('certificates and CAs are reported before and after they expire', async t => {
+void t.test('certificates and CAs are reported as problems before and after they expire', async t => {
   const day = 86_400_000
   // Both CAs expire in nine days.
   const [own, other] = [testCa(), testCa('Other CA')]

@@ -64,7 +64,7 @@ For each other agent, create a file and copy it into its configuration directory
   t.ok(stub.requests.includes('DELETE /v1/acl/token/a1'), 'nobody would know the secret of one that was not given')
 })
 
-t.test('acl agent-tokens works without a bootstrap, and exits with 1 if a token could not be set', async t => {
+t.test('acl agent-tokens runs separately from acl bootstrap, and exits with 1 if it cannot set a token', async t => {
   const stub = await startApiStub(t, responses)
   const failed = await runCommand(stub, ['acl', 'agent-tokens'])
   t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /^The agent lacks a token/ })
@@ -73,7 +73,7 @@ t.test('acl agent-tokens works without a bootstrap, and exits with 1 if a token 
   t.notOk(all.requests.includes('PUT /v1/acl/bootstrap'))
 })
 
-t.test('acl bootstrap prints only the management token as JSON, and -no-agent-tokens creates no others', async t => {
+t.test('acl bootstrap -format=json prints only the management token; -no-agent-tokens creates no others', async t => {
   const stub = await startApiStub(t, responses)
   const json = await runCommand(stub, ['acl', 'bootstrap', '-format=json'])
   t.match(JSON.parse(json.out), first)

@@ -6,7 +6,7 @@ import { runCommand } from './command-line.js'
 const denials = [{ Resource: 'key', Segment: 'a', Access: 'read', Count: 2, LastTime: '2026-12-01T00:00:00Z' }]
 const rule = 'key "a" { policy = "read" }'
 
-t.test('acl missing prints valid rules despite a multi-line description, and names unreachable servers', async t => {
+t.test('"acl missing" prints valid rules despite newlines in a description, and lists unreachable servers', async t => {
   const stub = await startApiStub(t, {
     'GET /v1/acl/missing': {
       body: {

@@ -303,7 +303,7 @@ t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2
   t.match(await explain('service:web'), { code: 1, err: /a resource and an access level are required/ })
 })
 
-t.test('acl update commands preserve unspecified fields and warn about removed ones', async t => {
+t.test('acl update commands preserve unspecified fields and warn about the fields that they remove', async t => {
   const k8s = { ...method, Type: 'kubernetes', Config: { Host: 'https://old', ServiceAccountJWT: 'secret' } }
   const stub = await startApiStub(t, {
     [`GET /v1/acl/token/${accessor}`]: { body: { ...token, Policies: [{ Name: 'a' }], Roles: [{ Name: 'r' }] } },
@@ -325,7 +325,7 @@ t.test('acl update commands preserve unspecified fields and warn about removed o
   t.match(stub.requests.at(-1), '"BindType":"role"')
 })
 
-t.test('acl commands show template variables that Consul 1.21 returns in lower case', async t => {
+t.test('acl commands show templated-policy variables that Consul 1.21 returns in lower case', async t => {
   const templated = (name: string) => ({ TemplateName: 'builtin/service', TemplateVariables: { name } })
   const stub = await startApiStub(t, {
     [`GET /v1/acl/token/${accessor}`]: { body: { ...token, TemplatedPolicies: [templated('web')] } },

@@ -41,7 +41,7 @@ const withLeader = (leader: string): Readonly<Record<string, StubResponse>> => (
   'GET /v1/status/leader': { body: JSON.stringify(leader) },
 })
 
-t.test('against a Consul agent, plan explains why it fails, while ready, services, checks and debug work', async t => {
+t.test('against a Consul agent, muster plan explains its failure; ready, services, checks and debug work', async t => {
   const stub = await startApiStub(t, withLeader('127.0.0.1:8300'))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.matchStrict(await muster(['plan'], { env }), {
@@ -60,7 +60,7 @@ t.test('against a Consul agent, plan explains why it fails, while ready, service
   t.match(JSON.parse(fs.readFileSync(path.join(output, 'index.json'), 'utf8')), { AgentVersion: '1.10.0' })
 })
 
-t.test('ready reports a Consul agent without a leader as started but not ready', async t => {
+t.test('muster ready reports a Consul agent without a leader as started but not ready', async t => {
   const stub = await startApiStub(t, withLeader(''))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.matchStrict(await muster(['ready'], { env }), {

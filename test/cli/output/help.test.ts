@@ -26,7 +26,7 @@ t.test("every command has help with usage and examples, and usage errors exit wi
   t.match(wrong.err, 'flag provided but not defined: -no-such-flag')
 })
 
-t.test('the help overview lists each command once under its heading, and explains the similar names', async t => {
+t.test('muster --help lists each command once under its heading, and contrasts similarly named commands', async t => {
   const sections = (await commandLine(['--help'])).out.split('\n\n')
   const namesUnder = (title: string) =>
     [...(sections.find(text => text.startsWith(`${title}:\n`)) ?? '').matchAll(/^ {2}(\S.*?) {2}/gm)].map(

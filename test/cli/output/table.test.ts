@@ -4,7 +4,7 @@ import { serviceStatusOf } from '../../../src/cli/services/list.js'
 import { renderText } from '../../../src/cli/output/style.js'
 import { statusLayout, table } from '../../../src/cli/output/table.js'
 
-t.test('a table is truncated to the terminal width, and not at all without a terminal', async t => {
+t.test('a CLI table is truncated to the terminal width, and is not truncated without a terminal', async t => {
   const rows = [
     ['ID', 'Tags', 'Reason'],
     ['web', 'a,b,c', 'x'.repeat(60)],
@@ -32,7 +32,7 @@ t.test('a table is truncated to the terminal width, and not at all without a ter
   t.equal(table([['a\u001b[2J', 'b\nc']]), 'a\\u001b[2J  b\\nc\n')
 })
 
-t.test('a table colors only its status column, and only if color is enabled', async t => {
+t.test('a CLI table colors only its status column, and only if color is enabled', async t => {
   const rows = [
     ['Check', 'Status', 'Output'],
     ['critical', 'critical', 'critical'],
@@ -54,7 +54,7 @@ t.test('a table colors only its status column, and only if color is enabled', as
   t.notMatch(renderText(table(rows, statusLayout({ color: false, width: 80 }, 1))), '\u001b')
 })
 
-t.test('the age of a check status is formatted in its two largest units', async t => {
+t.test('the age of a check status is formatted with its two largest time units', async t => {
   const now = Date.parse('2026-03-10T12:00:00Z')
   const cases: readonly (readonly [string | undefined, string])[] = [
     ['2026-03-10T12:00:00Z', '0s'],

@@ -53,15 +53,15 @@ const entry = async (call: Promise<unknown>): Promise<Record<string, unknown>> =
   (await call) as Record<string, unknown>
 
 const cases: Cases = {
-  'the client reads the agent and its members, and sets maintenance mode': agentSelf,
-  'the client registers, updates and deregisters checks': checks,
-  'the client registers and deregisters services': services,
-  'the client writes and reads the catalog and reads health': catalogAndHealth,
-  'the client writes, lists and deletes keys': keys,
-  'the client creates sessions and acquires locks': sessionsAndLocks,
-  'the client manages and executes prepared queries': preparedQueries,
-  'the client runs transactions': transactions,
-  'watches see each change, and survive a restart of the agent': watches,
+  'the npm consul client reads the agent and its members, and sets maintenance mode': agentSelf,
+  'the npm consul client registers, updates and deregisters checks': checks,
+  'the npm consul client registers and deregisters services': services,
+  'the npm consul client writes and reads the catalog and reads health': catalogAndHealth,
+  'the npm consul client writes, lists and deletes keys': keys,
+  'the npm consul client creates sessions and acquires locks': sessionsAndLocks,
+  'the npm consul client manages and executes prepared queries': preparedQueries,
+  'the npm consul client runs transactions': transactions,
+  'watches of the npm consul client see each change, and survive a restart of the agent': watches,
 }
 
 /** Tests an agent with the npm package `consul`. */

@@ -30,7 +30,7 @@ async function read(agent: Target, target: string): Promise<{ readonly keys: rea
 }
 
 const cases: Cases = {
-  'one candidate leads at a time, and the next takes over when its session ends': leaderElection,
+  'in leader election, one candidate leads at a time, and the next takes over when its session ends': leaderElection,
   'a leader whose health check fails loses the lock': unhealthyLeader,
   'a lock is unavailable for its lock delay after its session is destroyed': lockDelay,
   'a semaphore never has more holders than slots, and a dead holder frees its slot': semaphore,

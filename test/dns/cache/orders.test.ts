@@ -36,7 +36,7 @@ function cachedAnswer(count: number, size = 200, now?: () => number): CachedAnsw
   return new CachedAnswer(setOf(count), 0, write, Math.random, { monotonic, now: monotonic })
 }
 
-void t.test('in one round of record orders, each unit takes each position once', async t => {
+void t.test('over a full rotation of DNS record orders, each instance appears once in each position', async t => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 3 }), (count, rounds) => {
       const orders = new Orders(count, false, Math.random)
@@ -52,7 +52,7 @@ void t.test('in one round of record orders, each unit takes each position once',
   )
 })
 
-void t.test('an unshuffled answer always has the same record order', async t => {
+void t.test('a DNS answer with a fixed record order is never shuffled', async t => {
   const orders = new Orders(3, true, Math.random)
   t.strictSame(
     [orders.next(), orders.next()],
@@ -63,7 +63,7 @@ void t.test('an unshuffled answer always has the same record order', async t => 
   )
 })
 
-void t.test('cached answers list each instance first about equally often', async t => {
+void t.test('cached DNS answers list each instance first about equally often', async t => {
   for (const [count, size] of [
     [2, 100],
     [3, 100],
@@ -88,13 +88,13 @@ void t.test('cached answers list each instance first about equally often', async
   }
 })
 
-void t.test('600 cached answers list at least 50 of 60 instances first', async t => {
+void t.test('across 600 cached DNS answers, at least 50 of 60 instances appear in first position', async t => {
   const cached = cachedAnswer(60, 100)
   const firsts = new Set(Array.from({ length: 600 }, () => cached.nextPacket()[0]))
   t.ok(firsts.size >= 50, `${firsts.size} of 60 came first in 600 answers`)
 })
 
-void t.test('under load, a cached answer is re-encoded only at a bounded rate', async t => {
+void t.test('under load, a cached DNS answer is reshuffled and re-encoded only at a bounded rate', async t => {
   let now = 0
   const cached = cachedAnswer(100, 4000, () => now)
   const packets = new Set<Buffer>()
@@ -110,7 +110,7 @@ void t.test('under load, a cached answer is re-encoded only at a bounded rate', 
   for (const [unit, times] of firsts) t.ok(times > 500 && times < 1700, `${unit} ${times} times`)
 })
 
-void t.test('the answer cache respects its limits and retains entries in use during a flood', async t => {
+void t.test('the DNS cache stays bounded under a flood of new names, and retains frequently used entries', async t => {
   const cache = new AnswerCache({ entries: 100, bytes: 1_000_000 })
   const hot = cachedAnswer(3)
   cache.put('hot', hot)
@@ -124,7 +124,7 @@ void t.test('the answer cache respects its limits and retains entries in use dur
   t.equal(cache.get('hot'), undefined)
 })
 
-void t.test('the answer cache is also limited by bytes', async t => {
+void t.test('the DNS answer cache is limited by total bytes as well as by entry count', async t => {
   const cache = new AnswerCache({ entries: 1000, bytes: 10_000 })
   for (let i = 0; i < 100; i++) cache.put(`big-${i}`, cachedAnswer(1, 1000))
   t.ok(cache.size <= 20, `${cache.size} answers of 1000 bytes`)

@@ -81,7 +81,7 @@ const decoded = (one: packet.Answer): unknown => {
   return 'data' in one ? one.data : undefined
 }
 
-void t.test('every encoded message decodes to the same records, with or without compression', async t => {
+void t.test('every encoded DNS message decodes to the same records, with or without compression', async t => {
   fc.assert(
     fc.property(
       name,
@@ -111,7 +111,7 @@ void t.test('every encoded message decodes to the same records, with or without 
   )
 })
 
-void t.test('names beyond the range of a compression pointer are not pointed to', async t => {
+void t.test('DNS name compression never points to an offset beyond the 14-bit pointer range', async t => {
   const answers = Array.from({ length: 1000 }, (_, i): DnsRecord => ({
     type: 'SRV',
     priority: 1,
@@ -134,7 +134,7 @@ void t.test('names beyond the range of a compression pointer are not pointed to'
   t.ok(reply.additionals.includes('node-999.node.dc1.consul 0 A 10.0.3.231'))
 })
 
-void t.test('an answer with 60 addresses takes 1008 bytes', async t => {
+void t.test('a DNS answer with 60 addresses encodes to 1008 bytes', async t => {
   const query = queryOf('web.service.consul', 1232)
   const answers = Array.from({ length: 60 }, (_, i): DnsRecord => ({
     type: 'A',

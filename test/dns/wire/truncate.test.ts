@@ -71,7 +71,7 @@ void t.test('an EDNS answer has as many records as fit the advertised size', asy
   })
 })
 
-void t.test('a TCP answer has all instances', async t => {
+void t.test('a DNS answer over TCP lists all 60 instances of a service without truncation', async t => {
   const dns = await startDns(t, { entries: many(60, { rack: 'r1' }) })
   t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' }), {
     tc: false,
@@ -80,7 +80,7 @@ void t.test('a TCP answer has all instances', async t => {
   })
 })
 
-void t.test('a TCP answer is limited to the maximum message size', async t => {
+void t.test('a DNS answer over TCP is limited to the maximum message size', async t => {
   const dns = await startDns(t, { entries: many(1200, { text: 'x'.repeat(40) }) })
   const srv = await dns.query({ name: 'many.service.consul', type: 'SRV', transport: 'tcp' })
   t.equal(srv.tc, true)
@@ -129,7 +129,7 @@ void t.test('udp_answer_size caps UDP answers, whatever size the client advertis
   t.match(await dns.query({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 600 } })
 })
 
-void t.test('a single record larger than udp_answer_size is omitted', async t => {
+void t.test('a single DNS record larger than udp_answer_size is omitted', async t => {
   const entries: RegisterRequest[] = [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600) } }]
   const dns = await startDns(t, { entries, settings: { dns: { udpAnswerSize: 512 } } })
   const reply = await dns.query({ name: 'n.node.consul', type: 'TXT', edns: 4096 })
@@ -172,7 +172,7 @@ void t.test('udp_answer_limit does not apply to the TXT records of a node', asyn
   t.match(await dns.query({ name: 'n.node.consul', type: 'ANY' }), { tc: false, answers: { length: 5 } })
 })
 
-void t.test("one record is returned even if it exceeds the client's size", async t => {
+void t.test("a DNS answer retains one record even if it exceeds the client's UDP size limit", async t => {
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { big: 'v'.repeat(600), small: 'x' } }],
   })
@@ -181,7 +181,7 @@ void t.test("one record is returned even if it exceeds the client's size", async
   t.ok(reply.size > 512)
 })
 
-void t.test('disable_compression writes every name in full', async t => {
+void t.test('disable_compression writes every DNS name in full', async t => {
   const dns = await startDns(t, { entries: many(10) })
   const packed = await dns.query({ name: 'many.service.consul', edns: 4096 })
   dns.update({ dns: { disableCompression: true } })
@@ -190,7 +190,7 @@ void t.test('disable_compression writes every name in full', async t => {
   t.equal(plain.size - packed.size, 10 * ('many.service.consul'.length + 2 - 2))
 })
 
-void t.test('truncated answers include each instance about equally often', async t => {
+void t.test('truncated DNS answers include each instance about equally often', async t => {
   const dns = await startDns(t, { entries: many(20) })
   const seen = new Map<string, number>()
   for (let i = 0; i < 600; i++)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { startWorld } from './world.js'
 
-void t.test('an alias check of an unknown target requires permission to read all possible targets', async t => {
+void t.test('an alias check for an unregistered target requires read access to all services or all nodes', async t => {
   const { put, holder } = await startWorld(t)
   const register = async (rules: string, mirrored: object): Promise<number> => {
     const headers = { 'X-Consul-Token': await holder(`service "api" { policy = "write" } ${rules}`) }

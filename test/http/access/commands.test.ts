@@ -136,12 +136,12 @@ const slow: Readonly<Record<string, Expected>> = { debug: [['-duration=10s', '-i
 
 const expected = { ...ofAgents, ...ofServers, ...ofAccess, ...slow }
 
-void t.test('the table of required permissions lists exactly the existing CLI commands', async t => {
+void t.test("the tests' table of required ACL permissions lists exactly the existing CLI commands", async t => {
   t.strictSame(commands.map(({ name }) => name).sort(), [...Object.keys(expected), ...free].sort())
 })
 
 for (const [name, [args, requires, output]] of Object.entries(expected))
-  void t.test(`muster ${name} requires exactly the listed permissions`, async t => {
+  void t.test(`muster ${name} requires exactly its expected ACL permissions`, async t => {
     const world = await startWorld(t)
     const alive = { id: serfHealthCheckId, name: 'alive', status: 'passing' } as const
     await world.catalog.execute(register({ node: 'n1', address: '127.0.0.1', checks: [alive] }))

@@ -51,7 +51,7 @@ const dnsNames: Readonly<Record<ParsedName['kind'], readonly DnsCase[]>> = {
   outside: [{ dnsQuery: { name: 'example.com' }, requires: [], shows: /REFUSED/ }],
 }
 
-void t.test('every kind of DNS name is filtered by the DNS token', async t => {
+void t.test('every kind of DNS lookup returns only what the DNS token may read', async t => {
   const world = await startWorld(t)
   let secret = ''
   const port = await startDnsOf(t, world.catalog, () => secret)
@@ -89,7 +89,7 @@ const watched: Readonly<Record<string, Watched>> = {
   agent_service: { written: { service_id: 'api-1' }, requires: ['service:read api'], shows: /api-1/ },
 }
 
-void t.test('every type of watch is filtered by its token', async t => {
+void t.test('every type of watch returns only what its ACL token may read', async t => {
   t.strictSame(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'all are listed')
   const world = await startWorld(t)
   const { signal } = new AbortController()

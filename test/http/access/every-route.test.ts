@@ -7,7 +7,7 @@ import { expected, type Expected, type ExpectedReply } from './expected.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
-void t.test('the table of required permissions lists exactly the registered routes', async t => {
+void t.test("the tests' table of required ACL permissions lists exactly the registered HTTP routes", async t => {
   t.strictSame(registered().toSorted(), Object.keys(expected).sort())
 })
 
@@ -51,7 +51,7 @@ const callers = ({
 }
 
 for (const [endpoint, requests] of Object.entries(expected)) {
-  void t.test(`${endpoint} requires exactly the listed permissions`, async t => {
+  void t.test(`${endpoint} requires exactly its expected ACL permissions`, async t => {
     const [method = '', path = ''] = endpoint.split(' ')
     for (const request of requests) {
       const world = await startWorld(t)

@@ -46,7 +46,7 @@ void t.test('every filtered list sets X-Consul-Results-Filtered-By-ACLs for a re
   }
 })
 
-void t.test('a caller that can read no entry gets a hint with the missing rule', async t => {
+void t.test('if ACLs filter out every entry of a list, a hint header names the missing rule', async t => {
   const world = await startWorld(t)
   const hint = async (path: string, token = ''): Promise<unknown> =>
     (await world.get(path, { headers: token === '' ? {} : { 'X-Consul-Token': token } })).headers['x-muster-hint']

@@ -9,7 +9,7 @@ const deniedInTransaction = { status: 409, body: /"OpIndex":0,"What":"Permission
 const denied = { status: 403, body: 'Permission denied' }
 
 /** Rules are about names as they are spelled, and nodes and services are found in any letter case. */
-void t.test('changing the letter case of a name does not bypass a denial', async t => {
+void t.test('changing the letter case of a resource name does not bypass an ACL denial', async t => {
   const world = await startWorld(t)
   const { catalog } = world
   const call = async (token: string, method: string, path: string, body?: unknown) =>

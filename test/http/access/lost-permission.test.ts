@@ -61,7 +61,7 @@ const losses: readonly (readonly [string, (waiting: Waiting) => Promise<unknown>
 ]
 
 for (const [cause, revoke, anonymous] of losses)
-  void t.test(`long-lived responses end when ${cause}`, async t => {
+  void t.test(`blocking queries and streams end when ${cause}`, async t => {
     const waiting = await waitingToken(t, anonymous)
     const { ended, streams } = waiting
     await revoke(waiting)
@@ -70,7 +70,7 @@ for (const [cause, revoke, anonymous] of losses)
     for (const { events } of streams) t.equal(events.at(-1)?.status, 403)
   })
 
-void t.test('an edit ends only the responses that lose their permission', async t => {
+void t.test('a policy edit ends only the blocking queries and streams that lose their permission', async t => {
   const { world, policy, ended, streams } = await waitingToken(t)
   const edit = (text: string) => acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: text })
   await edit(rules.replace('acl = "read"', 'operator = "read"'))

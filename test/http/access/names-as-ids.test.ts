@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serveAcl } from '../acl/served.js'
 
-void t.test('a name used as the default ID is authorized against the existing entry with that ID', async t => {
+void t.test('a write whose ID defaults to its name needs permission on the existing entry with that ID', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/catalog/register', {
     Node: 'n2',

@@ -31,7 +31,7 @@ void t.test('a token secret in any part of a request never appears in the log or
   clean(JSON.stringify([...world.metrics.values]), 'metrics')
 })
 
-void t.test('a denied request is recorded without the secret in its path', async t => {
+void t.test('the record of an ACL denial hides a token secret that is part of the request path', async t => {
   const { denials, put } = await startWorld(t)
   if (denials === undefined) throw new Error('ACLs are disabled')
   const notes = t.capture(denials, 'recordError')
@@ -42,7 +42,7 @@ void t.test('a denied request is recorded without the secret in its path', async
   )
 })
 
-void t.test('a legacy token may be any string, and works in every header and parameter for tokens', async t => {
+void t.test('a legacy token may be any string, and works in ?token, X-Consul-Token and the -token flag', async t => {
   const { holder, put, get, port } = await startWorld(t)
   const manager = { headers: { 'X-Consul-Token': await holder('acl = "write"') } }
   for (const ID of odd) {

@@ -9,7 +9,7 @@ import { serveAcl } from './served.js'
 
 const readOnly = 'builtin/global-read-only'
 
-void t.test('the read-only policy reads everything, writes nothing and cannot be changed', async t => {
+void t.test('the built-in read-only policy reads everything, writes nothing and cannot be changed', async t => {
   const { ok, call } = await serveAcl(t)
   const { SecretID } = await ok('PUT', '/v1/acl/token', { Policies: [{ Name: readOnly }] })
   for (const [Access, Allow] of [
@@ -34,7 +34,7 @@ void t.test('the read-only policy reads everything, writes nothing and cannot be
   t.match((await (await serveAcl(t, { consulVersion: '1.21' })).call('GET', '/v1/acl/policies')).body, readOnly)
 })
 
-void t.test('a catalog or snapshot of an earlier release gets the read-only policy', async t => {
+void t.test('the built-in read-only policy is added to a catalog or restored snapshot that lacks it', async t => {
   const { catalog, call } = await serveAcl(t)
   const found = () => catalog.policies.named(readOnly)
   await catalog.execute(
@@ -61,7 +61,7 @@ void t.test('a policy name may have one slash, but not after "builtin"', async t
   t.match(await call('PUT', '/v1/acl/role', { Name: 'a/b' }), { status: 500, body: 'invalid Name' })
 })
 
-void t.test('a login binds policies and templated policies', async t => {
+void t.test('binding rules grant policies and templated policies to the token that a login creates', async t => {
   const { ok, call } = await serveAcl(t, { consulVersion: '1.21' })
   const key = signingKey('ES256')
   const Config = { JWTValidationPubKeys: [key.pem], ClaimMappings: { app: 'app' } }
@@ -99,7 +99,7 @@ void t.test('a login binds policies and templated policies', async t => {
     t.match(await bind(rule), { status: 500, body })
 })
 
-void t.test('an earlier release does not read a policy binding as a service identity', async t => {
+void t.test('a policy binding rule is stored so that older releases do not read it as a service identity', async t => {
   const rule = {
     id: 'the-id',
     authMethod: 'ci',

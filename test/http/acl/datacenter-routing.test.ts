@@ -58,7 +58,7 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
   return { send, policy, local: local.accessor, global: global.accessor, login: login.secret }
 }
 
-void t.test('global ACL objects are written in the primary datacenter, and local ones in their own', async t => {
+void t.test('global ACL objects are written in the primary datacenter, and local objects in their own', async t => {
   const { send, policy, local, global, login } = await secondary(t, true)
   const there = [
     'PUT policy {"Name":"web"}',

@@ -156,7 +156,7 @@ void t.test('policy templates can be listed, read and previewed', async t => {
   })
 })
 
-void t.test('legacy tokens can be created, read, updated and cloned', async t => {
+void t.test('legacy ACL tokens can be created, read, updated and cloned', async t => {
   const { ok, call } = await serveAcl(t)
   const rules = 'key "app/" { policy = "write" }'
   const { ID: id } = await ok('PUT', '/v1/acl/create', { Name: 'app', Rules: rules })

@@ -77,7 +77,7 @@ void t.test('ACL changes are replicated to a secondary datacenter immediately', 
   t.equal(catalog.tokens.withSecret(local.SecretID ?? ''), undefined, 'a local one was never there')
 })
 
-void t.test('replication with an insufficient token reports the missing permission', async t => {
+void t.test('ACL replication with an insufficient token reports the missing permission', async t => {
   const primary = await serveAcl(t)
   const { ID: policy } = await primary.ok('PUT', '/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read"' })
   const { SecretID: token = '' } = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ ID: policy }] })

@@ -55,7 +55,7 @@ void t.test('blocking reads of keys, prefixes and sessions wake on their changes
   }
 })
 
-void t.test('the index of an existing key is its ModifyIndex', async t => {
+void t.test("X-Consul-Index for an existing KV key equals the key's ModifyIndex", async t => {
   const served = await serve(t)
   for (let i = 0; i < 3; i++) {
     await served.put('/v1/kv/k', String(i))

@@ -6,7 +6,7 @@ import { settingsWith } from '../support/settings.js'
 const { limits } = settingsWith()
 const remove = (served: Served, path: string) => served.get(path, { method: 'DELETE' })
 
-void t.test('any key, value and flags read back as written', async t => {
+void t.test('any KV key, value and flags read back as written', async t => {
   const served = await serve(t)
   const names = [
     'plain',
@@ -89,7 +89,7 @@ void t.test('invalid numbers and conflicting KV parameters are rejected', async 
   t.equal((await served.get('/v1/kv/k')).status, 404)
 })
 
-void t.test('an oversized value is rejected however it is sent, and changes nothing', async t => {
+void t.test('an oversized KV value is rejected, chunked or not, and the stored value is unchanged', async t => {
   const served = await serve(t, { limits: { ...limits, kvMaxValueSize: 100 } })
   t.equal((await served.put('/v1/kv/k', 'x'.repeat(100))).body, 'true')
   const large = 'y'.repeat(101)
@@ -113,7 +113,7 @@ void t.test('a KV write advances the index only if it changes the value or flags
   t.equal(catalog.revision, first + 2, 'other bytes')
 })
 
-void t.test('?keys truncates keys at a separator of any length', async t => {
+void t.test('a KV ?keys listing groups keys by a ?separator of any length', async t => {
   const served = await serve(t)
   for (const key of ['a', 'b--1', 'b--2', 'b--c--3', 'x']) await served.put(`/v1/kv/${key}`, '1')
   const keys = async (query: string): Promise<unknown> => (await served.get(`/v1/kv/${query}`)).json()

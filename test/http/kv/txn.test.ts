@@ -114,7 +114,7 @@ void t.test('an unpaired surrogate in a transaction key becomes U+FFFD', async t
   t.strictSame((await served.get('/v1/kv/?keys')).json(), ['half \ufffd pair \u0000'])
 })
 
-void t.test('an invalid operation is the only error that its transaction reports', async t => {
+void t.test('a transaction with a malformed operation reports that error alone, and no other failures', async t => {
   const served = await serve(t)
   const fails = { KV: { Verb: 'get', Key: 'none' } }
   const cases: readonly [unknown, string][] = [

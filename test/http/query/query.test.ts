@@ -234,7 +234,7 @@ void t.test('a prepared query with near returns the nearest instances first', as
   t.ok((await first('&near=nobody')).size > 1, 'without a place it is by chance')
 })
 
-void t.test('a query template matches names by prefix and can be explained', async t => {
+void t.test('a prepared query template matches names by prefix, and /explain returns the rendered query', async t => {
   const served = await serve(t)
   await withWeb(served)
   const id = await post(served, {

@@ -21,7 +21,7 @@ async function populated(served: Served): Promise<void> {
 
 const filtered = (expression: string): string => `/v1/health/service/web?filter=${encodeURIComponent(expression)}`
 
-t.test('an expensive filter does not delay requests that arrive while it runs', async t => {
+t.test('an expensive ?filter does not delay requests that arrive while it runs', async t => {
   const served = await serve(t)
   await populated(served)
   const order: string[] = []
@@ -42,7 +42,7 @@ t.test('an expensive filter does not delay requests that arrive while it runs', 
   )
 })
 
-t.test('a filter over the work limit is rejected with a hint, also for concurrent requests', async t => {
+t.test('a ?filter over the evaluation cost limit is rejected with a hint, also for concurrent requests', async t => {
   const served = await serve(t)
   await populated(served)
   const costly = filtered('Service.Meta.k matches "(a|b)*a(a|b){500}Z"')

@@ -43,7 +43,7 @@ function work(name: string, units: number, slices: string[]): SlicedWork {
   }
 }
 
-t.test('short tasks finish immediately, and long tasks are interleaved', async t => {
+t.test('the time slicer finishes short tasks immediately and interleaves long tasks', async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   await turns.run(work('short', 10, slices))
@@ -62,7 +62,7 @@ t.test('short tasks finish immediately, and long tasks are interleaved', async t
   )
 })
 
-t.test('a task that throws does not affect other tasks', async t => {
+t.test("a task that throws does not affect the time slicer's other tasks", async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   const failing = turns.run({
@@ -92,7 +92,7 @@ const letters = (length: number): string =>
     (seed = (Math.imul(seed, 1103515245) + 12345) & 0x7fffffff) > 0x3fffffff ? 'a' : 'b',
   ).join('')
 
-t.test('a filter over thousands of items runs in slices and does not block other filters', async t => {
+t.test('a ?filter over thousands of items runs in time slices and does not block other filters', async t => {
   const { turns, turn, toTheEnd } = handCranked()
   const items = Array.from({ length: 2000 }, (_, i) => item(`Z${letters(500)}${i === 7 ? 'Z' : ''}`))
   let [largest, before, seen] = [0, 0, 0]
@@ -129,7 +129,7 @@ t.test('a filter over thousands of items runs in slices and does not block other
   t.equal((await again).length, 1, 'it may cost as much again when it is asked again')
 })
 
-t.test('the filter work of one request is limited, whatever the size of the catalog', async t => {
+t.test("the cost of evaluating one request's ?filter is limited, whatever the size of the catalog", async t => {
   const { turns, toTheEnd } = handCranked()
   const outcome = async (expression: string, items: readonly object[], perItem: number): Promise<unknown> => {
     let seen = 0
