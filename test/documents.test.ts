@@ -39,7 +39,7 @@ muster ready -wait=60s
 timeout 30 sh -c 'until muster checks | grep "web3.*passing.*200 OK"; do sleep 0.2; done'
 `
 
-t.test('every console block outside the tutorials prints what it shows', t => {
+t.test('every console example in the docs outside the tutorials prints the output shown', t => {
   const inTutorials = new Set(
     Object.values(tutorials).flatMap(tutorial => tutorialBlocks(tutorial).map(({ where }) => where)),
   )

@@ -5,7 +5,7 @@ import { startAgent } from './support/agent-process.js'
 import { temporaryDirectory } from './support/temporary-directory.js'
 
 // The generator reads the metrics of every role from the source. This test catches one that it does not recognize.
-t.test('the reference has every metric that an agent exports, with its type and labels', async t => {
+t.test('the metrics reference lists every metric that an agent exports, with its type and labels', async t => {
   const template = { contents: 'text', destination: path.join(temporaryDirectory(t), 'out') }
   const service = { name: 'web', check: { ttl: '1h' } }
   const agent = await startAgent(t, { conf: { 'web.json': { service, template, enable_syslog: true } } })

@@ -158,7 +158,7 @@ t.test('the agent rejects API script checks by default, and requests for unknown
   t.equal(await agent.deregisterCheck('absent'), false)
 })
 
-t.test('a registration fails while the journal is unwritable, and a later retry is persisted', async t => {
+t.test('a registration fails if it cannot be saved in the data directory, and a later retry is saved', async t => {
   const at = agentDirs(t)
   const { agent } = await startNode(t, at)
   const services = path.join(at.dataDir, 'registered')
@@ -184,7 +184,7 @@ t.test('a registration fails while the journal is unwritable, and a later retry 
   }
 })
 
-t.test('registering a service again writes only the entries that are not on disk yet', async t => {
+t.test('re-registering a service saves only the service and check definitions not yet on disk', async t => {
   const at = agentDirs(t, { 'db.json': { service: { name: 'db', check: { id: 'db-up', ttl: '1h' } } } })
   const { agent } = await startNode(t, at)
   let lines = 0
@@ -241,7 +241,7 @@ t.test('an alias check mirrors the health of a local service or of another node'
   await until('the other node is seen', () => agent.checks().get('remote')?.status === 'passing')
 })
 
-t.test('an alias of a missing node does not match a node whose ID has that name as a prefix', async t => {
+t.test('an alias check of a missing node does not match a node whose ID starts with that name', async t => {
   const { agent, catalog } = await startNode(t, agentDirs(t))
   const nothing = { services: [], checks: [] }
   const add = (node: string, id: string) =>

@@ -52,7 +52,7 @@ t.test('a changed registration retains the status and output of existing checks'
   t.strictSame(announced(), ['service one put', 'check service:one put'])
 })
 
-t.test('replaceChecks selects which existing checks a new registration removes', async t => {
+t.test("replaceChecks selects which of a service's checks are removed when it is re-registered", async t => {
   const cases = [
     { replaceChecks: 'none', left: ['_service_maintenance:s', 'a', 'b', 'c', 'extra'] },
     { replaceChecks: 'own', left: ['_service_maintenance:s', 'b', 'c', 'extra'] },
@@ -75,7 +75,7 @@ t.test('replaceChecks selects which existing checks a new registration removes',
   }
 })
 
-t.test('a check result is published as a status change, an output change, or not at all if identical', async t => {
+t.test('a check result notifies subscribers of a status or output change, and not if it is identical', async t => {
   const { local, announced } = observed()
   local.putCheck(check('c'), api)
   announced()
@@ -140,7 +140,7 @@ t.test('maintenance mode adds one critical check to the service or node', async 
   t.strictSame([...local.checks().keys()], ['_node_maintenance'], 'the mark goes with its service')
 })
 
-t.test('updating the file position of a service and its checks notifies no subscriber', async t => {
+t.test("moving a service's definition to another line of its config file notifies no subscriber", async t => {
   const { local, announced } = observed()
   local.putService(service('web', { checks: [check('c')] }), file(2), { replaceChecks: 'own' })
   announced()
@@ -183,7 +183,7 @@ t.test('waitForService returns when the content hash changes, and false on timeo
   t.equal(await gone, true)
 })
 
-t.test('tags adopted from the catalog survive an identical registration', async t => {
+t.test('with tag override, tags adopted from the catalog survive an identical re-registration', async t => {
   const { local, announced } = observed()
   const open = () => service('open', { tags: ['mine'], enableTagOverride: true })
   local.putService(open(), api, { replaceChecks: 'none' })

@@ -9,7 +9,7 @@ const writable = { writable: true } as const
 const cutOff = { writable: false, serving: true, reason: 'no leader', hint: 'start them' } as const
 const blind = { writable: false, serving: false, reason: 'nobody answers', hint: 'start one' } as const
 
-t.test('each readiness level reports ready, or the reason why the agent has not reached it', async t => {
+t.test('the readiness levels started, serving and writable each report ready, or the reason why not', async t => {
   const cases: readonly [what: string, facts: ReadinessFacts, started: string, serving: string, writable: string][] = [
     ['all is well', { agent: ready, singleServer: false, loaded: true, cluster: writable }, 'yes', 'yes', 'yes'],
     [

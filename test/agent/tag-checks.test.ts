@@ -7,7 +7,7 @@ const declare = (port: number) => ({
   service: { name: 'db', tags_from_checks: { primary: { http: `http://127.0.0.1:${port}/`, interval: '1h' } } },
 })
 
-t.test('the agent counts as settled once the first result of a tag check is in the catalog', async t => {
+t.test('with tags_from_checks, the agent is ready only once the first result is in the catalog', async t => {
   const { port } = await startWebServer(t)
   const { agent, catalog } = await startNode(t, agentDirs(t, { 'db.json': declare(port) }))
   const tags = await until('it has settled', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
@@ -15,11 +15,11 @@ t.test('the agent counts as settled once the first result of a tag check is in t
 })
 
 for (const [stop, grace, isAnnounced, expected] of [
-  ['an announced restart', '10m', true, ['primary']],
-  ['a restart that outlasts its grace', '1ms', true, []],
-  ['any other stop', '10m', false, []],
+  ['a planned restart', '10m', true, ['primary']],
+  ['a restart that outlasts restart_grace', '1ms', true, []],
+  ['a stop that is not a planned restart', '10m', false, []],
 ] as const)
-  t.test(`after ${stop}, the restored tags from checks are [${expected.join()}]`, async t => {
+  t.test(`after ${stop}, a service with tags_from_checks starts with the tags [${expected.join()}]`, async t => {
     const server = await startWebServer(t)
     const at = agentDirs(t, { 'db.json': declare(server.port), 'agent.json': { restart_grace: grace } })
     const first = await startNode(t, at)

@@ -10,7 +10,7 @@ import { scriptEntry } from './lookups.js'
 
 const leak = /Zq9/
 
-void t.test('a client agent reports a failing lookup, joins once it works, and never shows its secrets', async t => {
+void t.test('a client agent reports a failing auto-join lookup, joins once it works, and shows no secret', async t => {
   const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
   mock.api = () => [403, '<Message>Zq9Zq9A may not describe instances</Message>']
   const keys = (letter: string): string => `access_key_id=Zq9Zq9${letter} secret_access_key="Zq9 Zq9${letter}"`
@@ -48,7 +48,7 @@ void t.test('a client agent reports a failing lookup, joins once it works, and n
     t.notMatch(shown, leak)
 })
 
-void t.test('validate, check-config, plan and the join route run no lookup', async t => {
+void t.test('the validate, check-config, plan, reload and join commands run no auto-join lookup', async t => {
   const [mock, cluster, script] = [await startCloudMock(t), newCluster(t), scriptEntry(t, 'echo 127.0.0.1')]
   const agent = await (await cluster.add({ name: 's1', role: 'server', expect: 1, env: mock.env })).start()
   const entries = [script.entry, 'provider=gce tag_value=a', `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`]

@@ -57,7 +57,7 @@ const hostWithMount = async (mount: string): Promise<AgentHost> => ({
   command: (program, args) => ['unshare', ['--mount', 'sh', '-c', `${mount} && exec "$@"`, 'sh', program, ...args]],
 })
 
-void t.test('moto accepts the AWS request signature, and the lookup filters by tag and state', async t => {
+void t.test('the AWS emulator moto accepts the request signature, and auto-join filters by tag and state', async t => {
   const mock = await startCloudMock(t)
   const moto = await startMoto(t, mock)
   await moto.run('10.0.0.1', 'muster server')
@@ -176,7 +176,7 @@ void t.test('a server joins the WAN through SRV records', async t => {
   t.ok(await until('they federate', async () => (await first.get<string[]>('/v1/catalog/datacenters')).includes('dc2')))
 })
 
-void t.test('a client agent gets its certificate although the lookup also finds other programs', async t => {
+void t.test('a client agent gets its auto_encrypt certificate even if auto-join also finds non-servers', async t => {
   const [cluster, testRoot, mock] = [newCluster(t), testCa(), await startCloudMock(t)]
   const { ca, cert, key } = writePem(temporaryDirectory(t), {
     ca: testRoot.ca,
@@ -198,7 +198,7 @@ void t.test('a client agent gets its certificate although the lookup also finds 
   await t.resolves(cluster.waitForMembers({ s1: 'alive', c1: 'alive' }))
 })
 
-void t.test('a lookup times out on a silent metadata service and on a hanging program', async t => {
+void t.test('an auto-join lookup times out on a silent metadata service and on a hanging program', async t => {
   const mock = await startCloudMock(t)
   mock.api = () => 'hang'
   const entry = `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`

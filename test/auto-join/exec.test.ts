@@ -8,7 +8,7 @@ import { runLookup, newAutoJoin, scriptEntry } from './lookups.js'
 
 const count = (addresses: readonly string[]): Promise<number> => Promise.resolve(addresses.length)
 
-void t.test('an exec lookup returns the addresses that the program prints', async t => {
+void t.test('an exec= entry in retry_join returns the addresses that its program prints', async t => {
   const { entry } = scriptEntry(t, `echo note > /dev/stderr; printf '"10.0.0.2"\\t10.0.0.1\\r\\n%s\\n' "$*"`)
   t.strictSame(await runLookup(t, `${entry}  10.0.0.1 [fd00::1]:7000 2001:db8:1:2:3:4:5:6`), [
     ...['10.0.0.1', '10.0.0.2', '2001:db8:1:2:3:4:5:6', '[fd00::1]:7000'],
@@ -16,7 +16,7 @@ void t.test('an exec lookup returns the addresses that the program prints', asyn
   t.equal((await runLookup(t, scriptEntry(t, 'seq -f 10.0.0.%g 200').entry)).length, 64)
 })
 
-void t.test('the error of an exec lookup describes how the program failed', async t => {
+void t.test('the error of an exec= entry in retry_join describes how its program failed', async t => {
   for (const [script, message] of [
     ['echo 10.0.0.1; echo access denied >&2; exit 3', 'exec=/bin/sh: the program exited with code 3: access denied'],
     ['true', 'no addresses were found'],
@@ -30,7 +30,7 @@ void t.test('the error of an exec lookup describes how the program failed', asyn
   await t.rejects(runLookup(t, 'exec=echo $(id);'), { message: 'found $(id);' }, 'there is no shell')
 })
 
-void t.test('a failed lookup is logged without secrets, and the other entries are still joined', async t => {
+void t.test('a failed auto-join lookup is logged without secrets, and other entries are still joined', async t => {
   const [log, secrets, failing] = [new RecordingLog(), new SecretValues(), scriptEntry(t, 'echo "$*" >&2; exit 1')]
   secrets.add('from-a-file')
   const autoJoin = newAutoJoin(t, [`${failing.entry} --token Zq9Xw7 from-a-file`, 'exec=echo ::1'], { log, secrets })
@@ -46,7 +46,7 @@ void t.test('a failed lookup is logged without secrets, and the other entries ar
   t.strictSame(autoJoin.failures, [])
 })
 
-void t.test('a hanging lookup does not delay plain addresses, and closing cancels it', async t => {
+void t.test('a hanging auto-join lookup does not delay joining plain addresses, and is canceled on close', async t => {
   const hanging = scriptEntry(t, 'sleep 600')
   const autoJoin = newAutoJoin(t, [hanging.entry])
   const joined: string[] = []
@@ -58,7 +58,7 @@ void t.test('a hanging lookup does not delay plain addresses, and closing cancel
   t.strictSame(autoJoin.failures, [])
 })
 
-void t.test('repeated lookups back off up to the interval, with jitter, and reset after a quiet period', async t => {
+void t.test('repeated auto-join lookups back off with jitter, and the delay resets after a quiet period', async t => {
   const clock = new FakeClock()
   const autoJoin = newAutoJoin(t, ['exec=echo ::1'], { clock, interval: 8000, random: () => 0.5 })
   const times: number[] = []

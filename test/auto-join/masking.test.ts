@@ -37,7 +37,7 @@ const files = (key: string, entry: string): readonly (readonly ['json' | 'hcl', 
   ['hcl', `${key} = [<<EOT\n${entry}\nEOT\n]`],
 ]
 
-void t.test('no diagnostic, excerpt or file view shows a secret, whether or not the entry parses', async t => {
+void t.test('no diagnostic, excerpt or displayed file shows an auto-join secret, even of an invalid entry', async t => {
   const entries = secretParts.flatMap(part => [
     `provider=aws ${part}`,
     `provider=azure ${part} region=a`,
@@ -54,14 +54,14 @@ void t.test('no diagnostic, excerpt or file view shows a secret, whether or not 
   t.strictSame(leaks, [])
 })
 
-void t.test("masking a lookup's secret leaves its other pairs and other settings readable", async t => {
+void t.test('masking an auto-join secret leaves the other key=value pairs and settings readable', async t => {
   t.equal(
     withoutSecretValues('{"retry_join": ["provider=aws access_key_id=abc region=eu session_token=de"], "ui": true}'),
     '{"retry_join": ["provider=aws access_key_id=*** region=eu session_token=**"], "ui": true}',
   )
 })
 
-void t.test('the log of a join request does not show the lookup entry', async t => {
+void t.test('the log of a join request does not show the auto-join string that it was given', async t => {
   const path = `/v1/agent/join/${encodeURIComponent('provider=aws secret_access_key=Zq9Kp4')}?wan=1`
   t.equal(withoutRequestSecrets(path), '/v1/agent/join/provider%3D<hidden>')
   t.equal(withoutRequestSecrets('/v1/agent/join/10.0.0.1?wan=1'), '/v1/agent/join/10.0.0.1?wan=1')

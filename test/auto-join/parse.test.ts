@@ -11,7 +11,7 @@ const errorsOf = (config: object): readonly string[] =>
     .diagnostics.filter(({ severity }) => severity === 'error')
     .map(({ message, hint = '' }) => `${message}. ${hint}`)
 
-void t.test('retry_join accepts valid lookups together with plain addresses', async t => {
+void t.test('retry_join accepts valid auto-join entries together with plain addresses', async t => {
   for (const [entry, name] of [
     [aws, 'provider=aws'],
     [' tag_value = "a b=\\"c\\\\" "tag_key"=Name provider=aws region="" service=ec2\n', 'provider=aws'],
@@ -29,7 +29,7 @@ void t.test('retry_join accepts valid lookups together with plain addresses', as
     t.equal(isLookup(entry), false, entry)
 })
 
-void t.test('an invalid lookup is an error with a hint', async t => {
+void t.test('an invalid auto-join entry is an error with a hint', async t => {
   for (const [entry, expected] of [
     ['provider=azure tag_name=a', /provider "azure" is not supported.*aws, gce, k8s, srv.*exec=/],
     ['provider=constructor', /is not supported.*exec=/],
@@ -63,7 +63,7 @@ void t.test('an invalid lookup is an error with a hint', async t => {
     t.match(errorsOf({ server: true, [key]: ['exec=a'] }), [/only addresses.*retry_join/], key)
 })
 
-void t.test('the secrets of a lookup entry are masked, and the rest is unchanged', async t => {
+void t.test('the secrets of an auto-join entry are masked, and the rest is unchanged', async t => {
   for (const [entry, masked = entry] of [
     ['10.0.0.1:8301'],
     [aws],
@@ -80,7 +80,7 @@ void t.test('the secrets of a lookup entry are masked, and the rest is unchanged
     t.equal(withoutLookupSecrets(entry), masked)
 })
 
-void t.test('the AWS signature matches post-x-www-form-urlencoded from the AWS test suite', async t => {
+void t.test('request signing matches the case post-x-www-form-urlencoded of the AWS SigV4 test suite', async t => {
   const { authorization } = signedHeaders({
     url: new URL('https://example.amazonaws.com'),
     body: 'Param1=value1',
@@ -96,7 +96,7 @@ void t.test('the AWS signature matches post-x-www-form-urlencoded from the AWS t
   ])
 })
 
-void t.test('a running pod yields its address, with the port from its annotation', async t => {
+void t.test("Kubernetes auto-join returns a running pod's address, with the port from its annotation", async t => {
   const ports = [
     { name: 'lan', containerPort: 8301, hostPort: 9301 },
     { name: 'wan', containerPort: 8302 },

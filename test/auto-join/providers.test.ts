@@ -18,7 +18,7 @@ const signer = (request: MockRequest | undefined): readonly unknown[] => [
   request?.headers['x-amz-security-token'],
 ]
 
-void t.test('aws returns the primary address of each instance, from all pages', async t => {
+void t.test('AWS auto-join returns the primary address of each instance, from all result pages', async t => {
   const { mock, find } = await ec2(t)
   t.strictSame(await find(), ['10.0.0.1', '10.0.0.2', '10.0.0.3'])
   t.match(mock.requests.at(-1)?.body, 'Filter.1.Name=tag%3Arole&Filter.1.Value.1=a+b&Filter.2.Name=instance-state-name')
@@ -26,7 +26,7 @@ void t.test('aws returns the primary address of each instance, from all pages', 
   t.strictSame(await find('addr_type=public_v6'), ['fd00::0', 'fd00::1'])
 })
 
-void t.test('aws prefers the keys of the entry, then those of the environment, then the current role', async t => {
+void t.test('AWS auto-join prefers credentials from its entry, then the environment, then the IAM role', async t => {
   const { mock, find } = await ec2(t)
   const env = { AWS_ACCESS_KEY_ID: 'ENV', AWS_SECRET_ACCESS_KEY: 'env-secret', AWS_SESSION_TOKEN: 'env-session' }
   await find('region=us-east-2 access_key_id=OWN secret_access_key=own-secret', env)
@@ -41,7 +41,7 @@ void t.test('aws prefers the keys of the entry, then those of the environment, t
   t.strictSame(signer(mock.requests.at(-1)), [['NEXT', 'eu-west-1'], 'next-session'])
 })
 
-void t.test('unsupported credential types are errors that suggest exec=', async t => {
+void t.test('cloud credential types that auto-join does not support are errors that suggest exec=', async t => {
   const { mock, find } = await ec2(t)
   for (const name of ['AWS_PROFILE', 'AWS_WEB_IDENTITY_TOKEN_FILE', 'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI'])
     await t.rejects(find('', { [name]: 'a' }), { message: new RegExp(`${name} selects are not supported.*exec=`) })
@@ -59,7 +59,7 @@ void t.test('unsupported credential types are errors that suggest exec=', async 
   })
 })
 
-void t.test('a bad API response is an error without credentials or request IDs', async t => {
+void t.test('a bad cloud API response gives an auto-join error without credentials or request IDs', async t => {
   const { mock, find } = await ec2(t)
   const denied =
     '<Response><Errors><Error><Message>Bad: role-session</Message></Error></Errors><RequestID>1</RequestID>'
@@ -75,7 +75,7 @@ void t.test('a bad API response is an error without credentials or request IDs',
   }
 })
 
-void t.test('a redirect of the metadata service is not followed', async t => {
+void t.test('auto-join does not follow a redirect from the cloud metadata service', async t => {
   const { mock, find } = await ec2(t)
   mock.api = () => [307, '', { location: `${mock.url}/elsewhere` }]
   await t.rejects(find(), { message: /status 307/ })
@@ -83,7 +83,7 @@ void t.test('a redirect of the metadata service is not followed', async t => {
   t.equal(mock.requests.length, 2)
 })
 
-void t.test('gce returns the first interface of the running instances in matching zones', async t => {
+void t.test('GCE auto-join returns the first interface of each running instance in the matching zones', async t => {
   const mock = await startCloudMock(t)
   const zone = (networkIP: string, status = 'RUNNING'): object => ({
     instances: [{ status, networkInterfaces: [{ networkIP }, { networkIP: '10.9.9.9' }] }],

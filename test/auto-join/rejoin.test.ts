@@ -8,7 +8,7 @@ import { until } from '../support/until.js'
 import { newAutoJoin, scriptEntry } from './lookups.js'
 
 void t.test(
-  'servers whose first lookups find only themselves still form a cluster, and then stop the lookups',
+  'servers that auto-join first finds only themselves still form a cluster, and then stop their lookups',
   async t => {
     const world = new MemoryServers()
     const servers = [world.make(), world.make(), world.make()]
@@ -31,7 +31,7 @@ void t.test(
   },
 )
 
-void t.test('a WAN lookup is repeated while it finds only this datacenter, and after another one is lost', async t => {
+void t.test('WAN auto-join repeats until it finds another datacenter, and again when that one is lost', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [clock, script] = [new FakeClock(), scriptEntry(t, 'exit 1')]
   const w1 = await west.start('w1', { clock, autoJoin: newAutoJoin(t, [script.entry], { clock }) })

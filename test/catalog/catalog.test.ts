@@ -54,7 +54,7 @@ function lagging(store: Store): Store & { hold(): void; release(): void } {
   }
 }
 
-void t.test('300 dependent writes in one tick all succeed, in order', async t => {
+void t.test('300 catalog writes in one tick that each depend on the previous all succeed, in order', async t => {
   const { catalog } = await openCatalog(t)
   const counts = await Promise.all(Array.from({ length: 300 }, () => catalog.execute(countUp)))
   t.strictSame(
@@ -115,7 +115,7 @@ void t.test('a concurrent node removal and registration leave no orphaned servic
   }
 })
 
-void t.test('orphaned services of a deleted node do not reappear when it is registered again', async t => {
+void t.test('orphaned services of a deleted node do not reappear when the node is registered again', async t => {
   const { catalog, store } = await openCatalog(t)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
   await store.commit({ when: [], then: [{ kind: 'delete', key: nodeKey('n1') }] })
@@ -150,7 +150,7 @@ void t.test('a write whose condition never holds fails with CATALOG_CONFLICT aft
   t.equal(plans, 10)
 })
 
-void t.test('a store error fails one write, and a write that waited for it still succeeds', async t => {
+void t.test('a store error fails only one catalog write, and the write queued behind it succeeds', async t => {
   const store = openMemoryStore()
   let failures = 1
   const { catalog } = await openCatalog(t, {
@@ -212,7 +212,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
     t.equal(ahead.health.instances('web').length, 1)
   })
 
-  await t.test('a barrier resolves once a lagging catalog has caught up', async t => {
+  await t.test('a read barrier resolves once a lagging catalog has caught up with the store', async t => {
     const { behind, slow } = await setUp()
     const barrier = behind.barrier()
     t.equal(await settled(barrier), false)
@@ -221,7 +221,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
     t.equal(behind.health.instances('web').length, 1)
   })
 
-  await t.test('a barrier fails with CATALOG_BEHIND if the catalog has not caught up in 15 s', async t => {
+  await t.test('a read barrier fails with CATALOG_BEHIND if the catalog has not caught up in 15 s', async t => {
     const { behind, clock } = await setUp()
     const barrier = behind.barrier()
     const rejected = t.rejects(barrier, {
@@ -233,7 +233,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
     await rejected
   })
 
-  await t.test('a pending barrier and later writes fail with CATALOG_CLOSED once the catalog closes', async t => {
+  await t.test('a pending read barrier and later writes fail with CATALOG_CLOSED once the catalog closes', async t => {
     const { behind } = await setUp()
     const waiting = behind.barrier()
     const rejected = t.rejects(waiting, { code: 'CATALOG_CLOSED', status: 503 })
@@ -245,7 +245,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
   })
 })
 
-void t.test('barriers requested in the same tick share one store barrier', async t => {
+void t.test('catalog read barriers requested in the same tick share one barrier request to the store', async t => {
   const store = openMemoryStore()
   let barriers = 0
   const { catalog } = await openCatalog(t, {

@@ -14,7 +14,7 @@ const enter = (order: CommitOrder, { reads, writes }: Keys): CommitPosition =>
 const dependsOn = (one: Keys, other: Keys): boolean =>
   one.reads.some(key => other.writes.includes(key)) || one.writes.some(key => other.reads.includes(key))
 
-t.test('a write waits exactly if it depends on an in-flight write', async t => {
+t.test('a catalog write waits if and only if its keys conflict with a write in flight', async t => {
   const keys = fc.subarray(['a', 'b', 'c'])
   const step = fc.oneof(fc.constant(undefined), fc.record({ reads: fc.oneof(fc.constant([]), keys), writes: keys }))
   const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), steps => {
@@ -36,7 +36,7 @@ t.test('a write waits exactly if it depends on an in-flight write', async t => {
   })
 })
 
-t.test('a write still waits for a slow one that many others have overtaken', async t => {
+t.test('a catalog write waits for a slow conflicting write, even after 100 later writes finished', async t => {
   const order = new CommitOrder()
   const slow = enter(order, { reads: [], writes: ['a'] })
   for (let i = 0; i < 100; i++) enter(order, { reads: [], writes: ['b'] }).leave()

@@ -33,7 +33,7 @@ void t.test('strings are compared in UTF-8 byte order', async () => {
   )
 })
 
-void t.test('encoded pairs sort by their first part, then by their second, and never collide', async () => {
+void t.test('index keys made of two strings sort by the first, then by the second, and never collide', async () => {
   fc.assert(
     fc.property(
       text,
@@ -89,7 +89,7 @@ void t.test('nodes, services and checks survive encoding, and get their revision
   t.strictSame(encodeNode(read), encodeNode(node), 'revisions are not written into the value')
 })
 
-void t.test('empty fields that the encoding omits decode to the same values', async t => {
+void t.test('empty fields that a stored catalog entry omits are restored when it is decoded', async t => {
   const text = fc.constantFrom('', 'x')
   const weight = fc.nat(2)
   const map = fc.constantFrom(null, {})

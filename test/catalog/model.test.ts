@@ -236,7 +236,7 @@ async function runStep({ catalog, model, written, engine }: Run, { text, step }:
 
 for (const engine of engines(t)) {
   void t.test(
-    `any writes match a model, and advance exactly the topics whose result changed (${engine.name})`,
+    `random writes match a reference model, and advance only the indexes of changed queries (${engine.name})`,
     async () => {
       await fc.assert(
         fc.asyncProperty(steps, async sequence => {
@@ -275,7 +275,7 @@ for (const engine of engines(t)) {
   )
 }
 
-void t.test('a sync split into batches of any size gives the same result as a single transaction', async () => {
+void t.test('an anti-entropy sync in batches of any size gives the same result as a single transaction', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(registration, { maxLength: 8 }),

@@ -56,7 +56,7 @@ void t.test('a catalog opened before its store is ready holds writes until it lo
   t.ok(catalog.kv.topics.one('never asked for before').index > 1)
 })
 
-void t.test('a topic requested before the load has the same index as one requested after it', async t => {
+void t.test('a blocking-query index is the same whether first requested before or after the catalog loads', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const first = await Catalog.open({ store, clock })
@@ -96,7 +96,7 @@ void t.test('a topic requested before the load has the same index as one request
   await store.close()
 })
 
-void t.test('a failed load of the store is reported and retried', async t => {
+void t.test('a failure to load the catalog from the store is reported and retried', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   let failures = 2
@@ -122,7 +122,7 @@ void t.test('a failed load of the store is reported and retried', async t => {
   t.match(reported, [{ code: 'STORE_NO_LEADER' }, { code: 'STORE_NO_LEADER' }])
 })
 
-void t.test('if the store never opens, loading rejects with its error and closing ends pending writes', async t => {
+void t.test('if the store never opens, the catalog load gets its error, and close ends pending writes', async t => {
   const clock = new FakeClock()
   const lost = Catalog.openDeferred({
     store: Promise.reject(new MusterError('CLUSTER_CLOSED', 'the agent stops')),

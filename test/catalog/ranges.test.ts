@@ -43,7 +43,7 @@ void t.test('the key range of a prefix contains exactly the keys with that prefi
     t.notOk(inRange(prefixRange(prefix), key))
 })
 
-void t.test('a write set writes each key once, and never inside a deleted range', async t => {
+void t.test('a store transaction writes each key once, and never inside a range that it deletes', async t => {
   const put = (key: string): PlannedWrite => ({ kind: 'put', key, value: Buffer.from(key) })
   const del = (key: string): PlannedWrite => ({ kind: 'delete', key })
   const range = (from: string, keys: string[]): PlannedWrite => ({ kind: 'delete-range', ...prefixRange(from), keys })
@@ -66,7 +66,7 @@ void t.test('a write set writes each key once, and never inside a deleted range'
   }
 })
 
-void t.test('removing a node with 5,000 services or a large KV tree takes fewer than 20 operations', async t => {
+void t.test('removing a node with 5,000 services or a large KV tree takes under 20 store operations', async t => {
   const { catalog, store } = await openCatalog(t)
   const services = Array.from({ length: 5000 }, (_, i) => serviceData({ id: `s${i}`, node: 'n1' }))
   await catalog.execute(
@@ -129,7 +129,7 @@ void t.test('one transaction can delete a KV tree and write into it again', asyn
   )
 })
 
-void t.test('a node deleted and recreated in one transaction has exactly the services written again', async t => {
+void t.test('a node deleted and recreated in one transaction has only the services written afterwards', async t => {
   const { catalog } = await openCatalog(t)
   const service = serviceData({ id: 'web', node: 'n1' })
   const node = nodeData({ node: 'n1', id: uuid('a') })

@@ -309,7 +309,13 @@ void t.test('a deregistration removes a check, a service or a node', async t => 
   for (const [name, request, services, checks, writes] of [
     ['a check removes only that check', { node: 'X', checkId: 'c3' }, ['a1', 'b'], ['c1', 'c2'], 1],
     ['a service also removes its checks', { node: 'x', serviceId: 'a1' }, ['b'], ['c2', 'c3'], 2],
-    ['both IDs removes only the service', { node: 'x', serviceId: 'b', checkId: 'c3' }, ['a1'], ['c1', 'c2', 'c3'], 1],
+    [
+      'a service and a check ID at once removes only the service',
+      { node: 'x', serviceId: 'b', checkId: 'c3' },
+      ['a1'],
+      ['c1', 'c2', 'c3'],
+      1,
+    ],
     ['a node also removes its services and checks', { node: 'X' }, [], [], 6],
     ['an unknown service does nothing', { node: 'x', serviceId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],
     ['an unknown check does nothing', { node: 'x', checkId: 'absent' }, ['a1', 'b'], ['c1', 'c2', 'c3'], 0],

@@ -23,7 +23,7 @@ const entries = fc
     })),
   )
 
-void t.test('a restore turns the snapshot tables of any state into the snapshot, and changes nothing else', t => {
+void t.test('a snapshot restore makes the tables it covers equal to the snapshot, and changes no others', t => {
   fc.assert(
     fc.property(entries, entries, (present, saved) => {
       const state = new Map(present.map(({ key, value }) => [key, value]))
@@ -48,7 +48,7 @@ void t.test('a restore turns the snapshot tables of any state into the snapshot,
   t.end()
 })
 
-void t.test('a restore writes entries in dependency order and deletes them in reverse', t => {
+void t.test('a snapshot restore writes entries in dependency order and deletes them in reverse order', t => {
   const entry = (key: string): StoreEntry => ({
     key,
     value: Buffer.from('x'),
@@ -65,7 +65,7 @@ void t.test('a restore writes entries in dependency order and deletes them in re
   t.end()
 })
 
-void t.test('a restore is split into transactions by size and count, with an oversized entry alone', t => {
+void t.test('a snapshot restore is batched by size and count, and an oversized entry gets its own batch', t => {
   const large = (i: number, bytes: number): StoreEntry => ({
     key: `kv/${i}`,
     value: Buffer.alloc(bytes, 1),
@@ -88,7 +88,7 @@ void t.test('a restore is split into transactions by size and count, with an ove
   t.end()
 })
 
-void t.test("a restored node with a member's name gets that member's ID, and no other node retains it", t => {
+void t.test("a restored node named like a cluster member gets that member's ID, which other nodes lose", t => {
   const nodes = { n1: 'a', N2: 'b', old: 'c', ext: '', other: 'd' }
   const saved = Object.entries(nodes).map(([node, id]) => ({
     key: nodeKey(node),

@@ -34,7 +34,7 @@ function counting(clock: FakeClock): { store: Store; granted: Duration[]; fail: 
   }
 }
 
-void t.test('leases with a long TTL are shared for ten seconds, and short ones are not shared', async t => {
+void t.test('a store lease with a long TTL is reused for ten seconds, and a short lease is never reused', async t => {
   const clock = new FakeClock()
   const { store, granted } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -54,7 +54,7 @@ void t.test('leases with a long TTL are shared for ten seconds, and short ones a
   await store.close()
 })
 
-void t.test('a lease that was not granted, or may have expired, is not shared', async t => {
+void t.test('a store lease is not reused if its grant failed or it may have expired', async t => {
   const clock = new FakeClock()
   const { store, granted, fail } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -68,7 +68,7 @@ void t.test('a lease that was not granted, or may have expired, is not shared', 
   await store.close()
 })
 
-void t.test('a thousand events share one lease and expire with it', async t => {
+void t.test('a thousand user events share one store lease and expire with it', async t => {
   const clock = new FakeClock()
   const { store, granted } = counting(clock)
   const catalog = await Catalog.open({ store, clock })
@@ -96,7 +96,7 @@ void t.test('a thousand events share one lease and expire with it', async t => {
   await store.close()
 })
 
-void t.test('an event fired after the shared lease was lost is rejected, and the next one succeeds', async t => {
+void t.test('a user event is rejected if its shared store lease was lost, and the next event succeeds', async t => {
   const clock = new FakeClock()
   const { store } = counting(clock)
   const catalog = await Catalog.open({ store, clock })

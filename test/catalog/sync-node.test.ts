@@ -18,7 +18,7 @@ const web = serviceData({ id: 'web', tags: ['old'] })
 const webCheck = checkData({ id: 'service:web', serviceId: 'web' })
 const first = request([web, serviceData({ id: 'db' })], [webCheck, checkData({ id: 'node' })])
 
-void t.test('a sync writes a node with its services and checks in one transaction, and a repeat nothing', async t => {
+void t.test('a node sync writes node, services and checks in one transaction; repeating it writes nothing', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(syncNode(first))
   t.strictSame(result, { writes: 5, complete: true, denials: [] })
@@ -31,7 +31,7 @@ void t.test('a sync writes a node with its services and checks in one transactio
   t.equal(catalog.revision, 2)
 })
 
-void t.test('a sync writes only the entries that differ', async t => {
+void t.test('an anti-entropy sync writes only the entries that differ from the catalog', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   const { result } = await catalog.execute(syncNode(request([web, serviceData({ id: 'db', port: 1 })], [webCheck])))
@@ -46,7 +46,7 @@ void t.test('a sync writes only the entries that differ', async t => {
   )
 })
 
-void t.test('a renamed service updates its checks, but new tags reach a check only when it is synced', async t => {
+void t.test('renaming a service updates its checks, but its new tags reach a check only when that syncs', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(syncNode(request([{ ...web, tags: ['new'] }], [])))
@@ -61,7 +61,7 @@ void t.test('a renamed service updates its checks, but new tags reach a check on
   t.strictSame(catalog.checks.ofService('web'), [])
 })
 
-void t.test('a sync removes the listed checks and services with their checks, and nothing else', async t => {
+void t.test('a node sync removes the listed checks, the listed services and their checks, and no more', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(
@@ -78,21 +78,21 @@ void t.test('a sync removes the listed checks and services with their checks, an
   )
 })
 
-void t.test('a check that moves to another service survives the removal of its old one', async t => {
+void t.test('a check that moves to another service survives the removal of its previous service', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(syncNode(request([], [{ ...webCheck, serviceId: 'db' }], { services: ['web'] })))
   t.match(catalog.checks.get('n1', 'service:web'), { serviceId: 'db', serviceName: 'db' })
 })
 
-void t.test('an entry that a sync both puts and removes is put', async t => {
+void t.test('a service or check that one node sync both writes and removes ends up written', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode({ ...first, remove: { services: ['web'], checks: ['node'] } }))
   t.ok(catalog.services.get('n1', 'web'))
   t.ok(catalog.checks.get('n1', 'node'))
 })
 
-void t.test('a sync is rejected for a check of an unknown service, or a node name that is taken', async t => {
+void t.test('a node sync is rejected for a check of an unknown service, or a node name that is taken', async t => {
   const { catalog } = await openCatalog(t)
   await t.rejects(catalog.execute(syncNode(request([], [webCheck]))), { code: 'CATALOG_MISSING_SERVICE' })
   await catalog.execute(
@@ -102,11 +102,11 @@ void t.test('a sync is rejected for a check of an unknown service, or a node nam
 })
 
 for (const [title, limits] of [
-  ['few writes', { writes: 5, bytes: Infinity }],
-  ['few bytes', { writes: Infinity, bytes: 600 }],
+  ['a few writes', { writes: 5, bytes: Infinity }],
+  ['a few bytes', { writes: Infinity, bytes: 600 }],
 ] as const) {
   void t.test(
-    `a sync limited to ${title} per batch never shows a service without its checks and node checks`,
+    `a node sync limited to ${title} per batch never exposes a service without its own and its node's checks`,
     async t => {
       const { catalog } = await openCatalog(t)
       const ids = Array.from({ length: 20 }, (_, i) => `s${i}`)
@@ -135,7 +135,7 @@ for (const [title, limits] of [
   )
 }
 
-void t.test('a sync is split into smaller transactions if etcd rejects it as too large', async t => {
+void t.test('a node sync is split into smaller transactions if etcd rejects it as too large', async t => {
   // Its own limits are 128 operations and 1.5 MiB.
   for (const [args, size] of [
     [[], 10],
@@ -168,7 +168,7 @@ void t.test('a sync is split into smaller transactions if etcd rejects it as too
   }
 })
 
-void t.test('a sync of 5,000 services and their checks commits at one revision', async t => {
+void t.test('a node sync of 5,000 services and their checks commits at one revision', async t => {
   const { catalog } = await openCatalog(t)
   const ids = Array.from({ length: 5000 }, (_, i) => `s${i}`)
   const { writes, revision } = await pushNode(

@@ -70,7 +70,7 @@ for (const [name, command, moved] of [
     ['nodes', 'services', 'servicesOnNodes', 'web', 'db', 'n1', 'webChecks', 'any', 'passing'],
   ],
 ] as const) {
-  void t.test(`${name} advances only the affected topics`, async t => {
+  void t.test(`${name} advances the index of only the affected blocking queries`, async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(
       register({
@@ -93,7 +93,7 @@ for (const [name, command, moved] of [
   })
 }
 
-void t.test('topic names are case-insensitive', async t => {
+void t.test('blocking queries match node and service names case-insensitively', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('N1', 'Web'))
   t.equal(catalog.health.topics.instances('WEB'), catalog.health.topics.instances('web'))
@@ -101,7 +101,7 @@ void t.test('topic names are case-insensitive', async t => {
   t.equal(catalog.health.instances('wEB')[0]?.service.name, 'Web')
 })
 
-void t.test('the topic of a missing service advances only when it is created or deleted', async t => {
+void t.test('the blocking-query index of a missing service advances only on its creation or deletion', async t => {
   const { catalog } = await openCatalog(t)
   const topic = catalog.health.topics.instances('web')
   t.equal(topic.index, 1)
@@ -115,7 +115,7 @@ void t.test('the topic of a missing service advances only when it is created or 
   t.equal(catalog.health.topics.instances('web').index, end)
 })
 
-void t.test('a wait on an unknown node ID wakes when the node appears, and its index never decreases', async t => {
+void t.test('a blocking query on an unknown node ID wakes when it appears, and its index never decreases', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('n2', 'web'))
   for (const idOrPrefix of [uuid('a'), uuid('a').slice(0, 8)]) {
@@ -133,7 +133,7 @@ void t.test('a wait on an unknown node ID wakes when the node appears, and its i
   }
 })
 
-void t.test('topic tombstones are bounded, and dropping them never lowers an index', async t => {
+void t.test('tombstones for blocking-query indexes are bounded, and dropping them never lowers an index', async t => {
   const { catalog } = await openCatalog(t, { tombstones: 10 })
   const names = Array.from({ length: 40 }, (_, i) => `s${i}`)
   const ends = new Map<string, number>()
@@ -147,7 +147,7 @@ void t.test('topic tombstones are bounded, and dropping them never lowers an ind
   t.equal(catalog.health.topics.instances('s39').index, ends.get('s39'))
 })
 
-void t.test('topics of unknown names are garbage collected, while a topic in use retains its identity', async t => {
+void t.test('blocking-query state for unknown names is garbage collected, unless it is still in use', async t => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const { catalog } = await openCatalog(t)
@@ -163,7 +163,7 @@ void t.test('topics of unknown names are garbage collected, while a topic in use
   t.equal(retained.index, at, 'and it learns of the birth')
 })
 
-void t.test('a wait on a topic ends on a change, a timeout, an abort or a close', async t => {
+void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a close', async t => {
   const clock = new FakeClock()
   const setUp = async () => {
     const { catalog } = await openCatalog(t, { clock })
@@ -171,13 +171,13 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     return { catalog, topic: catalog.health.topics.instances('web') }
   }
 
-  await t.test('a wait resolves immediately if the topic has already advanced', async t => {
+  await t.test('a blocking catalog wait resolves immediately if the index has already advanced', async t => {
     const { catalog, topic } = await setUp()
     t.equal(await catalog.wait(topic, revision(topic.index - 1), 1000), true)
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a wait resolves to false after its timeout', async t => {
+  await t.test('a blocking catalog wait resolves to false after its timeout', async t => {
     const { catalog, topic } = await setUp()
     let result: boolean | undefined
     void catalog.wait(topic, topic.index, 1000).then(moved => {
@@ -191,7 +191,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a wait resolves to false when it is aborted', async t => {
+  await t.test('a blocking catalog wait resolves to false when it is aborted', async t => {
     const { catalog, topic } = await setUp()
     const stop = new AbortController()
     const waiting = catalog.wait(topic, topic.index, 1000, stop.signal)
@@ -201,7 +201,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a wait on a future index continues until the topic exceeds it', async t => {
+  await t.test('a blocking catalog wait on a future index continues until that index is exceeded', async t => {
     const { catalog, topic } = await setUp()
     let over = false
     const waiting = catalog.wait(topic, revision(topic.index + 1), 1000).then(moved => {
@@ -214,7 +214,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.equal(await waiting, true)
   })
 
-  await t.test('one change wakes 10,000 waits and leaves no timer', async t => {
+  await t.test('one change wakes 10,000 blocking catalog waits and leaves no timer', async t => {
     const { catalog, topic } = await setUp()
     const waiting = Array.from({ length: 10_000 }, () => catalog.wait(topic, topic.index, 1000))
     t.equal(clock.pending, 10_000)
@@ -223,7 +223,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a whole batch of changes is readable when a waiter wakes', async t => {
+  await t.test('a whole batch of changes is readable when a blocking catalog wait wakes', async t => {
     const { catalog, topic } = await setUp()
     const seen = catalog
       .wait(topic, topic.index, 1000)
@@ -239,7 +239,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.strictSame(await seen, [['192.0.2.77', 2]])
   })
 
-  await t.test('a wait resolves to false when the catalog closes', async t => {
+  await t.test('a blocking catalog wait resolves to false when the catalog closes', async t => {
     const { catalog, topic } = await setUp()
     const waiting = catalog.wait(topic, topic.index, 1000)
     catalog.close()
@@ -248,7 +248,7 @@ void t.test('a wait on a topic ends on a change, a timeout, an abort or a close'
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a wait on a topic that is not from a catalog throws a TypeError', async t => {
+  await t.test('catalog.wait throws a TypeError for a watch target that no catalog created', async t => {
     const { catalog } = await setUp()
     t.throws(() => catalog.wait({ name: 'x', index: revision(1) }, revision(1), 1), { name: 'TypeError' })
     t.equal(new Topics(clock).floor, 1)

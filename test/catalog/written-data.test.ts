@@ -28,7 +28,7 @@ const cases: readonly (readonly [string, readonly CatalogCommand<unknown>[], Rea
   ['a bootstrap token', [builtIn, bootstrapAcl({ accessor: uuid('d'), secret: uuid('e') }, 1)], { 'ACL objects': 1 }],
 ]
 
-void t.test('the count of written data omits what the agent would create again', async t => {
+void t.test('the count of user data in the catalog omits entries that the agent would recreate itself', async t => {
   for (const [what, commands, expected] of cases) {
     const { catalog } = await openCatalog(t)
     for (const command of commands) await catalog.execute(command)

@@ -152,7 +152,7 @@ void t.test('the first run of a check is staggered', t => {
   t.end()
 })
 
-void t.test('concurrent runs stay within the limit, and every queued check runs', async t => {
+void t.test('concurrent check runs stay within the limit, and every queued check runs', async t => {
   const { clock, started, start, most } = setup({ took: () => 100, concurrency: 3 })
   for (let i = 0; i < 10; i++) start(`c${i}`, 100_000)
   await clock.advance(1000)
@@ -174,7 +174,7 @@ void t.test('a stopped check reports nothing and does not run again', async t =>
   t.equal(clock.pending, 0)
 })
 
-void t.test('a run that throws is a critical result, and the check stays scheduled', async t => {
+void t.test('a check run that throws gives a critical result, and the check stays scheduled', async t => {
   const clock = new FakeClock()
   const reports: CheckResult[] = []
   const checks = new PolledChecks(
@@ -250,7 +250,7 @@ void t.test('hanging checks of a container do not delay other containers or othe
   await checks.close()
 })
 
-void t.test("the whole output of a container's check is limited", async t => {
+void t.test('the output of a check defined by container labels is truncated to a size limit', async t => {
   const clock = new FakeClock()
   const outputs: string[] = []
   const checks = new PolledChecks(

@@ -47,7 +47,7 @@ void t.test('the output of a script check is truncated to its last bytes', async
   t.strictSame(result, { status: 'passing', output: 'Captured 13 of 20003 bytes\n...\n123456789\nend' })
 })
 
-void t.test('a script that cannot start is critical and bypasses the thresholds', async t => {
+void t.test('a script check that cannot start turns critical at once, ignoring the failure thresholds', async t => {
   const dir = t.testdir({ plain: 'no program' })
   t.strictSame(await script(['no-such-program-here']), {
     status: 'critical',

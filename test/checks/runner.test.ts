@@ -58,7 +58,7 @@ void t.test('a TTL check turns critical without updates', t => {
     t.strictSame(reports, ['c critical TTL expired'])
     t.equal(runner.ttlDeadline('c'), undefined)
   })
-  void t.test('each update renews the TTL, also after expiry, and the expiry quotes the last output', async t => {
+  void t.test('each update renews a TTL check, even an expired one, and expiry quotes the last output', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(ttl(10_000), { outputMaxSize: 8 }))
     await clock.advance(8000)
@@ -75,7 +75,7 @@ void t.test('a TTL check turns critical without updates', t => {
     ])
     t.equal(runner.ttlDeadline('c'), clock.now() + 10_000)
   })
-  void t.test('a TTL check resumes a restored deadline, capped at its own TTL', async t => {
+  void t.test('a restored TTL check resumes its saved deadline, but at most one TTL from now', async t => {
     const { clock, reports, runner } = setup()
     runner.start(definition(ttl(10_000), { id: 'soon' }), {
       status: 'passing',
@@ -143,19 +143,19 @@ void t.test('starting a running check again changes nothing, unless its kind or 
 void t.test('an alias check mirrors the worst status of its target', t => {
   const check = (name: string, status: CheckStatus, output = ''): AliasedCheck => ({ name, status, output })
   for (const [name, found, expected] of [
-    ['a target without checks is passing', [], 'c passing No checks found.'],
+    ['an alias check passes if its target has no checks', [], 'c passing No checks found.'],
     [
-      'a target whose checks all pass is passing',
+      'an alias check passes if all checks of its target pass',
       [check('a', 'passing'), check('b', 'passing')],
       'c passing All checks passing.',
     ],
     [
-      'a warning on the target makes the alias warn',
+      'an alias check warns if a check of its target warns',
       [check('a', 'passing'), check('b', 'warning', 'hm')],
       'c warning Aliased check "b" failing: hm',
     ],
     [
-      'a critical check takes precedence over a warning',
+      'an alias check is critical if its target has both a critical and a warning check',
       [check('a', 'warning', 'hm'), check('b', 'critical', 'no')],
       'c critical Aliased check "b" failing: no',
     ],
@@ -165,7 +165,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
       'c passing All checks passing.',
     ],
     [
-      'a target with only the alias check itself is passing',
+      'an alias check passes if it is the only check of its target',
       [{ ...check('self', 'critical'), id: 'c' }],
       'c passing No checks found.',
     ],
@@ -189,7 +189,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
     ])
   })
   void t.test(
-    'an alias check updates on a change and every minute, reports only changes, and unsubscribes',
+    'an alias check re-evaluates on a change and every minute, reports only changes, and unsubscribes on stop',
     async t => {
       const { clock, reports, targets, listeners, changed, runner } = setup()
       targets.set('db', [check('a', 'passing')])
@@ -230,7 +230,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
 
 void t.test('deregister_critical_service_after reaps a service that stays critical', t => {
   void t.test(
-    'the timer starts at the first critical report, and reaping repeats every 30 s until removal',
+    'the deregistration timer starts at the first critical result, and fires again every 30 s until removal',
     async t => {
       const { clock, reaped, runner } = setup()
       runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
@@ -251,7 +251,7 @@ void t.test('deregister_critical_service_after reaps a service that stays critic
       t.equal(clock.pending, 0)
     },
   )
-  void t.test('another status or a replaced check resets the timer, and node checks are never reaped', async t => {
+  void t.test('a non-critical result or a replaced check resets the timer that deregisters its service', async t => {
     const { clock, reaped, runner } = setup()
     runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
     runner.start(definition(ttl(3_600_000), { id: 'node', serviceId: '', deregisterCriticalServiceAfter: 60_000 }))

@@ -11,7 +11,7 @@ interface Item {
 
 const item = (name: number): Item => ({ due: 0, heapIndex: -1, name })
 
-void t.test('scheduled items wake on time and in order, after any reschedules and removals', async t => {
+void t.test('the check scheduler fires items on time and in order, after any reschedules and removals', async t => {
   const step = fc.record({ name: fc.nat(20), due: fc.integer({ min: 0, max: 1000 }), remove: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 120 }), async steps => {
@@ -44,7 +44,7 @@ void t.test('scheduled items wake on time and in order, after any reschedules an
   t.end()
 })
 
-void t.test('a waking item can reschedule itself and postpone another that was due in the same round', async t => {
+void t.test('a scheduler callback can reschedule its item and postpone another due at the same time', async t => {
   const clock = new FakeClock()
   const a = item(1)
   const b = item(2)
@@ -69,7 +69,7 @@ void t.test('a waking item can reschedule itself and postpone another that was d
   t.equal(clock.pending, 0)
 })
 
-void t.test('an item that is due at a fractional millisecond does not wake early', async t => {
+void t.test('the check scheduler does not fire early for an item due at a fractional millisecond', async t => {
   const clock = new FakeClock()
   let at = -1
   const schedule = new Schedule<Item>(clock, () => {

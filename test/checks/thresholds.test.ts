@@ -29,16 +29,16 @@ function reported(sequence: string, success: number, critical: number, warning =
 }
 
 for (const [name, sequence, expected, success, critical, warning] of [
-  ['without thresholds, every result is reported', 'pcwpc', 'pcwpc', 0, 0, 0],
-  ['a threshold of 1 is the same as none', 'pcwpc', 'pcwpc', 1, 1, 1],
-  ['a first critical result is reported immediately', 'cccc', 'cccc', 0, 3, 0],
-  ['a first passing result is reported immediately', 'pp', 'pp', 5, 0, 0],
+  ['without thresholds, every check result is reported', 'pcwpc', 'pcwpc', 0, 0, 0],
+  ['a check threshold of 1 is the same as no threshold', 'pcwpc', 'pcwpc', 1, 1, 1],
+  ['the first result of a check is reported immediately if critical', 'cccc', 'cccc', 0, 3, 0],
+  ['the first result of a check is reported immediately if passing', 'pp', 'pp', 5, 0, 0],
   ['a check turns critical after enough consecutive failures', 'pcccc', 'p--cc', 0, 3, 0],
-  ['a success resets the failure count', 'pccpccc', 'p--p--c', 0, 3, 0],
-  ['warnings count as consecutive successes', 'cpwp', 'c--p', 3, 0, 0],
-  ['a failure resets the success count', 'cppcppp', 'c--c--p', 3, 0, 0],
+  ['a success resets the count towards failures_before_critical', 'pccpccc', 'p--p--c', 0, 3, 0],
+  ['warning results count towards success_before_passing', 'cpwp', 'c--p', 3, 0, 0],
+  ['a failure resets the count towards success_before_passing', 'cppcppp', 'c--c--p', 3, 0, 0],
   ['a failing check warns before it turns critical', 'pccccc', 'p-wwcc', 0, 4, 2],
-  ['a warning threshold above the critical one has no effect', 'pccc', 'p-cc', 0, 2, 5],
+  ['failures_before_warning above failures_before_critical has no effect', 'pccc', 'p-cc', 0, 2, 5],
   ['a result that bypasses the thresholds is reported immediately', 'pCpcC', 'pcp-c', 0, 3, 0],
 ] as const) {
   void t.test(name, t => {

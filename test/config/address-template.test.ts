@@ -95,7 +95,7 @@ const texts: readonly (readonly [template: string, text: string])[] = [
   ['{{ GetAllInterfaces | include "address" "^100\\." | attr "name" }}', 'tun0'],
 ]
 
-t.test('address templates expand to the addresses of the matching interfaces', t => {
+t.test('go-sockaddr address templates expand to the addresses of the matching interfaces', t => {
   for (const [template, text] of texts) t.equal(expand(template), text, template)
   t.end()
 })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { findings, openConf } from './support.js'
 
-void t.test('the keys of current Consul releases are accepted, and those with an effect are resolved', async t => {
+void t.test('config keys of current Consul releases are accepted, and the supported ones take effect', async t => {
   const rule = { name: 'r', auth_method: 'm', bind_type: 'templated-policy', bind_name: 'builtin/service' }
   const load = openConf(
     t,

@@ -4,7 +4,7 @@ import t from 'tap'
 import { diagnosticText, validatePaths, validateText } from '../../src/config/index.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-t.test('diagnostics name the likely cause, such as a file in the wrong format', async t => {
+t.test('config diagnostics name the likely cause, such as a file in the wrong format', async t => {
   for (const [format, text, cause] of [
     ['hcl', 'service "web" { policy = "write" }', /^error .*looks like ACL rules/],
     ['json', '{"key_prefix": {"": {"policy": "read"}}}', /^error .*looks like ACL rules/],

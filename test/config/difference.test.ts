@@ -86,7 +86,7 @@ const content = ({ services, checks }: Pick<Declared, 'services' | 'checks'>): u
   ),
 })
 
-t.test('equal declarations have no difference, even if they are in another file', t => {
+t.test('equal service and check declarations give an empty diff, even if they moved to another file', t => {
   fc.assert(
     fc.property(ids, ids, (services, checks) => {
       t.strictSame(difference(declared(services, checks), declared(services, checks, 'elsewhere')), [])
@@ -95,7 +95,7 @@ t.test('equal declarations have no difference, even if they are in another file'
   t.end()
 })
 
-t.test('applying the difference gives the new declarations, with no needless change', t => {
+t.test('applying the diff of two configs gives the new services and checks, with no needless change', t => {
   fc.assert(
     fc.property(ids, ids, ids, ids, (s1, c1, s2, c2) => {
       const before = declared(s1, c1)
@@ -115,7 +115,7 @@ t.test('applying the difference gives the new declarations, with no needless cha
   t.end()
 })
 
-t.test('each entry is reported exactly once, as changed or as unchanged', t => {
+t.test('a config diff reports each service and check exactly once, as changed or as unchanged', t => {
   fc.assert(
     fc.property(ids, ids, ids, ids, fc.boolean(), (s1, c1, s2, c2, shared) => {
       const before = declared(s1, c1)
@@ -133,7 +133,7 @@ t.test('each entry is reported exactly once, as changed or as unchanged', t => {
   t.end()
 })
 
-t.test('checks are removed before services and added after them', t => {
+t.test('a config diff removes checks before services, and adds checks after services', t => {
   const order = (before: Declared, after: Declared): string[] =>
     difference(before, after).map(({ kind, op }) => `${op} ${kind}`)
   t.strictSame(order(declared({ a: 1 }, { x: 1 }), declared({}, {})), ['remove check', 'remove service'])

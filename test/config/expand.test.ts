@@ -18,7 +18,7 @@ const read = (service: object, variables: Record<string, string> = env) =>
     secrets: new SecretValues(),
   })
 
-t.test('references to variables and files are expanded in string values', async t => {
+t.test('references to environment variables and files are expanded in the strings of a config file', async t => {
   const folder = temporaryDirectory(t)
   fs.writeFileSync(`${folder}/lines`, 'a\nb\r\n')
   const cases = {
@@ -45,7 +45,7 @@ t.test('references to variables and files are expanded in string values', async 
   t.strictSame(hcl.written, { service: { name: 'web', port: 81, tags: ['${x}'] } })
 })
 
-t.test('an expanded value never changes the structure of the file', async t => {
+t.test('the value of an expanded variable never changes the structure of the config file', async t => {
   const pieces = fc.constantFrom('"', "'", '}', ']', ',', '\n', '\\', '${A}', '$$', '$&', 'port: 1', '//', '\ud800')
   const property = fc.property(fc.array(pieces), list => {
     const A = list.join('')
@@ -57,7 +57,7 @@ t.test('an expanded value never changes the structure of the file', async t => {
   })
 })
 
-t.test('a reference that fails is one error with its position', async t => {
+t.test('a variable or file reference that cannot be expanded gives one error with its position', async t => {
   const folder = temporaryDirectory(t)
   fs.writeFileSync(`${folder}/large`, 'x'.repeat(65_537))
   fs.writeFileSync(`${folder}/fits`, 'x'.repeat(65_536))
@@ -83,7 +83,7 @@ t.test('a reference that fails is one error with its position', async t => {
   }
 })
 
-t.test('without -config-expand-env, a reference stays literal', async t => {
+t.test('without -config-expand-env, a variable reference in a config file stays literal', async t => {
   t.strictSame(readContent('f', '{ service: { name: "${A}$$" } }', 'json').written, { service: { name: '${A}$$' } })
   t.match(validateText('f', '{ ports: { dns: "${A}" } }', 'json').diagnostics, [{ hint: /-config-expand-env/ }])
 })
@@ -110,7 +110,7 @@ t.test('diagnostics never quote an expanded secret', async t => {
     }
 })
 
-t.test('a reload reads referenced files again, and only the references are persisted', async t => {
+t.test('a reload rereads files that the config references, and their contents are never persisted', async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   fs.writeFileSync(file, 'first')
   const conf = openConf(t, { 'a.json': { service: { name: 'a', token: `\${file:${file}}` } } }, [], { expandFrom: {} })
@@ -140,7 +140,7 @@ t.test('secrets are masked in plain, URL-encoded and JSON-escaped form', async t
   t.strictSame(secrets.maskAll([81, 82], { numbers: true }), ['<hidden>', 82])
 })
 
-t.test('a variable counts as a secret in a URL password, a token parameter or an auth header', async t => {
+t.test('an expanded variable counts as a secret in a URL password, a token parameter or an auth header', async t => {
   const cases = {
     'http://u:${V}@host/': true,
     'http://u:a@b/${V}@host/': true,
@@ -155,7 +155,7 @@ t.test('a variable counts as a secret in a URL password, a token parameter or an
   }
 })
 
-t.test('a reference with a name such as DB_PASSWORD does not cause masking of the text around it', async t => {
+t.test('a variable named like DB_PASSWORD does not cause the config text around it to be masked', async t => {
   for (const reference of ['${DB_PASSWORD}', '${file:/run/secrets/token}', '${NAME:-default}']) {
     const text = `service { name = "a" tags = ["${reference}"] check { ttl = "often" } }`
     t.equal(withoutSecretValues(text), text)

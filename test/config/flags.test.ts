@@ -20,7 +20,7 @@ t.test('every flag sets an existing config key of the same type', t => {
   t.end()
 })
 
-t.test('a flag\'s help mentions "no effect" exactly if its key has none', async t => {
+t.test('the help of a flag mentions "no effect" if and only if its config key has no effect', async t => {
   for (const { name, key = '', help } of agentFlags)
     t.equal(help.includes('no effect'), nodeAt(key.split('.'))?.noEffect !== undefined, name)
 })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { readContent } from '../../src/config/read/content.js'
 import { validateText } from '../../src/config/index.js'
 
-t.test('a one-element list is accepted wherever a single value is expected', t => {
+t.test('a config file may use a one-element list wherever a single value is expected', t => {
   const text =
     '{ "service": [{ "name": ["web"], "tags": ["a"], "meta": [{ "k": ["v"] }], "check": [{ "ttl": ["10s"], "header": { "h": ["v"] } }] }], "recursors": ["10.0.0.1"] }'
   const content = readContent('web', text, 'json')

@@ -87,7 +87,7 @@ t.test('thousands of warnings do not hide an error, and are counted separately',
   t.end()
 })
 
-t.test('suggestions for unknown services use a bounded number of name comparisons', t => {
+t.test('"did you mean" suggestions for unknown services use a bounded number of name comparisons', t => {
   let compared = 0
   class Counting extends Set<string> {
     override [Symbol.iterator](): SetIterator<string> {
@@ -113,7 +113,7 @@ t.test('suggestions for unknown services use a bounded number of name comparison
   t.end()
 })
 
-t.test('the text report reads a file once and shows only a short excerpt of a long line', t => {
+t.test('the text validation report reads a file once and shows only a short excerpt of a long line', t => {
   const text = services(i => ({ name: `s${i}`, port: '80' }))
   const { diagnostics } = validateText('web', text, 'json')
   let reads = 0
@@ -155,7 +155,7 @@ for (const [name, text] of [
   ['a missing quote', `{"service":{"name":"${large}`],
   ['nesting', `{"a":${'['.repeat(10_000)}`],
 ] as const) {
-  t.test(`oversized input (${name}) gives one short error`, t => {
+  t.test(`an oversized config value (${name}) gives one short error`, t => {
     const [diagnostic, ...others] = validateText('web', text, 'json').diagnostics
     t.equal(diagnostic?.severity, 'error')
     t.ok((diagnostic?.message.length ?? 0) < 600)

@@ -11,11 +11,11 @@ const merged = (...values: Record<string, unknown>[]): unknown =>
   merge(values.map((value, i) => source(`f${i}`, value))).value
 
 const cases: readonly [string, Record<string, unknown>[], unknown][] = [
-  ['merging no sources gives an empty object', [], {}],
-  ['the last scalar value wins', [{ log_level: 'INFO' }, { log_level: 'WARN' }], { log_level: 'WARN' }],
-  ['an absent key does not reset a value', [{ retry_max: 3 }, {}], { retry_max: 3 }],
+  ['merging no config files gives an empty object', [], {}],
+  ['the last config file wins for a scalar', [{ log_level: 'INFO' }, { log_level: 'WARN' }], { log_level: 'WARN' }],
+  ['a key that a later config file omits retains its value', [{ retry_max: 3 }, {}], { retry_max: 3 }],
   [
-    'zero, false and the empty string override earlier values',
+    'zero, false and the empty string override the values of earlier config files',
     [
       { a: 3, b: true, c: 'x' },
       { a: 0, b: false, c: '' },
@@ -23,18 +23,18 @@ const cases: readonly [string, Record<string, unknown>[], unknown][] = [
     { a: 0, b: false, c: '' },
   ],
   [
-    'lists are concatenated in order, including duplicates',
+    'lists from several config files are concatenated in order, including duplicates',
     [{ recursors: ['1', '2'] }, { recursors: ['2', '3'] }],
     { recursors: ['1', '2', '2', '3'] },
   ],
-  ['an empty list changes nothing', [{ recursors: ['1'] }, { recursors: [] }], { recursors: ['1'] }],
+  ['an empty list in a later file clears nothing', [{ recursors: ['1'] }, { recursors: [] }], { recursors: ['1'] }],
   [
-    'maps are merged key by key',
+    'maps from several config files are merged key by key',
     [{ node_meta: { a: '1', b: '1' } }, { node_meta: { b: '2', c: '3' } }],
     { node_meta: { a: '1', b: '2', c: '3' } },
   ],
   [
-    'objects merge by field, at any depth',
+    'objects from several config files are merged field by field, at any depth',
     [{ dns_config: { soa: { retry: 1 }, a: 1 } }, { dns_config: { soa: { expire: 2 } } }],
     { dns_config: { soa: { retry: 1, expire: 2 }, a: 1 } },
   ],
@@ -88,7 +88,7 @@ const key = fc.constantFrom('a', 'b', 'c')
 const plain = { noNullPrototype: true }
 const settings = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf, plain)), plain)
 
-t.test('merging is idempotent and associative, and does not modify its sources', t => {
+t.test('merging config files is idempotent and associative, and does not modify its inputs', t => {
   fc.assert(
     fc.property(settings, value => {
       t.strictSame(merged(value), value, 'one source is itself', { diagnostic: false })

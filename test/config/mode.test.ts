@@ -39,19 +39,19 @@ const histories: Record<'server' | 'singleServer' | 'client' | 'both', AgentHist
 
 const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>][] = [
   [
-    'an empty config gives a single server without a role',
+    'an empty config gives a single server that is not yet committed to the server or client role',
     {},
     {},
     { engine: 'lmdb', hasNoRole: true, server: true, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
   [
-    'an agent that joined before stays a client agent',
+    'an agent that was a client agent stays one with an empty config',
     {},
     { history: histories.client },
     { engine: 'none', hasNoRole: false, server: false, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
-    'an agent that was a single server stays one',
+    'an agent that was a single server stays one with an empty config',
     {},
     { history: histories.singleServer },
     { engine: 'lmdb', hasNoRole: false, server: true, bootstrap: true },
@@ -81,7 +81,7 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
     { engine: 'memory', hasNoRole: false, server: true, bindAddr: '127.0.0.1', dataDir: '' },
   ],
   [
-    '-dev ignores the previous role',
+    '-dev ignores whether the agent was a server or a client before',
     { server: true },
     { dev: true, history: histories.both },
     { engine: 'memory', server: true },
@@ -143,7 +143,7 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
     { leaveOnTerminate: false },
   ],
   [
-    'servers do not leave when stopped',
+    'servers do not leave the cluster when stopped',
     { server: true, bootstrap_expect: 3 },
     {},
     { leaveOnTerminate: false, skipLeaveOnInterrupt: true },
@@ -155,7 +155,7 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
     { engine: 'external', server: true, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
-    'etcd endpoints override the previous role',
+    'etcd endpoints give a server on an external etcd, whatever the agent was before',
     { store: { etcd: { endpoints: ['http://e:2379'] } } },
     { history: histories.both },
     { engine: 'external', server: true },
@@ -268,7 +268,7 @@ const rejected: readonly [string, Record<string, unknown>, Given, RegExp][] = [
   ],
 ]
 for (const [name, value, given, message] of rejected) {
-  t.test(`the settings are rejected for ${name}`, t => {
+  t.test(`the agent's settings are rejected for ${name}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.equal(settings, undefined)
     t.match(

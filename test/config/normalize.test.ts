@@ -9,25 +9,25 @@ const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
     [],
   ],
   [
-    'the keys of maps preserve their case',
+    'the keys of config maps such as node_meta retain their case',
     { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
     { node_meta: { Rack: 'r1' }, dns_config: { service_ttl: { Web: '1s' } } },
     [],
   ],
   [
-    'an alias is renamed to its canonical key',
+    'an alternative spelling of a config key is renamed to the canonical key',
     { check: { serviceid: 'a', TLSSkipVerify: true } },
     { check: { service_id: 'a', tls_skip_verify: true } },
     [],
   ],
   [
-    'a flat legacy key is moved into a new block',
+    'a legacy top-level key such as acl_token is moved into a new nested block',
     { acl_token: 'x' },
     { acl: { tokens: { default: 'x' } } },
     ['deprecated-key'],
   ],
   [
-    'a flat legacy key is moved into an existing block',
+    'a legacy top-level key is moved into its nested block if that already exists',
     { acl_enable_key_list_policy: true, acl: { enabled: false } },
     { acl: { enabled: false, enable_key_list_policy: true } },
     ['deprecated-key'],
@@ -64,13 +64,13 @@ const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
     ['ignored-key'],
   ],
   [
-    'a known key with the value null is removed',
+    'normalization removes a known config key whose value is null',
     { segments: null, service: { name: 'a', Tags: null, check: null, meta: { b: null } }, acl_token: null },
     { service: { name: 'a', meta: { b: null } } },
     [],
   ],
-  ['an unknown key with the value null is unchanged', { Nonsense: null }, { Nonsense: null }, []],
-  ['an unknown key is unchanged', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
+  ['normalization retains an unknown null-valued key', { Nonsense: null }, { Nonsense: null }, []],
+  ['normalization retains an unknown key', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
   [
     'keys such as "constructor" are ordinary unknown keys',
     { constructor: 1, toString: 2 },
@@ -98,7 +98,7 @@ t.test('a config whose keys are already canonical is not copied', t => {
   t.end()
 })
 
-t.test('a normalized path maps back to its spelling in the file', t => {
+t.test("the path of a normalized config key maps back to the key's spelling in the file", t => {
   const { originalPath } = normalize({
     Services: [{ Name: 'a' }, { name: 'b', Check: { ServiceID: 'x' } }],
     acl_token: 'y',

@@ -38,7 +38,7 @@ const partialConfigs: readonly (readonly [
 const found = ({ diagnostics }: Validation): string[] => diagnostics.map(({ severity, code }) => `${severity} ${code}`)
 
 for (const [name, code, content, [services, checks]] of partialConfigs) {
-  t.test(`${name} is a warning in a single file and an error in a directory`, t => {
+  t.test(`${name} is a warning when validating one file, and an error for a directory`, t => {
     const folder = t.testdir()
     const file = path.join(folder, 'part.json')
     const text = JSON.stringify(content)
@@ -56,7 +56,7 @@ for (const [name, code, content, [services, checks]] of partialConfigs) {
   })
 }
 
-t.test('an error that no other file could resolve is also an error in a single file', t => {
+t.test('a config error that no other file could resolve is an error even when validating one file', t => {
   for (const content of [
     { server: false, bootstrap_expect: 3 },
     { server: false, retry_join_wan: ['10.1.0.1'] },
@@ -68,7 +68,7 @@ t.test('an error that no other file could resolve is also an error in a single f
   t.end()
 })
 
-t.test('the check count of a validation includes checks inside services', t => {
+t.test('the number of checks that validation reports includes checks nested in services', t => {
   const service = {
     name: 'web',
     check: { ttl: '10s' },

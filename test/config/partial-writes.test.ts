@@ -29,7 +29,7 @@ for (const [kind, text] of [
   ['a comment', '// to be written\n'],
   ['a byte order mark', '\ufeff'],
 ] as const) {
-  t.test(`replacing a file's content with ${kind} removes no declarations`, t => {
+  t.test(`replacing a config file's content with ${kind} removes no services or checks`, t => {
     const conf = openConf(t, {
       'web.json': web(1),
       'checks.json': { check: { name: 'up', service_id: 'web', ttl: '1m' } },
@@ -48,7 +48,7 @@ for (const [kind, text] of [
     t.strictSame(services(conf.change({ 'web.json': '{}' })), [], 'an empty object is a statement')
     t.end()
   })
-  t.test(`a new file with ${kind} declares nothing`, t => {
+  t.test(`a new config file with only ${kind} declares no services or checks`, t => {
     const load = openConf(t, { 'web.json': text }).source.load()
     t.ok(load.mayStart)
     t.strictSame(
@@ -59,7 +59,7 @@ for (const [kind, text] of [
   })
 }
 
-t.test('the settings of an emptied file stay in force while other files change', t => {
+t.test('the settings of an emptied config file stay in force while other files change', t => {
   const conf = openConf(t, { 'agent.json': { node_name: 'kept' }, 'log.json': { log_level: 'WARN' } })
   conf.source.load()
   const load = conf.change({ 'agent.json': '', 'log.json': { log_level: 'ERR' } })
@@ -114,7 +114,7 @@ function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Rec
   return { ...conf, at }
 }
 
-t.test("an entry dropped from an HCL file is removed two seconds after the file's last change", t => {
+t.test("a service dropped from an HCL file is removed two seconds after the file's last change", t => {
   const { at, source, path: pathOf } = hcl(t, block('a') + block('b'))
   const half = at(0, block('a', 2))
   t.strictSame(services(half), ['a:2', 'b:1'], 'what changed applies at once')
@@ -147,7 +147,7 @@ t.test('rewriting an HCL file block by block never removes a service', t => {
   t.end()
 })
 
-t.test('entries are removed immediately on a manual reload, with a deleted file, and from JSON', t => {
+t.test('a service is removed without delay on a manual reload, if its file is deleted, or if it is JSON', t => {
   const explicit = hcl(t, block('a') + block('b'))
   explicit.at(0, block('a'))
   const load = explicit.source.load()
@@ -164,7 +164,7 @@ t.test('entries are removed immediately on a manual reload, with a deleted file,
   t.end()
 })
 
-t.test('another file can take over an entry whose removal is pending', t => {
+t.test('another config file can take over a service whose delayed removal is pending', t => {
   for (const other of ['0.json', 'z.json']) {
     const conf = hcl(t, block('a') + block('b'))
     conf.write('a.hcl', block('a'))
@@ -177,7 +177,7 @@ t.test('another file can take over an entry whose removal is pending', t => {
   t.end()
 })
 
-t.test('checks, watches and settings dropped from HCL are retained too, also while the file is broken', t => {
+t.test('checks, watches and settings dropped from an HCL file stay for a delay, or while it is broken', t => {
   const rest =
     'check { name = "c" ttl = "1m" }\nwatches = [{ type = "key" key = "k" handler_type = "http" http_handler_config { path = "http://x/" } }]\n'
   const { at, remembered, path: pathOf } = hcl(t, `node_meta { row = "1" rack = "r1" }\n${rest}`)
@@ -204,7 +204,7 @@ t.test('an HCL file that changes constantly retains a limited number of previous
   t.end()
 })
 
-t.test('a dangling symbolic link counts as a broken file, whose last good content stays', t => {
+t.test('a dangling symlink counts as a broken config file, whose last good content stays in force', t => {
   const conf = openConf(t, {})
   const target = path.join(conf.folder, 'rel/current/dep.json')
   fs.mkdirSync(path.dirname(target), { recursive: true })
@@ -232,7 +232,7 @@ t.test('a dangling symbolic link counts as a broken file, whose last good conten
   t.end()
 })
 
-t.test('file events from a moved or replaced directory remove no declarations', t => {
+t.test('file events from a moved or replaced config directory remove no services', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'b' } } })
   conf.source.load()
   const away = `${conf.folder}-away`

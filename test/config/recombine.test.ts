@@ -30,7 +30,7 @@ const before = (...values: readonly unknown[]): Combination => {
   return { ...combine(contributions, rules), contributions, scriptsAllowed: rules.scriptsAllowed }
 }
 
-t.test('an incremental update equals a full combine and does not modify the previous result', async t => {
+t.test('recombining only the changed config file equals combining all, and mutates no earlier result', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
   const actual = recombine(first, contributions, true)
@@ -45,7 +45,7 @@ t.test('an incremental update equals a full combine and does not modify the prev
   t.equal(first.declared.services.get('web')?.definition.port, 80)
 })
 
-t.test('a change that affects IDs, scripts or the set of files requires a full combine', async t => {
+t.test('a change to IDs, script checks or the set of config files forces recombining all files', async t => {
   const changes: Readonly<Record<string, readonly [readonly unknown[], readonly unknown[]]>> = {
     'another id': [
       [web(80), db],
@@ -96,7 +96,7 @@ t.test('a change that affects IDs, scripts or the set of files requires a full c
   t.equal(recombine(first, first.contributions, false), undefined, 'scripts are not allowed any more')
 })
 
-t.test('a ReplacedMap behaves like a Map with the same entries', async t => {
+t.test('ReplacedMap, an overlay on another Map, behaves like a Map with the same entries', async t => {
   const keys = ['a', 'b', 'c', 'd']
   fc.assert(
     fc.property(fc.array(fc.tuple(fc.constantFrom(...keys), fc.integer()), { maxLength: 300 }), changes => {

@@ -54,7 +54,7 @@ t.test('diagnostics are formatted as single lines, and the summary counts them',
   t.end()
 })
 
-t.test('the text report shows the source line with a caret under the column', t => {
+t.test('the text validation report shows the source line with a caret under the column', t => {
   const lines = report('text', input).split('\n')
   t.strictSame(lines[0], diagnostics.map(diagnosticLine)[0])
   t.equal(lines[1], '  2 |         "a":"htpp"')
@@ -69,7 +69,7 @@ t.test('the text report shows the source line with a caret under the column', t 
   t.end()
 })
 
-t.test('the text report escapes control characters in file names and contents', t => {
+t.test('the text validation report escapes control characters in file names and contents', t => {
   const file = 'conf/a\u001b[31m\nb.json'
   const text = report('text', {
     diagnostics: [{ severity: 'error', code: 'syntax', at: at(file, 1, 3), message: 'found "\u0000\u009b"' }],
@@ -82,7 +82,7 @@ t.test('the text report escapes control characters in file names and contents', 
   t.end()
 })
 
-t.test('the text report masks secrets in the source line without shifting the caret', t => {
+t.test('the text validation report masks secrets in the source line without shifting the caret', t => {
   const id = '5ec2e700-0000-4000-8000-000000000001'
   const pad = ' '.repeat(95)
   const cases: readonly (readonly [line: string, shown: string])[] = [
@@ -106,7 +106,7 @@ t.test('the text report masks secrets in the source line without shifting the ca
   t.end()
 })
 
-t.test('the json report has the counts and all diagnostics', t => {
+t.test('the json validation report has the counts and all diagnostics', t => {
   t.strictSame(JSON.parse(report('json', input)), {
     valid: false,
     errors: 3,
@@ -133,7 +133,7 @@ t.test('the json report has the counts and all diagnostics', t => {
   t.end()
 })
 
-t.test('the github report consists of correctly escaped workflow commands', t => {
+t.test('the github validation report consists of correctly escaped workflow commands', t => {
   const unescape = (text: string): string =>
     text.replace(/%3A/g, ':').replace(/%2C/g, ',').replace(/%0D/g, '\r').replace(/%0A/g, '\n').replace(/%25/g, '%')
   const commands = report('github', input)
@@ -170,7 +170,7 @@ t.test('the github report consists of correctly escaped workflow commands', t =>
   t.end()
 })
 
-t.test('the sarif report has a rule, a level and the location for each diagnostic', t => {
+t.test('the sarif validation report has a rule, a level and the location for each diagnostic', t => {
   interface Region {
     physicalLocation: { artifactLocation: { uri: string }; region: { startLine: number; startColumn: number } }
   }
@@ -215,7 +215,7 @@ t.test('the sarif report has a rule, a level and the location for each diagnosti
   t.end()
 })
 
-t.test('the junit report is well-formed and has the right test and failure counts', t => {
+t.test('the junit validation report is well-formed and has the right test and failure counts', t => {
   const xml = report('junit', input)
   const stack: string[] = []
   for (const [, close, name = '', rest = ''] of xml.matchAll(/<(\/?)([a-z-]+)((?:"[^"]*"|[^">])*)>/g)) {
@@ -233,7 +233,7 @@ t.test('the junit report is well-formed and has the right test and failure count
   t.end()
 })
 
-t.test('every report format ends with a newline', t => {
+t.test('every format of the validation report ends with a newline', t => {
   for (const name of Object.keys(reporters) as (keyof typeof reporters)[]) t.match(report(name, input), /\n$/, name)
   t.end()
 })

@@ -189,7 +189,7 @@ const rejected: readonly [string, Record<string, unknown>, RegExp, (readonly Int
   ['an IPv6 address in advertise_addr_ipv4', { advertise_addr_ipv4: '::1' }, /must be an IPv4 address/],
 ]
 for (const [name, value, message, interfaces = []] of rejected) {
-  t.test(`the settings are rejected for ${name}`, t => {
+  t.test(`the agent's settings are rejected for ${name}`, t => {
     const { settings, messages } = attempt(value, interfaces)
     t.equal(settings, undefined)
     t.match(messages, [message])
@@ -277,7 +277,7 @@ t.test('every schema key that has an effect corresponds to a setting', t => {
   t.end()
 })
 
-t.test('an interface without carrier serves templates, but is not advertised by default', async t => {
+t.test('an interface without carrier is usable in address templates, but not advertised by default', async t => {
   const idle = laptop.map(one => ({ ...one, isIdle: one.name === 'docker0' }))
   const client_addr = '{{ GetInterfaceIP "docker0" }} {{ GetInterfaceIP "eth9" }}'
   const { settings, messages } = attempt({ bind_addr: '0.0.0.0', client_addr }, idle)

@@ -82,7 +82,7 @@ function outputs(text: string, format: 'json' | 'hcl'): string {
 }
 
 for (const [name, format, text] of files)
-  void t.test(`${name}: no corruption reveals a secret (SECRETS_SEED=${seed})`, async t => {
+  void t.test(`${name}: no typo in the file makes an error reveal a secret (SECRETS_SEED=${seed})`, async t => {
     const random = seeded(seed)
     const unquoted = Object.values(secrets).map(secret => text.replace(`"${secret}"`, () => secret))
     const damaged = Array.from(text, (_, at) => corruptions(text, at, random)).flat()
@@ -94,7 +94,7 @@ for (const [name, format, text] of files)
     t.strictSame(leaks.slice(0, 10), [])
   })
 
-void t.test('a diagnostic still quotes what is not secret', async t => {
+void t.test('a config diagnostic still quotes values that are not secret', async t => {
   const hints = (text: string): unknown => validateText('a', text, 'json').diagnostics.map(({ hint }) => hint)
   t.strictSame(hints(`{"service": {"token": "${uuid}", "name": frontend}}`), ['text needs quotes: "frontend"'])
   t.strictSame(hints('{"service": {"name": "a", "token": abc}}'), ['text needs quotes: "***"'])

@@ -186,7 +186,7 @@ t.test('top-level checks and service checks share one ID namespace', t => {
   t.end()
 })
 
-t.test('a check of an unknown service is an error, and returns with its service', t => {
+t.test('a check whose service is missing is an error, and is registered again when the service returns', t => {
   const bound = { check: { name: 'x', ttl: '5s', service_id: 'web' } }
   const conf = openConf(t, { 'a.json': web(1), 'b.json': bound })
   t.strictSame(findings(conf.source.load()), [])
@@ -260,7 +260,7 @@ t.test('invalid settings prevent a first start', t => {
   t.end()
 })
 
-t.test('settings have their file location, and changes are classified as live or restart', t => {
+t.test('settings record their file location, and each change is classified as reloadable or needing a restart', t => {
   const conf = openConf(
     t,
     { '1.json': '{\n "recursors": ["192.0.2.1"], "log_level": "WARN" }', '2.json': { recursors: ['192.0.2.2'] } },
@@ -324,7 +324,7 @@ t.test('a config directory that disappears is an error and removes no services',
   t.end()
 })
 
-t.test('a preview returns what a load would, without changing any state', t => {
+t.test('a config preview returns what a real load would, without changing any state', t => {
   const conf = openConf(t, { 'a.json': web(1), 'agent.json': { log_level: 'WARN' } })
   const before = conf.source.load()
   conf.write('a.json', web(2))
@@ -364,7 +364,7 @@ t.test('a reload that enables verify_outgoing without encrypt on a clustered ser
   t.end()
 })
 
-t.test("the agent's previous role is read only once per data directory", t => {
+t.test("the agent's previous role (server or client) is read from its data directory only once", t => {
   const queried: string[] = []
   const history = (dataDir: string) => {
     queried.push(dataDir)

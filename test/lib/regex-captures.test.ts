@@ -7,7 +7,7 @@ const compileCaptures = (expression: string) => {
   return (text: string) => regex.captures(text)
 }
 
-void t.test('captures returns the match and its groups', t => {
+void t.test('the regex function captures() returns the whole match and its groups', t => {
   const cases: [string, string, readonly string[] | undefined][] = [
     ['^tag-(.*?)-svc-([^-]+)$', 'tag-eu-svc-cache', ['tag-eu-svc-cache', 'eu', 'cache']],
     ['^tag-(.*?)-svc-([^-]+)$', 'nothing-like-it', undefined],

@@ -29,7 +29,7 @@ const cases: readonly (readonly [string, string])[] = [
   ['id: "0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10"', `id: "${'*'.repeat(36)}"`],
 ]
 
-void t.test('secrets in a config file are replaced by as many asterisks, in any syntax', async t => {
+void t.test('each secret in a config file is masked with asterisks of the same length, in any syntax', async t => {
   for (const [text, shown] of cases) {
     t.equal(withoutSecretValues(text), shown)
     t.equal(withoutSecretValues(text).length, text.length)

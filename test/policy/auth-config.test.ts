@@ -19,7 +19,7 @@ const undecodable = 'error decoding config: 1 error(s) decoding:\n\n* '
 t.test('auth method configs are parsed and validated', async t => {
   const { cert } = await testCertificate('localhost')
 
-  t.test('a jwt config is parsed with its keys, claim mappings and default leeways', async () => {
+  t.test('a JWT auth method config is parsed with its keys, claim mappings and default leeways', async () => {
     const config = readAuthConfig('jwt', {
       JWTValidationPubKeys: [ec, ed25519, cert],
       boundAudiences: ['a'],
@@ -46,7 +46,7 @@ t.test('auth method configs are parsed and validated', async t => {
     assert.deepEqual(remote.source, { from: 'jwks', url: 'http://127.0.0.1:1', caCert: cert })
   })
 
-  t.test('a kubernetes config is parsed with its host, CA and service account JWT', async () => {
+  t.test('a Kubernetes auth method config is parsed with its host, CA and service account JWT', async () => {
     const config = readAuthConfig('kubernetes', { Host: 'https://k', CACert: cert, ServiceAccountJWT: jwt })
     assert.deepEqual(config, { type: 'kubernetes', host: 'https://k', caCert: cert, serviceAccountJwt: jwt })
     assert.deepEqual(variablesOf(config), ['serviceaccount.namespace', 'serviceaccount.name', 'serviceaccount.uid'])

@@ -31,7 +31,7 @@ function check(permissions: Authorizer, queries: Expectations): void {
   }
 }
 
-t.test('an exact rule takes precedence over prefix rules, of which the longest applies', async () => {
+t.test('an exact ACL rule takes precedence over prefix rules, and otherwise the longest prefix applies', async () => {
   const permissions = authorizer([
     `key_prefix "" { policy = "read" } key_prefix "app/" { policy = "write" } key_prefix "app/db/" { policy = "deny" }
      key "app/db/url" { policy = "read" } key "app/locked" { policy = "deny" }
@@ -79,7 +79,7 @@ t.test('an exact rule takes precedence over prefix rules, of which the longest a
   assert.equal(permissions.allowsSome('event', 'read'), false)
 })
 
-t.test('of rules for the same name in several policies, the strongest applies in any order', async () => {
+t.test('if several policies have a rule for one name, the strongest applies, whatever their order', async () => {
   const one = `key "a" { policy = "read" } key_prefix "b" { policy = "write" } key "c" { policy = "write" }
     service "web" { policy = "read" } operator = "read" keyring = "write" acl = "read" node_prefix "" { policy = "write" }`
   const two = `key "a" { policy = "write" } key_prefix "b" { policy = "deny" } key "c" { policy = "list" }
@@ -141,7 +141,7 @@ t.test('a recursive delete requires write access to the prefix and everything un
     assert.equal(permissions.allowsAll('key', 'write', prefix), allowed, prefix)
 })
 
-t.test('an explained decision names the deciding rule and its policy', async () => {
+t.test('explaining an ACL decision names the deciding rule and its policy', async () => {
   const permissions = authorizer(['service "web" { policy = "write" }', 'service "web" { policy = "deny" }'])
   assert.deepEqual(permissions.explain('service', 'read', 'web'), {
     allowed: false,
@@ -167,7 +167,7 @@ t.test('intention permissions derive from service rules unless a rule sets inten
   })
 })
 
-t.test('a permission query is evaluated, and rejected for an unknown resource or access level', async () => {
+t.test('an ACL permission check is evaluated, or rejected for an unknown resource or access level', async () => {
   const permissions = authorizer([
     'key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"',
   ])
@@ -197,7 +197,7 @@ t.test('the agent recovery token can only write its own agent and read nodes', a
   })
 })
 
-t.test('tokens with equal read permissions have the same view hash, whatever they may write', async () => {
+t.test('tokens with equal read permissions have the same read-permission hash, whatever they may write', async () => {
   const [web, api, node] = [serviceRules('web'), serviceRules('api'), nodeRules('n1')].map(text => authorizer([text]))
   assert.equal(web?.view('service', 'node'), api?.view('service', 'node'))
   assert.equal(web?.view('service'), node?.view('service'))
@@ -332,7 +332,7 @@ function mergedForm(given: readonly PolicyRules[]): { readonly rules: readonly R
   return { rules: [...winners.values()].map(({ one }) => one), owner: one => winners.get(target(one))?.policy ?? '' }
 }
 
-t.test('an authorizer over shared policies decides and explains as one merged policy would', async () => {
+t.test('an authorizer over separate policies decides and explains as if they were merged into one', async () => {
   const many = fc.array(fc.array(rule, { maxLength: 8 }), { maxLength: 40, size: 'max' })
   const queries = fc.array(query, { minLength: 1, maxLength: 30, size: 'max' })
   fc.assert(
@@ -362,7 +362,7 @@ t.test('an authorizer over shared policies decides and explains as one merged po
   )
 })
 
-t.test('a cached view hash is never that of a token with other read permissions', async () => {
+t.test("a cached read-permission hash always equals the hash computed from the token's merged rules", async () => {
   const text = fc.stringMatching(/^[ab]{0,2}$/)
   const one = fc.record({ match: fc.constantFrom('exact', 'prefix'), resource: fc.constant('key'), name: text, level })
   const identities = fc.array(fc.array(one, { maxLength: 3 }), { maxLength: 3 })
@@ -385,7 +385,7 @@ t.test('a cached view hash is never that of a token with other read permissions'
   )
 })
 
-t.test('the view hash, which agents of different versions compare, does not change', async () => {
+t.test('the read-permission hash, which agents of different versions compare, does not change', async () => {
   const permissions = authorizer([
     serviceRules('web'),
     'service "db" { policy = "deny" } node_prefix "x" { policy = "deny" }',
@@ -393,7 +393,7 @@ t.test('the view hash, which agents of different versions compare, does not chan
   assert.equal(permissions.view('node', 'service'), 'w8gcMWQOjtxpVvg6QhNeFKhiSx-hS50EEJ-d0RSn_MA')
 })
 
-t.test('access allowed for a prefix is allowed for all names with it', async () => {
+t.test('access that ACLs allow for a whole prefix is allowed for every name with that prefix', async () => {
   const resource = fc.constantFrom<NamedResource>('key', 'service')
   fc.assert(
     fc.property(policies, otherwise, resource, name, fc.array(name), (given, fallback, about, prefix, rest) => {
@@ -409,7 +409,7 @@ t.test('access allowed for a prefix is allowed for all names with it', async () 
   )
 })
 
-t.test('two view hashes are equal exactly if the tokens can read the same names', async () => {
+t.test('two tokens have the same read-permission hash if and only if they can read the same names', async () => {
   const resource = fc.constantFrom<NamedResource>('key', 'service')
   let equal = 0
   fc.assert(

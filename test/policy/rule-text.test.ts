@@ -13,7 +13,7 @@ const names = [
   '# x',
 ]
 
-t.test('a suggested rule parses back to the same name, whatever special characters it has', t => {
+t.test('a suggested ACL rule parses back to the same resource name, whatever characters that has', t => {
   const read = (rules: readonly string[]): readonly unknown[] =>
     readRules(rules.join('\n')).map(rule => [rule.match, rule.match !== 'whole' && rule.name, rule.level])
   const wanted = (name: string): readonly unknown[] => ['exact', name, 'read']

@@ -99,7 +99,7 @@ t.test('invalid ACL rules are rejected with ACL_RULES_INVALID and the reason', a
   }
 })
 
-t.test('legacy rules match by prefix and ignore the newer keywords', async () => {
+t.test('legacy ACL rules match by prefix and ignore the newer keywords', async () => {
   const text = 'key "a" { policy = "write" } key_prefix "b" { policy = "write" } acl = "write" operator = "read"'
   assert.deepEqual(readRules(text, 'legacy').map(summary), ['key prefix "a" write', 'operator=read'])
 })
@@ -122,7 +122,7 @@ const translations: Readonly<Record<string, string>> = {
     'service_prefix "a" {\n  policy     = "read"\n  intentions = "deny"\n}',
 }
 
-t.test('legacy rules are translated to the current syntax, with their comments', async () => {
+t.test('legacy ACL rules are translated to the current syntax, with their comments', async () => {
   for (const [text, translated] of Object.entries(translations)) {
     assert.equal(translateLegacyRules(text), translated)
     assert.deepEqual(

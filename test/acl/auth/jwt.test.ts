@@ -38,7 +38,7 @@ void t.test('a JWT logs in if any configured public key signed it, for RSA, EC a
   }
 })
 
-void t.test("a malformed, unsigned, expired or foreign JWT is rejected with Consul's message", async t => {
+void t.test("a malformed, unsigned, expired or wrongly signed JWT is rejected with Consul's message", async t => {
   const { logins } = loginsWith(stopping(t), method({ JWTValidationPubKeys: [rs256.pem], ...bounds }))
   const login = (bearer: string): Promise<unknown> => logins.login({ method: 'm', bearer, meta: {} })
   const validation = 'error validating claims: square/go-jose/jwt: validation failed, '
@@ -77,7 +77,7 @@ void t.test("a malformed, unsigned, expired or foreign JWT is rejected with Cons
   )
 })
 
-void t.test('an audience requires BoundAudiences, and the time claims are checked with leeway', async t => {
+void t.test('a JWT with an audience requires BoundAudiences, and exp, nbf and iat are checked with leeway', async t => {
   const config = { JWTValidationPubKeys: [rs256.pem] }
   const strict = { ...config, ClockSkewLeeway: -1, ExpirationLeeway: 2e9, NotBeforeLeeway: 3e9 }
   const outcome = async (claims: JWTPayload, given: Readonly<Record<string, unknown>>): Promise<string> => {
@@ -106,7 +106,7 @@ void t.test('an audience requires BoundAudiences, and the time claims are checke
   for (const [claims, given, wanted] of rows) t.equal(await outcome(claims, given), wanted, JSON.stringify(claims))
 })
 
-void t.test('claims are mapped to the values and lists that binding rules use', async t => {
+void t.test('JWT claims are mapped to the values and lists that binding rules use', async t => {
   const config = {
     JWTValidationPubKeys: [rs256.pem],
     ClaimMappings: { 'user': 'user', '/project/name': 'project', 'build': 'build', 'fine': 'fine', 'absent': 'absent' },

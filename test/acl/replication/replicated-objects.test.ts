@@ -72,7 +72,7 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
   ],
 ]
 
-void t.test('the replication diff lists the objects to write and to delete', async t => {
+void t.test('the ACL replication diff lists the objects to write and to delete', async t => {
   for (const [what, here, there, wanted, surplus] of cases) {
     const difference = replicationDiff(here, there)
     t.strictSame([[...difference.upserts.keys()], difference.deletes], [wanted, surplus], what)
@@ -183,7 +183,7 @@ void t.test('a replicated login token is valid although its auth method exists o
   t.equal(replicationDiff(listReplicated(to, 'tokens', now), listReplicated(from, 'tokens', now)).upserts.size, 0)
 })
 
-void t.test('concurrent updates of the replication index of different kinds are all stored', async t => {
+void t.test('concurrent updates of the policy, role and token replication indexes are all stored', async t => {
   const { catalog } = await openCatalog(t)
   await Promise.all(
     replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),

@@ -151,7 +151,7 @@ void t.test('variables in a bind name are interpolated in lowercase, and the res
   )
 })
 
-void t.test('a login creates a token with the bound roles, and only such a token can log out', async t => {
+void t.test('a login token gets the roles of the binding rules, and only login tokens can log out', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set({ maxTokenTtl: hours(1) }))
   const role = await addRole(catalog, 'ops')
@@ -167,7 +167,7 @@ void t.test('a login creates a token with the bound roles, and only such a token
   t.equal(catalog.tokens.get(result), undefined)
 })
 
-void t.test('login tokens become invalid with their auth method, even before they are deleted', async t => {
+void t.test('login tokens become invalid as soon as their auth method is deleted', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set())
   for (let i = 0; i < 35; i++) await login(catalog, 'm', { service: 'web' })

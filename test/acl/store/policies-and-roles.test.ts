@@ -16,7 +16,7 @@ import { addPolicy, addRole, byName, now, policyData, assertRejected, roleReques
 const absent = '11111111-2222-3333-4444-555555555555'
 const badName = "invalid Name. Only alphanumeric characters, '-' and '_' are allowed"
 
-void t.test('policies are created, changed, renamed and deleted', async t => {
+void t.test('ACL policies are created, changed, renamed and deleted', async t => {
   const { catalog } = await openCatalog(t)
   const topic = catalog.policies.topics.all()
   const id = await addPolicy(catalog, 'kv-read', 'key_prefix "" { policy = "read" }')
@@ -94,7 +94,7 @@ void t.test('global-management can be renamed, but not deleted or given other ru
   t.equal(await run(catalog, initializeAcls({ now })), false, 'its new name is left to it')
 })
 
-void t.test('roles are created, changed, renamed and deleted', async t => {
+void t.test('ACL roles are created, changed, renamed and deleted', async t => {
   const { catalog } = await openCatalog(t)
   const policy = await addPolicy(catalog, 'read-kv')
   const id = await addRole(catalog, 'readers', { description: 'd', policies: [byName('read-kv')] })

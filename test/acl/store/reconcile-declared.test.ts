@@ -139,7 +139,7 @@ const builtin = ['Anonymous Token', 'builtin/global-read-only', 'global-manageme
 const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
 
 for (const engine of engines(t)) {
-  void t.test(`declared ACL objects match the files, and API objects are left alone (${engine.name})`, async t => {
+  void t.test(`ACL objects track the config files; those created by API are left alone (${engine.name})`, async t => {
     const { catalog, startReconciler, secrets, errors } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
@@ -177,7 +177,7 @@ for (const engine of engines(t)) {
   })
 }
 
-void t.test("a leader deletes another server's declared ACL objects only if it has declarations itself", async t => {
+void t.test("a leader deletes ACL objects from another server's config only if its own config has some", async t => {
   const [engine] = engines(t)
   if (engine === undefined) throw new Error('there is no engine')
   const { catalog, startReconciler } = await open(t, engine)

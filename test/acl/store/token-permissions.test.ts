@@ -56,7 +56,7 @@ void t.test("a token's permissions change with its linked policies and roles", a
   t.equal(may('read'), false)
 })
 
-void t.test('identities and templated policies apply only in their datacenters', async t => {
+void t.test('service and node identities and templated policies apply only in their datacenters', async t => {
   const { catalog } = await openCatalog(t)
   const fleet = await addRole(catalog, 'fleet', {
     serviceIdentities: [
@@ -186,7 +186,7 @@ function uncachedAuthorizer(catalog: Catalog, secret: string): Authorizer {
   )
 }
 
-void t.test('creating unrelated policies rebuilds no authorizer', async t => {
+void t.test("creating unrelated ACL policies does not rebuild a token's cached authorizer", async t => {
   const { catalog } = await openCatalog(t)
   const permissions = permissionsIn(catalog)
   const policies = [byId(await addPolicy(catalog, 'kv', read))]

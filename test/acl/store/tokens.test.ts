@@ -25,7 +25,7 @@ const reserved = 'Invalid Token: UUIDs with the prefix "00000000-0000-0000-0000-
 const accessor = 'aaaaaaaa-0000-4000-8000-000000000001'
 const secret = 'bbbbbbbb-0000-4000-8000-000000000001'
 
-void t.test("a token's grants are deduplicated, and its links are stored by ID", async t => {
+void t.test("a token's policies, roles and identities are deduplicated, and links are stored by ID", async t => {
   const { catalog } = await openCatalog(t)
   const alpha = await addPolicy(catalog, 'alpha')
   const beta = await addPolicy(catalog, 'beta')
@@ -153,7 +153,7 @@ void t.test('a token update cannot change its secret, locality, auth method or e
   t.equal(catalog.tokens.get(day.accessor)?.expirationTime, now + 24 * 3_600_000)
 })
 
-void t.test("tokens are cloned and deleted, but deleting the anonymous or caller's token is rejected", async t => {
+void t.test("tokens can be cloned and deleted, but the anonymous and the caller's token cannot be deleted", async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const alpha = await addPolicy(catalog, 'alpha')

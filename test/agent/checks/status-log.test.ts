@@ -77,7 +77,7 @@ t.test('each status change of a check is logged once, and an output-only change 
   t.equal(summarizeOutput('x'.repeat(1000)).length, 201)
 })
 
-t.test('a restart logs a TTL that expired meanwhile but no restored status, and retains status times', async t => {
+t.test('a restart logs a TTL check that expired meanwhile, but not statuses that were only restored', async t => {
   const at = agentDirs(t)
   const lines = ({ log }: { readonly log: RecordingLog }) =>
     log.lines

@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-t.test('the entry log rejects a put that would exceed its size limit', async t => {
+t.test('the on-disk registration log rejects a put that would exceed its size limit', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, systemClock, new RecordingLog(), 100)
   await log.put('a', 'x'.repeat(80))
@@ -23,14 +23,14 @@ t.test('the entry log rejects a put that would exceed its size limit', async t =
   await again.discard()
 })
 
-t.test('the size limit of the entry log counts bytes, not characters', async t => {
+t.test('the size limit of the on-disk registration log counts bytes, not characters', async t => {
   const log = new EntryLog(`${temporaryDirectory(t)}/journal`, systemClock, new RecordingLog(), 100)
   await t.rejects(log.put('a', '€'.repeat(33)), { code: 'AGENT_TOO_MANY_ENTRIES' })
   await t.resolves(log.put('a', '€'.repeat(32)))
   await log.close()
 })
 
-t.test('the entry log persists any sequence of puts and deletes, also across restarts', async t => {
+t.test('the on-disk registration log persists any sequence of puts and deletes across restarts', async t => {
   const operation = fc.record({ id: fc.constantFrom('a', 'b', 'c'), value: fc.option(fc.integer()) })
   await fc.assert(
     fc.asyncProperty(fc.array(fc.array(fc.array(operation, { maxLength: 4 }), { maxLength: 4 })), async runs => {
@@ -56,7 +56,7 @@ t.test('the entry log persists any sequence of puts and deletes, also across res
   )
 })
 
-t.test('an identical entry is not rewritten, and is acknowledged only after the pending write', async t => {
+t.test('an identical put to the registration log writes nothing, but waits for the pending write', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, systemClock, new RecordingLog())
   const first = log.put('a', 1)
@@ -72,7 +72,7 @@ t.test('an identical entry is not rewritten, and is acknowledged only after the 
   t.equal(fs.readFileSync(path, 'utf8'), '["a",1]\n["a",2]\n')
 })
 
-t.test('a failed write rejects every put of its entries, but not of entries already on disk', async t => {
+t.test('a failed write of the registration log rejects its puts, but not those of entries already on disk', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, new FakeClock(), new RecordingLog())
   await log.put('kept', 1)

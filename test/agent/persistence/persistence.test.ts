@@ -83,7 +83,7 @@ function writeLegacyEntries(directory: string, entries: Readonly<Record<string, 
   }
 }
 
-t.test('legacy registrations with one file per entry are migrated into the journal', async t => {
+t.test('legacy registrations with one file each are migrated into a single journal file', async t => {
   const directory = temporaryDirectory(t)
   writeLegacyEntries(directory, {
     'services/1': { Source: 'remote', Service: service('good') },
@@ -134,7 +134,7 @@ t.test('legacy registration files are migrated on close if nothing else was writ
   await again.close()
 })
 
-t.test('unreadable journal lines are skipped, and a damaged journal is copied before it is rewritten', async t => {
+t.test('unreadable lines of the registration journal are skipped, and the damaged file is backed up', async t => {
   const directory = temporaryDirectory(t)
   const file = path.join(directory, 'registered/journal')
   const first = open(directory)
@@ -201,7 +201,7 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
   await persistence.close()
 })
 
-t.test('the state journal batches writes, compacts itself and survives a truncated last line', async t => {
+t.test('the check state journal batches writes, compacts itself and survives a truncated last line', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const file = path.join(temporaryDirectory(t), 'deep/journal')
@@ -241,7 +241,7 @@ t.test('the state journal batches writes, compacts itself and survives a truncat
   t.strictSame(log.messages('warn'), ['skipped unreadable lines of a state file'])
 })
 
-t.test('a failed write of the state journal is logged once and retried until it succeeds', async t => {
+t.test('a failed write of the check state journal is logged once and retried until it succeeds', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const directory = path.join(temporaryDirectory(t), 'd')
@@ -362,7 +362,7 @@ t.test('unsaved registrations are retried on close, and logged as lost if that f
   }
 })
 
-t.test('without a data directory, registrations are not persisted and last good files stay in memory', async t => {
+t.test('without a data directory, registrations are not saved and last good configs stay in memory', async t => {
   const persistence = noPersistence()
   await persistence.putService(service('web'))
   persistence.lastGood.set('a', '{}')

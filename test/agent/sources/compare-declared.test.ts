@@ -50,12 +50,12 @@ const ofWeb = check('extra', { serviceId: 'web' })
 const origins = [at(1), at(2)] as const
 const before = declared([[web, origins[0]]], [[ofWeb, origins[1]]])
 
-t.test('a local state that matches the declarations needs no changes', t => {
+t.test("a reload finds no changes if the agent's services and checks match the config files", t => {
   t.strictSame(compared(before, before, running(before), all), { changes: [], missing: [], moved: [] })
   t.end()
 })
 
-t.test('a changed service is reported only as changed, even if an API client replaced it', t => {
+t.test('a service edited in its file counts only as changed, even if an API client had replaced it', t => {
   const local = running(before)
   local.putService(web, apiOrigin, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, origins[1]]])
@@ -63,7 +63,7 @@ t.test('a changed service is reported only as changed, even if an API client rep
   t.end()
 })
 
-t.test('an entry that an API client removed or replaced is reported as missing if its file was read', t => {
+t.test('a service or check that the API removed or replaced counts as missing once its file is reread', t => {
   const replaced = running(before)
   replaced.putCheck(ofWeb, apiOrigin)
   t.strictSame(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
@@ -80,7 +80,7 @@ t.test('an entry that an API client removed or replaced is reported as missing i
   t.end()
 })
 
-t.test('a removed check is reported as missing only if its service will still exist', t => {
+t.test('a configured check that the API removed counts as missing only if its service will still exist', t => {
   const local = running(before)
   local.removeCheck('extra')
   const after = declared([], [[ofWeb, origins[1]]])
@@ -90,7 +90,7 @@ t.test('a removed check is reported as missing only if its service will still ex
   t.end()
 })
 
-t.test('a service is reported as missing if its check moved to a service that is being removed', t => {
+t.test('a configured service counts as missing if its check moved to a service that is being removed', t => {
   const db = service('db')
   const both = declared([
     [web, origins[0]],
@@ -106,7 +106,7 @@ t.test('a service is reported as missing if its check moved to a service that is
   t.end()
 })
 
-t.test('an unchanged entry on another line of its file is reported as moved', t => {
+t.test('a service or check that only changed its line in the config file is reported as moved', t => {
   const after = declared([[web, at(3)]], [[ofWeb, at(4)]])
   t.strictSame(compared(before, after, running(before), all), { changes: [], missing: [], moved: ['web 3', 'extra 4'] })
   t.end()

@@ -42,7 +42,7 @@ async function twoSources() {
   return { first, second, running, log }
 }
 
-t.test('the earlier of two sources wins a service ID, and the later one gets it back when it is free', async t => {
+t.test('if two service sources declare one ID, the first source wins until it drops the service', async t => {
   const { first, second, running } = await twoSources()
   second.declare(service('db'), service('web'))
   t.strictSame(running(), ['db second', 'web second'])
@@ -55,7 +55,7 @@ t.test('the earlier of two sources wins a service ID, and the later one gets it 
   t.strictSame(running(), [])
 })
 
-t.test('a service with a script check is skipped if its source may not run scripts', async t => {
+t.test('a service with a script check is skipped if it comes from a source that may not run scripts', async t => {
   const { first, running, log } = await twoSources()
   const kind = { type: 'script', args: ['true'] } as unknown as CheckDefinition['kind']
   first.declare(service('db'), service('web', { checks: [check('web:1', { serviceId: 'web', kind })] }))

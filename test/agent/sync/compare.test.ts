@@ -56,7 +56,7 @@ t.test('a full sync that ignores check output still corrects the status', async 
   t.strictSame(corrections({}, { status: 'warning' }, true).written, ['disk'])
 })
 
-t.test('a node is out of date if any one field differs', async t => {
+t.test("the catalog's entry for a node is out of date if any one field differs from the agent's", async t => {
   const isSame = (change: object) =>
     sameNode({ node: { ...own, ...revisions, ...change }, services: [], checks: [] }, own)
   t.ok(isSame({}))

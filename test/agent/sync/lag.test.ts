@@ -2,7 +2,7 @@ import t from 'tap'
 import { SyncLag } from '../../../src/agent/sync/lag.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-t.test('the sync lag is the age of the oldest unsynced change, also across failed attempts', async t => {
+t.test('anti-entropy lag is the age of the oldest unsynced change, also across failed attempts', async t => {
   const clock = new FakeClock()
   const lag = new SyncLag(clock)
   t.equal(lag.seconds, 0)

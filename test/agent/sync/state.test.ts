@@ -4,7 +4,7 @@ import { isWorking, next, type SyncEvent, type AntiEntropyState } from '../../..
 const states: readonly AntiEntropyState[] = ['idle', 'full', 'pushing', 'behind', 'trying', 'stopped']
 const events: readonly SyncEvent[] = ['full-due', 'changes-due', 'succeeded', 'failed', 'stop']
 
-t.test('the sync state machine has the expected transition for every state and event', async t => {
+t.test('the anti-entropy state machine has the expected transition for every state and event', async t => {
   const table = Object.fromEntries(states.map(state => [state, events.map(event => next(state, event)).join(' ')]))
   t.strictSame(table, {
     idle: 'full pushing idle idle stopped',
@@ -16,7 +16,7 @@ t.test('the sync state machine has the expected transition for every state and e
   })
 })
 
-t.test('a sync attempt never starts the same attempt again by succeeding or failing', async t => {
+t.test('an anti-entropy sync that succeeds or fails does not immediately start over', async t => {
   for (const state of states.filter(isWorking)) t.strictNotSame(next(state, 'succeeded'), state)
   for (const state of states.filter(isWorking)) t.equal(isWorking(next(state, 'failed')), false)
 })

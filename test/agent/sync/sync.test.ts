@@ -24,7 +24,7 @@ const put = (
   checks: Parameters<typeof pushNode>[1]['put']['checks'] = [],
 ) => pushNode(catalog, { node: own, put: { services, checks }, remove: { services: [], checks: [] } })
 
-t.test('the time of a status change is synced with the status, but never causes a write by itself', async t => {
+t.test("the timestamp of a check's status is synced with the status, but never causes a write alone", async t => {
   const { catalog, local, sync, written } = await syncing(t)
   local.putCheck(check('old'), api, () => ({ status: 'passing', output: '', reported: true, since: 5 }))
   local.putCheck(check('unknown'), api, () => ({ status: 'passing', output: '', reported: true }))
@@ -107,7 +107,7 @@ t.test('the first full sync writes all entries in one batch and logs no correcti
   t.strictSame(log.messages('warn'), [])
 })
 
-t.test('changes of one event loop turn are synced in one write before pushed() resolves', async t => {
+t.test('local changes of one event loop turn reach the catalog in one write before pushed() resolves', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   await sync.start()
   written()
@@ -129,7 +129,7 @@ t.test('changes of one event loop turn are synced in one write before pushed() r
   t.equal(catalog.revision, revision)
 })
 
-t.test('a change made during a sync is pushed immediately after it', async t => {
+t.test('a local change made during an anti-entropy sync is pushed immediately after that sync', async t => {
   const { catalog, local, sync } = await syncing(t)
   await sync.start()
   local.putService(service('one'), api, { replaceChecks: 'none' })
@@ -143,7 +143,7 @@ t.test('a change made during a sync is pushed immediately after it', async t => 
   await one
 })
 
-t.test('pushed() without a new change waits for the write in flight, not for later ones', async t => {
+t.test('without a new local change, pushed() waits only for the catalog write already in flight', async t => {
   let port = 0
   let unchanged: Promise<void> | undefined
   const change = (): void => {
@@ -206,7 +206,7 @@ t.test("external changes to the node's catalog entries are reverted and logged w
   t.equal(metrics.values.get('sync.corrections'), 5)
 })
 
-t.test("the sync leaves serfHealth and the server's consul service to the cluster", async t => {
+t.test("anti-entropy does not touch the serfHealth check or the server's built-in consul service", async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }], [
     {
@@ -231,7 +231,7 @@ t.test("the sync leaves serfHealth and the server's consul service to the cluste
   t.strictSame(log.messages('warn'), [])
 })
 
-t.test("a local service with the ID consul replaces the server's, which returns after its removal", async t => {
+t.test("a local service with the ID consul replaces the server's built-in service until removed", async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }])
   await sync.start()
@@ -275,7 +275,7 @@ t.test('a service with tag override adopts the tags from the catalog', async t =
   t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
 })
 
-t.test('a failed sync is retried with the next change, or by a full sync within 10 s', async t => {
+t.test('a failed anti-entropy sync is retried with the next change, or by a full sync within 10 s', async t => {
   const { catalog, clock, local, sync, outage, log } = await syncing(t)
   await sync.start()
   outage.on = true
@@ -325,7 +325,7 @@ t.test('syncing a check restores its service if the catalog has lost it, without
   t.strictSame(log.messages('error'), [])
 })
 
-t.test('pushedWithin() stops waiting once the oldest unsynced change is a second old', async t => {
+t.test('pushedWithin() stops waiting for the catalog once the oldest unsynced change is 1 s old', async t => {
   const { clock, local, sync, outage } = await syncing(t)
   await sync.start()
   const server = deferred()
@@ -355,7 +355,7 @@ t.test('a full sync runs within 3 s when a server appears, and on demand when th
   await until('the node is written', () => catalog.nodes.find('n1')?.meta?.rack === 'r2')
 })
 
-t.test('the sync of an output-only change is deferred, and a status change sends it immediately', async t => {
+t.test("a change of only a check's output is synced after a delay, or at once with a status change", async t => {
   const { catalog, clock, local, sync, written } = await syncing(t, { interval: 10_000 })
   local.putCheck(check('date'), api)
   await sync.start()

@@ -37,7 +37,7 @@ for (const [where, remote] of [
   ['on a server', false],
   ['on a client agent', true],
 ] as const) {
-  void t.test(`${where}: entries are synced in batches by their own token, or else their source's token`, async t => {
+  void t.test(`${where}: services and checks sync in batches, using their own or the configured token`, async t => {
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
     const tried = await syncing(t, { tokens, remote })
     const { catalog, local, sync, sent } = tried
@@ -75,7 +75,7 @@ for (const [where, remote] of [
   })
 
   void t.test(
-    'a denied entry is logged once with the missing rule, blocks no others, and syncs once allowed',
+    'an entry that ACLs deny is logged once with the missing rule, blocks no others, and syncs once allowed',
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -121,7 +121,7 @@ for (const [where, remote] of [
     },
   )
 
-  void t.test(`${where}: without node:write, the sync cannot create, change or take over a node`, async t => {
+  void t.test(`${where}: without node:write, anti-entropy cannot create, change or take over a node`, async t => {
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
     const tried = await syncing(t, { tokens, remote })
     const { catalog, local, sync, node } = tried
@@ -188,7 +188,7 @@ for (const remote of [false, true]) {
     return { ...tried, register, report, revoke }
   }
 
-  void t.test(`${where}: health and removal reach the catalog after the service's token is deleted`, async t => {
+  void t.test(`${where}: a service's health and removal still sync after its token is deleted`, async t => {
     const { catalog, local, sync, register, report, revoke } = await withWeb(t, ofAgent)
     await revoke()
     t.equal(await report('critical'), 'critical')
@@ -215,14 +215,14 @@ for (const remote of [false, true]) {
     t.strictSame(sync.denials('dc1'), [])
   })
 
-  void t.test(`${where}: without node:write, a removal falls back to the token of the service`, async t => {
+  void t.test(`${where}: without node:write, a service is deregistered with the service's own token`, async t => {
     const { catalog, local, sync } = await withWeb(t, '')
     local.removeService('web')
     await sync.pushed()
     t.strictSame(catalog.services.ofNode('n1'), [])
   })
 
-  void t.test(`${where}: without node:write, a status change is denied until the status matches again`, async t => {
+  void t.test(`${where}: without node:write, a check's sync is denied until its status is changed back`, async t => {
     const { sync, report, revoke } = await withWeb(t, 'node "n1" { policy = "read" } service "web" { policy = "read" }')
     await revoke()
     t.equal(await report('critical'), 'passing')

@@ -278,7 +278,7 @@ const entriesBelow = (catalog: CatalogReads, prefix: string) =>
 
 for (const engine of engines(t)) {
   void t.test(
-    `KV entries, locks, sessions and indexes match a model after any operations (${engine.name})`,
+    `KV entries, locks, sessions and indexes match a reference model after any operations (${engine.name})`,
     async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(stepOn(engine), { minLength: 5, maxLength: 40 }), async steps => {

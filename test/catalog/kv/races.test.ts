@@ -123,7 +123,7 @@ const step = fc.record({
   behavior: fc.constantFrom('release', 'delete'),
 })
 
-void t.test('on two lagging servers, no lock outlives its session and no session a critical check', async () => {
+void t.test('with two lagging servers, no lock outlives its session, and no session has a critical check', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),

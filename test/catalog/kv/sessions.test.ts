@@ -282,7 +282,7 @@ void t.test('a failed session expiry is logged and retried, and a closed reaper 
   t.equal(clock.pending, 0)
 })
 
-void t.test('a renewal saves a session whose expiry is due but not yet planned', async t => {
+void t.test('a session renewed just as its expiry is about to be written stays alive', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await prepare(catalog)

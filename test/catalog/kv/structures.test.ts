@@ -37,7 +37,7 @@ void t.test('SortedKeys behaves like a set sorted in UTF-8 byte order', async t 
   )
 })
 
-void t.test('SortedKeys loses no key when it splits and drops its runs', async t => {
+void t.test('SortedKeys loses no key while it grows to 5,000 keys and shrinks to 100', async t => {
   const keys = new SortedKeys()
   const all = Array.from({ length: 5000 }, (_, i) => `key/${(i * 7919) % 5000}`)
   for (const key of all) keys.add(key)

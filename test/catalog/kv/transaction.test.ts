@@ -221,7 +221,7 @@ void t.test('each operation of a transaction sees the earlier ones, and all comm
   t.match(catalog.kv.get('dir/a'), { session: uuid('a'), lockIndex: 1, modified: revision + 1 })
 })
 
-void t.test('an unchanged set writes nothing, and check-and-set succeeds with the current index', async t => {
+void t.test('a transaction that sets unchanged values writes nothing, and cas works at the current index', async t => {
   const catalog = await prepared(t)
   const revision = catalog.revision
   const existing = {
@@ -262,7 +262,7 @@ void t.test('an unchanged set writes nothing, and check-and-set succeeds with th
   t.strictSame(catalog.services.ofNode('n1'), [])
 })
 
-void t.test("a transaction that removes or fails a session's check or node invalidates the session", async t => {
+void t.test('a transaction invalidates a session if it removes its node or check, or fails its check', async t => {
   for (const [what, ops] of [
     ['check critical', [check('set', 'n1', 'c', { status: 'critical' })]],
     ['check deleted', [check('delete', 'n1', 'c'), check('set', 'n1', 'c', { status: 'passing' })]],
@@ -283,7 +283,7 @@ void t.test("a transaction that removes or fails a session's check or node inval
   }
 })
 
-void t.test('a read-only transaction runs on the current state, and throws if it has a write', async t => {
+void t.test('a read-only transaction runs on the current state, and throws if it contains a write', async t => {
   const catalog = await prepared(t)
   t.match(entriesOf(readTransaction(catalog, [kv('get', 'k'), kv('get-tree', 'h')]))[0], { key: 'k' })
   t.strictSame(

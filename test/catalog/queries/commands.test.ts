@@ -127,7 +127,7 @@ void t.test("a prepared query's name is unique, and is released by a rename or d
   await catalog.execute(createQuery(queryData({ id: queryId(5), template: {} })))
 })
 
-void t.test('of concurrent queries created with one name on two servers, only one succeeds', async t => {
+void t.test('if two servers concurrently create prepared queries with one name, only one succeeds', async t => {
   const { catalog, store } = await openCatalog(t)
   const other = await Catalog.open({ store, clock: systemClock })
   t.teardown(() => {
@@ -143,7 +143,7 @@ void t.test('of concurrent queries created with one name on two servers, only on
   t.strictSame(other.queries.all(), catalog.queries.all())
 })
 
-void t.test('a query bound to a session needs no name, and is deleted in the same revision as the session', async t => {
+void t.test('a prepared query with a session needs no name, and is deleted atomically with the session', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register(node))
   for (const digit of ['a', 'b']) await catalog.execute(createSession(session(digit), seconds(10)))
@@ -169,7 +169,7 @@ void t.test('a query bound to a session needs no name, and is deleted in the sam
 })
 
 void t.test(
-  'a query created while another server destroys its session does not outlive the session',
+  'a prepared query created while another server destroys its session does not outlive that session',
   async t => {
     const { catalog, store } = await openCatalog(t)
     const other = await Catalog.open({ store, clock: systemClock })

@@ -26,7 +26,7 @@ async function withNodes(catalog: Catalog, query: Partial<ServiceQuery> = {}): P
 
 const nodesOf = (instances: readonly Instance[] = []): string => instances.map(({ node }) => node.node).join(' ')
 
-void t.test('query results are shuffled, sorted with the near node first, and then limited', async t => {
+void t.test('prepared query results are shuffled, sorted with the Near node first, and then limited', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   const cases: [string, Partial<QueryRun>, string, boolean][] = [
@@ -51,7 +51,7 @@ void t.test('query results are shuffled, sorted with the near node first, and th
   t.equal(runQuery(runner(catalog), 'nobody', plainRun), undefined)
 })
 
-void t.test('a limit prefers the best priority, and then the nearest', async t => {
+void t.test('a prepared query with a limit picks instances by best priority, and then by distance', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   for (const [node, priority] of [
@@ -67,7 +67,7 @@ void t.test('a limit prefers the best priority, and then the nearest', async t =
   t.equal(await found({ near: 'n2' }), 'n2 n3 n4 n1', 'without a limit, the order is by distance alone')
 })
 
-void t.test("?near overrides the query's own Near", async t => {
+void t.test('the ?near parameter overrides the Near field of a prepared query', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog, { near: '_agent' })
   t.equal(nodesOf((await runQuery(runner(catalog), 'q', plainRun))?.instances), 'n3 n2 n4 n1')
@@ -92,7 +92,7 @@ function others(
   }
 }
 
-void t.test('a query without local results fails over to other datacenters in turn', async t => {
+void t.test('a prepared query without local results fails over to other datacenters in turn', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   for (const [i, failover] of [
@@ -137,7 +137,7 @@ void t.test('a query without local results fails over to other datacenters in tu
   t.strictSame(unneeded.requests, [])
 })
 
-void t.test('failover targets are the nearest N datacenters, then the known named ones', t => {
+void t.test('a prepared query fails over to the nearest N datacenters, then to listed ones that exist', t => {
   const cases: [number, string[] | null, string][] = [
     [0, null, ''],
     [0, [], ''],
@@ -156,7 +156,7 @@ void t.test('failover targets are the nearest N datacenters, then the known name
   t.end()
 })
 
-void t.test('a DNS lookup of a query returns its TTL and failover datacenter, and sorts by client subnet', async t => {
+void t.test('a prepared query over DNS returns its TTL and failover datacenter, sorted by client subnet', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog, { near: '_ip' })
   await catalog.execute(

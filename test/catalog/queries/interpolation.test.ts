@@ -9,7 +9,7 @@ const scope: InterpolationScope = {
 
 const filled = (text: string): string => parseInterpolation(text).fill(scope)
 
-void t.test('variables, match(N) and literals in ${...} are interpolated', t => {
+void t.test('a prepared query template interpolates variables, match(N) and literals in ${...}', t => {
   const cases: [string, string][] = [
     ['', ''],
     ['web', 'web'],
@@ -29,7 +29,7 @@ void t.test('variables, match(N) and literals in ${...} are interpolated', t => 
   t.end()
 })
 
-void t.test('an invalid ${...} is rejected with its position', t => {
+void t.test('an invalid ${...} in a prepared query template is rejected with its position', t => {
   const cases: [string, string][] = [
     ['${', 'character 3: expected a variable, match(N), a number or a quoted string, found end of string'],
     ['x${name.full', 'character 13: expected "}", found end of string'],
@@ -46,7 +46,7 @@ void t.test('an invalid ${...} is rejected with its position', t => {
   t.end()
 })
 
-void t.test('a string without ${ is unchanged, and any other is interpolated or rejected with a position', t => {
+void t.test('query template strings without ${ are unchanged; others interpolate or fail with a position', t => {
   const text = fc.string({
     unit: fc.constantFrom('$', '{', '}', '${', 'name.full', 'match(', '1', ')', '"', '\\', ' ', 'a', '\u{1f600}'),
     maxLength: 30,

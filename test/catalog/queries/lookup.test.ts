@@ -8,7 +8,7 @@ const plain = (number: number, name: string) => queryData({ id: queryId(number),
 const template = (number: number, name: string) =>
   queryData({ id: queryId(number), name, template: {}, service: { service: '${name.full}' } })
 
-void t.test('a query is resolved by ID, then by exact name, then by the longest template prefix', async t => {
+void t.test('a prepared query is resolved by ID, then by exact name, then by the longest template prefix', async t => {
   const { catalog } = await openCatalog(t)
   for (const query of [
     plain(1, 'Web'),
@@ -39,7 +39,7 @@ void t.test('a query is resolved by ID, then by exact name, then by the longest 
   })
 })
 
-void t.test('query lookups match a linear search after any changes', async t => {
+void t.test('indexed lookups of prepared queries agree with a linear search after any changes', async t => {
   const { catalog } = await openCatalog(t)
   const model = new Map<number, { name: string; isTemplate: boolean }>()
   const name = fc.string({ unit: fc.constantFrom('a', 'B', '-'), maxLength: 4 })

@@ -35,7 +35,7 @@ void t.test('a query template interpolates every string of the service except ma
   t.end()
 })
 
-void t.test('name.prefix and name.suffix are found case-insensitively', t => {
+void t.test('a query template splits a name into name.prefix and name.suffix case-insensitively', t => {
   const template = compileTemplate(
     queryData({ name: 'geo-', template: {}, service: { service: '${name.suffix}', tags: ['${name.prefix}'] } }),
   )
@@ -44,7 +44,7 @@ void t.test('name.prefix and name.suffix are found case-insensitively', t => {
   t.end()
 })
 
-void t.test('match(N) returns a group of the regular expression, or an empty string without a match', t => {
+void t.test('match(N) in a query template returns a regexp group, or an empty string without a match', t => {
   const template = compileTemplate(
     queryData({
       template: { regexp: '^tag-(.*?)-svc-([^-]+)$' },
@@ -101,7 +101,7 @@ void t.test('a template regexp that would backtrack exponentially still finishes
   t.end()
 })
 
-void t.test('name.prefix followed by name.suffix equals the requested name', t => {
+void t.test('in a query template, name.prefix followed by name.suffix equals the requested name', t => {
   const word = fc.string({ unit: fc.constantFrom('a', 'B', '-', '.', 'é', '\u{1f600}'), maxLength: 8 })
   fc.assert(
     fc.property(word, word, (prefix, suffix) => {

@@ -11,7 +11,7 @@ const keys = new Map(rows)
 /** A value that a check can have under a key, long enough to say something. */
 const someValue = (key: string): unknown => (keys.get(key)?.value === 'texts' ? ['true'] : '10s')
 
-t.test('kind names, check keys and API spellings are unique', async t => {
+t.test('no two check kinds share a name, a config key or an API field name', async t => {
   const once = (what: string, all: readonly string[]): void => {
     t.strictSame(
       all.filter((one, i) => all.indexOf(one) !== i),
@@ -34,7 +34,7 @@ t.test('kind names, check keys and API spellings are unique', async t => {
 })
 
 for (const kind of checkKinds) {
-  t.test(`the ${kind.name} kind is selected by its target keys, and its options can be stored`, async t => {
+  t.test(`a check with the keys of the ${kind.name} kind gets that kind, and its options can be stored`, async t => {
     for (const target of kind.targets) {
       t.ok(Object.hasOwn(kind.keys, target), `"${target}" is a key of its own`)
       const inside = JSON.stringify({ id: 'x', [target]: someValue(target) })

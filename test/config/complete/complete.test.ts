@@ -193,7 +193,7 @@ t.test('each check kind gets its default options', async t => {
     t.strictSame(check({ name: 'c', ...written }).kind, kind, JSON.stringify(written))
 })
 
-t.test('the fields common to all checks are completed, and the output size is capped', async t => {
+t.test('the fields common to all checks get their defaults, and the output size is capped', async t => {
   const one = check({
     name: 'c',
     service_id: 'web',
@@ -287,7 +287,7 @@ t.test('an invalid check gives exactly one error, at the offending key', async t
   t.match(completeCheck({ ttl: '1h' }, limits).problems, [{ code: 'missing-name', severity: 'error' }])
 })
 
-t.test('checks accept the unusual addresses and URLs that Go, and so Consul, accepts', async t => {
+t.test("checks accept nonstandard addresses and URLs that Consul's Go parsers accept", async t => {
   for (const url of [
     'http://[127.0.0.1]:9001/',
     'http://:8080/health',
@@ -310,7 +310,7 @@ t.test('checks accept the unusual addresses and URLs that Go, and so Consul, acc
   })
 })
 
-t.test('too short durations are raised and keys without effect are accepted, each with a warning', async t => {
+t.test('a too short check duration is raised and a key without effect is accepted, each with a warning', async t => {
   const warned = (written: WrittenCheck, path: string, code: string): CheckDefinition | undefined => {
     const { definition, problems } = completeCheck({ name: 'c', service_id: 'web', ...written }, limits)
     t.match(problems, [{ severity: 'warning', code }], JSON.stringify(written))
@@ -400,7 +400,7 @@ t.test('an invalid service field gives exactly one error or warning, at the offe
   }
 })
 
-t.test('all problems of a declaration are found in one pass', async t => {
+t.test('all problems of a service declaration are reported together, not only the first', async t => {
   const { problems } = completeService(
     { name: 'a b', port: 70000, check: {}, checks: [{ http: 'nope', interval: 'x' }] },
     limits,

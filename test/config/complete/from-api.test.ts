@@ -16,7 +16,7 @@ function rejectionOf(run: () => unknown): MusterError | undefined {
   }
 }
 
-t.test("request keys are case-insensitive, and Consul's snake_case spellings are accepted", async t => {
+t.test("registration keys are case-insensitive, and Consul's snake_case spellings are accepted", async t => {
   const expected = {
     id: 'lower',
     name: 'lower',
@@ -86,7 +86,7 @@ t.test("a registration uses the request's token and ignores Token in the body", 
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits).token, '')
 })
 
-t.test('null and empty fields count as omitted, and service mesh fields are retained unchanged', async t => {
+t.test('null and empty registration fields count as omitted, and service mesh fields are retained', async t => {
   t.match(
     serviceFromApi(
       {
@@ -132,7 +132,7 @@ t.test('null and empty fields count as omitted, and service mesh fields are reta
   t.equal(serviceFromApi({ Name: 'a', Port: 100_000 }, limits).port, 100_000, 'ports are not range-checked here')
 })
 
-t.test('in a request, Check comes before Checks, and default check IDs are numbered by position', async t => {
+t.test('in a service registration, Check precedes Checks, and default check IDs are numbered in order', async t => {
   const ids = (body: object) => serviceFromApi(body, limits).checks.map(check => check.id)
   t.strictSame(
     ids({ Name: 'both', Check: { CheckID: 'both-a', TTL: '1h' }, Checks: [{ CheckID: 'both-b', TTL: '1h' }] }),
@@ -178,7 +178,7 @@ t.test('durations in a request are Go duration strings or nanoseconds', async t 
   t.match(checkFromApi({ Name: 'c', TCP: 'h:1', Interval: 1 }, limits).kind, { interval: 1000 }, 'raised to the floor')
 })
 
-t.test("a check with several kinds runs as the first one in Consul's order", async t => {
+t.test("a check with fields of several kinds (HTTP, TCP, ...) runs as the first in Consul's precedence", async t => {
   t.equal(
     checkFromApi({ Name: 'c', TCP: 'h:1', HTTP: 'http://h/', GRPC: 'h:1', Interval: '5s' }, limits).kind.type,
     'http',
@@ -289,7 +289,7 @@ t.test("an invalid check registration is rejected with status 400 and Consul's m
     )
 })
 
-t.test('any request body yields either a definition or a 400 error', async t => {
+t.test('any registration body yields either a valid definition or a 400 error', async t => {
   const names = [
     'ID',
     'Name',

@@ -31,7 +31,7 @@ t.test('invalid tags_from_checks are errors in a file and in an API request', as
   }
 })
 
-t.test('a tag check whose timeout exceeds its interval gets a warning', async t => {
+t.test('a check in tags_from_checks whose timeout exceeds its interval gets a warning', async t => {
   const complete = (more: object) =>
     completeService({ name: 'db', tags_from_checks: { primary: { ...tcp, ...more } } }, limits)
   t.match(complete({}), {

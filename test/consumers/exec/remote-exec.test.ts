@@ -70,7 +70,7 @@ function start(t: Test, kv: Kv): { readonly exec: RemoteExec; readonly log: Reco
   return { exec, log }
 }
 
-t.test('a job runs as a shell command, a program or a script, and reports its output and exit code', async t => {
+t.test('a remote exec job runs a shell command, program or script, and reports output and exit code', async t => {
   const cases: readonly (readonly [job: Record<string, unknown>, output: RegExp, exit: string])[] = [
     [{ Command: 'echo out; echo err >&2; exit 3' }, /^(out\nerr|err\nout)\n$/, '3'],
     [{ Command: '', Args: ['echo', '$HOME', 'a b'] }, /^\$HOME a b\n$/, '0'],
@@ -94,7 +94,7 @@ t.test('a job runs as a shell command, a program or a script, and reports its ou
   await until('no script is left', () => !fs.readdirSync(os.tmpdir()).some(name => name.startsWith('muster-exec-')))
 })
 
-t.test('a silent job sends heartbeats, and is killed with its children when the session ends', async t => {
+t.test('a silent remote exec job sends heartbeats, and its processes are killed when its session ends', async t => {
   const kv = new Kv({ Command: 'sleep 1000 & echo $!; wait', Wait: 5e8 })
   const { log } = start(t, kv)
   await until('there were heartbeats', () => (kv.keys.get('n1/out/00002') ?? 'none') === '')
@@ -106,7 +106,7 @@ t.test('a silent job sends heartbeats, and is killed with its children when the 
   t.notOk(kv.keys.has('n1/exit'))
 })
 
-t.test('a job survives a short server outage, ignores duplicate events and is killed at shutdown', async t => {
+t.test('a remote exec job survives a short outage, ignores duplicate events and is killed at shutdown', async t => {
   const file = path.join(t.testdir(), 'runs')
   const kv = new Kv({ Command: `echo >> ${file}; echo $$; sleep 1000`, Wait: 2e9 })
   kv.away = 2
@@ -120,7 +120,7 @@ t.test('a job survives a short server outage, ignores duplicate events and is ki
   t.equal(fs.readFileSync(file, 'utf8'), '\n')
 })
 
-t.test('invalid jobs are not run', async t => {
+t.test('invalid remote exec jobs are not run', async t => {
   for (const kv of [new Kv({ Command: 'true' }, ''), new Kv({ Command: '' }), new Kv(null)]) {
     const { log } = start(t, kv)
     await until('it is said', () => log.lines.some(({ message }) => message.includes('job not found')))
@@ -132,7 +132,7 @@ t.test('invalid jobs are not run', async t => {
   t.strictSame(readJob(Buffer.from('{"Command":"a"}')), { work: { type: 'command', line: 'a' }, wait: 2000 })
 })
 
-t.test('job output is split into chunks of at most 16 KiB, at character boundaries', async t => {
+t.test('remote exec output is split into chunks of at most 16 KiB, at character boundaries', async t => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.string({ unit: 'grapheme', maxLength: 50 })),
@@ -156,7 +156,7 @@ t.test('job output is split into chunks of at most 16 KiB, at character boundari
   )
 })
 
-t.test('job output beyond 4 MiB is dropped, with a notice', async t => {
+t.test('remote exec output beyond 4 MiB is dropped, with a notice', async t => {
   const kv = new Kv({ Command: 'head -c 5000000 /dev/zero | tr "\\0" x', Wait: 2e9 })
   start(t, kv)
   await until('it has ended', () => kv.keys.has('n1/exit'))

@@ -42,7 +42,7 @@ const kinds: readonly (readonly [name: string, contents: string, path: string, b
 ]
 
 for (const [name, contents, path, body] of kinds)
-  t.test(`the destination is not replaced when ACLs start to hide an entry of ${name}`, async t => {
+  t.test(`a template's output file is not replaced when ACLs start to hide an entry of ${name}`, async t => {
     const rig = new Rig(t)
     rig.api.set(path, body('ab'))
     rig.declare({ out: { contents } })
@@ -56,7 +56,7 @@ for (const [name, contents, path, body] of kinds)
     t.strictSame([rig.read('out'), status.filtered.map(({ text }) => text)], ['bc', [name]])
   })
 
-t.test('removals from an already filtered query are applied, until it is unfiltered again', async t => {
+t.test('a template renders removals from an ACL-filtered query only if it was already filtered before', async t => {
   const rig = new Rig(t)
   rig.api.set(web, instances('abc'))
   rig.declare({ out })
@@ -74,7 +74,7 @@ t.test('removals from an already filtered query are applied, until it is unfilte
   await rig.holds('out', 'b')
 })
 
-t.test('a filtered result is read again when a blocking query returns without a change', async t => {
+t.test('a template rereads an ACL-filtered result when its blocking query returns without a change', async t => {
   // As on a client agent: new permissions end the wait with the old result, and do not move the index.
   const responses = [
     { index: '1', body: 'ab' },
@@ -95,7 +95,7 @@ t.test('a filtered result is read again when a blocking query returns without a 
   t.equal(responses.length, 0)
 })
 
-t.test('the file stays across a restart and a change of the token, but a missing one is written', async t => {
+t.test('newly ACL-filtered data replaces no rendered file after a restart, but creates a missing one', async t => {
   const baselines = new Map<string, string | undefined>()
   const rig = new Rig(t, { baselines })
   rig.api.set(web, instances('ab'))

@@ -13,7 +13,7 @@ t.jobs = 4
 const contents = '{{key "a"}}'
 const waitFor = (name: string): string => `for i in $(seq 600); do test -e $DIR/${name} && break; sleep 0.05; done`
 
-t.test('all files of a change are written, then the commands run once each in the declared order', async t => {
+t.test('a change renders all affected templates, then runs their commands once each in declared order', async t => {
   const changes: (string | undefined)[] = []
   const rig: Rig = new Rig(t, { onChanged: () => changes.push(rig.read('runs')) })
   const prepare = { contents, command: 'value=$(cat $DIR/slow); sleep 0.1; printf "prepare $value " >> $DIR/runs' }
@@ -28,7 +28,7 @@ t.test('all files of a change are written, then the commands run once each in th
   t.strictSame(changes, ['prepare 1 reload ', 'prepare 1 reload reload prepare 2 '])
 })
 
-t.test('a change while commands run causes another full round of commands', async t => {
+t.test('a change while template commands are running makes all of them run again', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({
@@ -43,7 +43,7 @@ t.test('a change while commands run causes another full round of commands', asyn
   t.equal(rig.read('runs'), 'abab')
 })
 
-t.test('a hanging command does not delay the commands of another change', async t => {
+t.test('a hanging template command does not delay the commands triggered by another change', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({
@@ -55,7 +55,7 @@ t.test('a hanging command does not delay the commands of another change', async 
   await rig.holds('runs', '12')
 })
 
-t.test('a hanging command delays the rest of its round until its timeout', async t => {
+t.test('a hanging template command delays later commands of the same change until its timeout', async t => {
   const rig = new Rig(t)
   rig.declare({
     hangs: { contents: 'a', exec: { command: ['sleep', '100'], timeout: '200ms' } },
@@ -65,7 +65,7 @@ t.test('a hanging command delays the rest of its round until its timeout', async
   t.equal(rig.templates.statusOf(rig.path('hangs'))?.lastCommand?.failure, 'timed out after 200ms')
 })
 
-t.test('a command that has timed out no longer delays the others', async t => {
+t.test('a template command that has timed out no longer delays other template commands', async t => {
   const clock = new FakeClock()
   const started: string[] = []
   const command = async (args: readonly string[]) => {
@@ -92,7 +92,7 @@ t.test('a command that has timed out no longer delays the others', async t => {
   t.strictSame(started, ['hangs', 'other', 'hangs', 'other'])
 })
 
-t.test('background processes and a command without a timeout outlive the templates', async t => {
+t.test("a template command's background processes, and a command with no timeout, survive a restart", async t => {
   const rig = new Rig(t)
   const late = (name: string): string => `${waitFor('go')}; echo output; echo > $DIR/${name}.done`
   rig.declare({
@@ -105,14 +105,14 @@ t.test('background processes and a command without a timeout outlive the templat
   await Promise.all([rig.holds('daemon.done', '\n'), rig.holds('endless.done', '\n')])
 })
 
-t.test("commands and the env function get the agent's address", async t => {
+t.test("template commands and the env template function get the agent's address", async t => {
   const rig = new Rig(t, { connectionEnv: () => ({ CONSUL_HTTP_ADDR: 'a:1' }) })
   const exec = { command: 'echo $CONSUL_HTTP_ADDR $STAGE $OWN > $DIR/env', env: { denylist: 'ST*', custom: ['OWN=x'] } }
   rig.declare({ out: { contents: '{{env "CONSUL_HTTP_ADDR"}}', exec } })
   await Promise.all([rig.holds('out', 'a:1'), rig.holds('env', 'a:1 x\n')])
 })
 
-t.test("a command's environment obeys pristine, allowlist, denylist and custom", async t => {
+t.test("a template command's environment obeys the options pristine, allowlist, denylist and custom", async t => {
   const none = { isPristine: false, allowlist: [], denylist: [], custom: [] }
   for (const [rules, expected] of [
     [{}, { A1: '1', A2: '2', B: '3', AGENT: 'a' }],

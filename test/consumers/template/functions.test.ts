@@ -254,11 +254,11 @@ t.test('template functions give the same results as in consul-template', async t
   for (const [template, output] of outputs) t.equal(await resultOf(template), output, template)
 })
 
-t.test('invalid function calls and exceeded limits are template errors', async t => {
+t.test('invalid template function calls and exceeded limits are template errors', async t => {
   for (const [template, error] of errors) t.match(await resultOf(template), error, template.slice(0, 80))
 })
 
-t.test('an error inside ranges names their elements, for callers who may read them', async t => {
+t.test('a template error inside a range names the current element, and the ACL needed to see it', async t => {
   const { lastError } = await rig.status(String(all.indexOf(inRanges)), ({ state }) => state === 'failed')
   t.match(lastError?.message, {
     text: '; in range element 2 (ID "w2", Node "b") of range element 1 (Name "..")',

@@ -5,7 +5,7 @@ import { ownUnit, sandboxHint } from '../../../src/lib/process/systemd-sandbox.j
 const unit = { name: 'muster.service', user: 'muster', directories: ['/var/lib/muster', '/run/muster'] }
 const failure = (fields: object): Error => Object.assign(new Error('failed'), fields)
 
-t.test('only the main process of a unit counts as running under systemd', async t => {
+t.test('only the main process of a systemd unit counts as running under systemd', async t => {
   const env = { INVOCATION_ID: 'a', USER: 'muster', STATE_DIRECTORY: '/a:/b', RUNTIME_DIRECTORY: '/c' }
   t.match(ownUnit({ ...env, SYSTEMD_EXEC_PID: String(process.pid) }), {
     user: 'muster',
@@ -25,7 +25,7 @@ t.test('a file error that the systemd sandbox may have caused gets a hint about 
   t.notMatch(writeHint(readOnly, { ...unit, user: 'root' }), /muster-template@/)
 })
 
-t.test('a command that lacks privileges gets a hint about muster-template@.service', async t => {
+t.test('a template command that lacks privileges gets a hint about muster-template@.service', async t => {
   t.match(commandHint('Failed to reload haproxy.service: Access denied', unit), /muster-template@\.service/)
   t.equal(commandHint('syntax error', unit), '')
   t.equal(commandHint('Access denied', { ...unit, user: 'root' }), '')

@@ -4,7 +4,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { Rig } from './support.js'
 
-t.test('a reload restores a deleted and an overwritten destination', async t => {
+t.test('a reload renders a template again if its output file was deleted or overwritten', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', 'good')
   rig.declare({ one: { contents: 'good' }, two: { contents: '{{key "a"}}' } })
@@ -15,7 +15,7 @@ t.test('a reload restores a deleted and an overwritten destination', async t => 
   await Promise.all([rig.holds('one', 'good'), rig.holds('two', 'good')])
 })
 
-t.test('a reload that fixes the token does not accept the result of the old one', async t => {
+t.test("after a reload fixes a template's token, data filtered under the old token is never rendered", async t => {
   const [before, after] = [new Rig(t).api, new Rig(t).api]
   let api = before
   let writes = 0
@@ -36,7 +36,7 @@ t.test('a reload that fixes the token does not accept the result of the old one'
   t.strictSame([rig.read('out'), writes, before.blocked.size], ['abc', 2, 0])
 })
 
-t.test('a source that is edited without a rename is deployed once it stops changing', async t => {
+t.test('a template source file that is edited in place is used once it stops changing', async t => {
   const clock = new FakeClock()
   const outputs: string[] = []
   const rig = new Rig(t, { clock, print: (_, output) => outputs.push(output.toString()) })
@@ -51,7 +51,7 @@ t.test('a source that is edited without a rename is deployed once it stops chang
   t.strictSame(outputs, ['old', 'half and whole'])
 })
 
-t.test('a source that is open for writing is not deployed', { skip: process.platform !== 'linux' }, async t => {
+t.test('a template source that is open for writing is not used', { skip: process.platform !== 'linux' }, async t => {
   const rig = new Rig(t)
   fs.writeFileSync(rig.path('in'), 'old')
   rig.declare({ out: { source: rig.path('in') } })

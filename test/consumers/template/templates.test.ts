@@ -12,7 +12,7 @@ const listing = '{{range service "web"}}{{.ID}} {{end}}'
 
 t.jobs = 4
 
-t.test('nothing is written while data is missing, hidden or failing', async t => {
+t.test('a template writes no file while its data is missing, hidden by ACLs or fails to load', async t => {
   const rig = new Rig(t)
   fs.writeFileSync(rig.path('out'), 'old')
   rig.api.set(web, 'No cluster leader', { status: 500 })
@@ -77,7 +77,7 @@ t.test('templates share queries and release unused ones, and an update restarts 
   )
 })
 
-t.test('a failing check command leaves the last good file unchanged', async t => {
+t.test('a template whose validation command fails leaves the previous output file unchanged', async t => {
   const rig = new Rig(t)
   const name = "new/it's $here"
   rig.api.setKey('a', 'good')
@@ -102,7 +102,7 @@ t.test('a failing check command leaves the last good file unchanged', async t =>
   t.equal(fs.statSync(rig.path(name)).mode & 0o777, 0o640)
 })
 
-t.test('the mode of an existing file is preserved, and only regular files are replaced', async t => {
+t.test('a template preserves the mode of its existing output file, and replaces only regular files', async t => {
   const rig = new Rig(t)
   fs.writeFileSync(rig.path('out'), '', { mode: 0o600 })
   fs.mkdirSync(rig.path('folder'))
@@ -124,7 +124,7 @@ t.test('the mode of an existing file is preserved, and only regular files are re
   await rig.holds('no/file', 'a')
 })
 
-t.test('a failed command is retried, also after a restart', async t => {
+t.test('a failed template command is retried, also after a restart', async t => {
   const rig = new Rig(t)
   const out = { contents: 'a', command: 'echo tried | tee -a $DIR/runs; test -e $DIR/works' }
   rig.declare({ out })
@@ -140,7 +140,7 @@ t.test('a failed command is retried, also after a restart', async t => {
   t.strictSame(fs.readdirSync(rig.directory).sort(), ['out', 'runs', 'works'])
 })
 
-t.test('sources and included files are watched, and a broken source falls back to its last version', async t => {
+t.test('template sources and includes are watched, and a broken source falls back to its last version', async t => {
   const clock = new FakeClock()
   const rig = new Rig(t, { clock })
   const write = async (name: string, text: string): Promise<void> => {
@@ -166,7 +166,7 @@ t.test('sources and included files are watched, and a broken source falls back t
   t.equal(rig.templates.statusOf(rig.path('out'))?.state, 'failed')
 })
 
-t.test('the last valid text outlives a restart and a change to the declaration', async t => {
+t.test("a template's last valid source is still used after a restart or a change to its config", async t => {
   const lastGood = noPersistence().templateSources
   const rig = new Rig(t, { lastGood })
   const out = { source: rig.path('in') }
@@ -194,7 +194,7 @@ t.test('the last valid text outlives a restart and a change to the declaration',
   t.strictSame([rig.read('out'), lastGood.all()], ['é3', []], 'but not a change of delimiters')
 })
 
-t.test('wait batches changes up to its maximum', async t => {
+t.test("a template's wait option batches changes, for at most its maximum duration", async t => {
   const clock = new FakeClock()
   const outputs: string[] = []
   const rig = new Rig(t, { clock, print: (_, output) => outputs.push(output.toString()) })
@@ -212,7 +212,7 @@ t.test('wait batches changes up to its maximum', async t => {
   t.strictSame([outputs[2], rig.read('out')], ['7', undefined])
 })
 
-t.test('sandbox_path, function_denylist and error_on_missing_key are enforced', async t => {
+t.test('the template options sandbox_path, function_denylist and error_on_missing_key are enforced', async t => {
   const rig = new Rig(t)
   fs.mkdirSync(rig.path('box'))
   fs.writeFileSync(rig.path('outside'), 'a')

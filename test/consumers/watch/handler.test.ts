@@ -59,7 +59,7 @@ const values = ({ headers }: Seen, name: string): readonly string[] =>
   headers.filter((_, i) => i % 2 === 1 && headers[i - 1]?.toLowerCase() === name)
 
 void t.test(
-  "an HTTP handler sends the data, the index and the watch's headers, which override the defaults",
+  'an HTTP watch handler sends the data, the index and configured headers, which override defaults',
   async t => {
     const { url, seen } = await listener(t, (_request, response) => {
       response.end('thanks')
@@ -87,7 +87,7 @@ void t.test(
   },
 )
 
-void t.test('an HTTP handler follows redirects, and reports an error status or a timeout', async t => {
+void t.test('an HTTP watch handler follows redirects, and reports an error status or a timeout', async t => {
   const { url, seen } = await listener(t, (request, response) => {
     if (request.url === '/silent') return
     if (request.url === '/moved') response.writeHead(307, { location: '/here' })
@@ -111,7 +111,7 @@ void t.test('an HTTP handler follows redirects, and reports an error status or a
   })
 })
 
-void t.test('an HTTP handler sends no credentials or data to another origin after a redirect', async t => {
+void t.test('an HTTP watch handler sends no credentials or data to another origin after a redirect', async t => {
   const other = await listener(t, (_request, response) => {
     response.end('there')
   })
@@ -132,7 +132,7 @@ void t.test('an HTTP handler sends no credentials or data to another origin afte
   )
 })
 
-void t.test('a script handler gets the data as one line and the index, and its failure is reported', async t => {
+void t.test('a watch script gets the index and the data as one line, and its failure is reported', async t => {
   const run = (...args: string[]): Promise<string> =>
     runHandler({ type: 'script', args }, ['ä', null], '42', new AbortController().signal)
   t.equal(await run('sh', '-c', 'cat; echo $CONSUL_INDEX'), '["ä",null]\n42\n')
@@ -147,7 +147,7 @@ void t.test('a script handler gets the data as one line and the index, and its f
   t.ok(output.endsWith('end\n') && output.length < 5000, 'the end of its output is kept')
 })
 
-void t.test('changes during a handler run are coalesced into one run with the latest data', async t => {
+void t.test('changes while a watch handler runs are coalesced into one run with the latest data', async t => {
   const waiting: ServerResponse[] = []
   const { url, seen } = await listener(t, (_request, response) => {
     waiting.push(response)

@@ -32,7 +32,7 @@ t.test('each watch type queries the right API path', async t => {
   t.equal(plan({ type: 'keyprefix', prefix: 'a', args }).query.pick(null, false), null)
 })
 
-t.test('handlers receive the empty fields that the API omits', async t => {
+t.test('watch handlers receive the empty fields that the HTTP API omits', async t => {
   const seen = async (written: Record<string, unknown>, body: string): Promise<string> => {
     const { query } = plan({ ...written, args: ['true'] })
     const source = { get: async () => ({ status: 200, index: '1', body }) }

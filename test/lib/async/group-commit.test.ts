@@ -23,7 +23,7 @@ const turn = (): Promise<void> =>
     setImmediate(resolve)
   })
 
-void t.test('requests of one event loop turn form one batch, and later ones form the next', async t => {
+void t.test('group commit batches the requests of one event loop turn, and batches later ones separately', async t => {
   const { groups, gates, commits } = gated()
   const first = [commits.submit(1), commits.submit(-2), commits.submit(3)].map(one =>
     one.catch((error: unknown) => String(error)),
@@ -55,7 +55,7 @@ void t.test('requests of one event loop turn form one batch, and later ones form
   await closing
 })
 
-void t.test('a batch has at most 4,096 requests, and none is lost', async t => {
+void t.test('a group commit batch has at most 4,096 requests, and no request is lost', async t => {
   const sizes: number[] = []
   const commits = new GroupCommit<number, number>(requests => {
     sizes.push(requests.length)
@@ -67,7 +67,7 @@ void t.test('a batch has at most 4,096 requests, and none is lost', async t => {
   await commits.close()
 })
 
-void t.test('a failed batch rejects only its own requests', async t => {
+void t.test('a failed group commit batch rejects only its own requests', async t => {
   let runs = 0
   const commits = new GroupCommit<number, number>(
     requests => (++runs === 1 ? Promise.reject(new Error('disk')) : Promise.resolve(requests)),
@@ -112,7 +112,7 @@ async function settled(): Promise<void> {
   for (let turns = 0; turns < 4; turns++) await turn()
 }
 
-void t.test('a burst from many clients is split into two batches, and a small burst is not', async t => {
+void t.test('group commit splits a burst from many clients into two batches, but not a small burst', async t => {
   for (const { before, come, travel } of [
     { before: [60, 4], come: 64, travel: [32, 32] },
     { before: [100, 100], come: 200, travel: [100, 100] },
@@ -132,7 +132,7 @@ void t.test('a burst from many clients is split into two batches, and a small bu
   }
 })
 
-void t.test('a small batch waits for the clients that were just served, and starts if they do not return', async t => {
+void t.test('group commit delays a small batch for the clients just served, but not if they do not return', async t => {
   for (const { comeBack, travels } of [
     { comeBack: 60, travels: 32 },
     { comeBack: 0, travels: 4 },

@@ -21,7 +21,7 @@ function start() {
   return { clock, result, settle, started: () => [...attempts.keys()].join('') }
 }
 
-void t.test('a hedged attempt without a result starts the next one immediately', async t => {
+void t.test('when a hedged attempt ends without a result, the next attempt starts immediately', async t => {
   const { clock, result, settle, started } = start()
   await settle('a')
   await settle('b', 'B')
@@ -30,7 +30,7 @@ void t.test('a hedged attempt without a result starts the next one immediately',
   t.equal(started(), 'ab')
 })
 
-void t.test('a slow hedged attempt starts the next one after the delay, and can still win', async t => {
+void t.test('when a hedged attempt is slow, the next starts after the delay, and the first can still win', async t => {
   const { clock, result, settle, started } = start()
   await clock.advance(99)
   t.equal(started(), 'a')
@@ -42,7 +42,7 @@ void t.test('a slow hedged attempt starts the next one after the delay, and can 
   t.equal(await result, 'A')
 })
 
-void t.test('an earlier hedged attempt that finishes does not shorten the delay of the latest', async t => {
+void t.test('when an earlier hedged attempt ends, the latest attempt still gets its full delay', async t => {
   const { clock, result, settle, started } = start()
   await clock.advance(100)
   await settle('a')

@@ -4,7 +4,7 @@ import { MachineRunner } from '../../../src/lib/async/machine-runner.js'
 /** The state is the list of handled events, and each event is its own action. */
 const next = (state: string, event: string) => ({ state: state + event, actions: [event] })
 
-void t.test('an event that an action dispatches is handled after the current transition', async t => {
+void t.test('a state machine handles an event dispatched by an action after the current transition', async t => {
   const calls: string[] = []
   const runner: MachineRunner<string, string, string> = new MachineRunner<string, string, string>('', {
     next,
@@ -28,7 +28,7 @@ void t.test('an event that an action dispatches is handled after the current tra
   ])
 })
 
-void t.test('a transition whose preparation throws is dropped, and later events are still handled', async t => {
+void t.test('a state machine drops a transition whose prepare hook throws, and handles later events', async t => {
   const performed: string[] = []
   const runner = new MachineRunner('', {
     next,

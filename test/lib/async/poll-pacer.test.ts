@@ -21,7 +21,7 @@ void t.test('blocking queries back off if they return immediately without a chan
   t.strictSame(await starts(['', '', '']), [0, 40, 200])
 })
 
-void t.test('a changed index resets the backoff of blocking queries', async t => {
+void t.test('a blocking query that actually waited is repeated without delay', async t => {
   t.strictSame(await starts(['7', '7', '7', '8', '9', '9']), [0, 40, 200, 210, 220, 260])
 })
 

@@ -9,12 +9,12 @@ const failOnAbort = async (signal: AbortSignal): Promise<never> => {
 }
 const timeoutError = (cause: unknown): Error => new Error('timed out', { cause })
 
-void t.test('the work is aborted after the timeout, and its error is replaced if the caller wants that', async t => {
+void t.test('withTimeout aborts the operation at the timeout, and rejects with a custom error if given', async t => {
   await t.rejects(withTimeout(undefined, 1, failOnAbort), { message: 'aborted' })
   await t.rejects(withTimeout(new AbortController().signal, 1, failOnAbort, timeoutError), { message: 'timed out' })
 })
 
-void t.test('an abort of the parent or an early failure is not reported as a timeout', async t => {
+void t.test("withTimeout does not report a parent signal's abort or an early failure as a timeout", async t => {
   const parent = new AbortController()
   const running = withTimeout(parent.signal, 60_000, failOnAbort, timeoutError)
   parent.abort()
@@ -24,7 +24,7 @@ void t.test('an abort of the parent or an early failure is not reported as a tim
   await t.rejects(withTimeout(undefined, 60_000, fail, timeoutError), { message: 'failed' })
 })
 
-void t.test('finished work leaves no timer and no listener behind', async t => {
+void t.test('withTimeout leaves no timer and no abort listener behind once the operation finishes', async t => {
   const { signal: parent } = new AbortController()
   const signal = await withTimeout(parent, 1, limited => Promise.resolve(limited))
   await withTimeout(undefined, 5, untilAborted)

@@ -98,7 +98,7 @@ t.test('removing a missing file is not an error', t => {
   t.end()
 })
 
-t.test('flushing a directory ignores a file system without fsync, but fails if it is missing', async t => {
+t.test('fsync of a directory ignores a file system without support, but fails if the directory is missing', async t => {
   flushFolderSync('/proc')
   await flushFolder('/proc')
   t.throws(

@@ -56,7 +56,7 @@ async function congested(t: Test) {
   return { host, port, accept }
 }
 
-t.test('a slow address still connects after the next one has been tried', async t => {
+t.test("a connection to a slow address can still succeed after the host's next address was tried", async t => {
   const { host, port, accept } = await congested(t)
   const outcome = dialed(t, { host: 'two.test', port, lookup: resolvingTo(host, await loopbackAddress()) })
   // The first SYN is lost by then, and the second follows after a second.
@@ -64,7 +64,7 @@ t.test('a slow address still connects after the next one has been tried', async 
   t.match(await outcome, { remoteAddress: host })
 })
 
-t.test('unresponsive and closed addresses of a name do not block one that works', async t => {
+t.test("a host name's unresponsive and closed addresses do not block its working address", async t => {
   const { host, port } = await congested(t)
   const [closed, working] = [await loopbackAddress(), await loopbackAddress()]
   const server = createServer().listen(port, working)
@@ -153,7 +153,7 @@ t.test('every kind of check accepts an IP address as tls_server_name', async t =
   t.strictSame([...names], [false])
 })
 
-t.test("a port that is the scheme's default is not replaced", async t => {
+t.test("an explicit port 80 or 443 in an address is used, although it is the URL scheme's default", async t => {
   t.match(dialTargetOf('https://etcd.test:443', undefined), { host: 'etcd.test', port: 443 })
   t.match(dialTargetOf('http://[fd00::1]:80', undefined), { host: 'fd00::1', port: 80 })
   t.strictSame(addressOf({ hostname: 'a', port: '', protocol: 'http:' }), { host: 'a', port: 80 })
@@ -165,7 +165,7 @@ t.test("a port that is the scheme's default is not replaced", async t => {
   t.equal(await isListenable(`${host}:80`), false)
 })
 
-t.test('no module but dial connects to a host that may be a name', async t => {
+t.test('only the dial modules open connections to host names', async t => {
   const connects =
     /\b(?:net|tls|https?)\.(?:connect|get|request)\(|import \{[^}]*\b(?:connect|request)\b[^}]*\} from 'node:(?:net|tls|https?)'|new Agent\((?!\{\s+connect|\{\n)/
   const found = fs

@@ -34,7 +34,7 @@ async function startNameServer(t: Test, known: Readonly<Record<string, string>>)
   return server.address().port
 }
 
-t.test('names resolve through hosts and resolv.conf, and an unresponsive lookup blocks no other', async t => {
+t.test('names resolve through /etc/hosts and resolv.conf, and a hanging lookup blocks no other', async t => {
   const port = await startNameServer(t, { 'web.example': '192.0.2.1', 'db.corp.example': '192.0.2.2' })
   const directory = temporaryDirectory(t)
   const files = { hosts: path.join(directory, 'hosts'), nameServers: path.join(directory, 'resolv.conf') }

@@ -64,7 +64,7 @@ t.test('a usage error names the flag and has a hint with what is accepted', asyn
   }
 })
 
-t.test('a misspelled word gets the closest candidate, if one is close enough', async t => {
+t.test('a misspelled word gets the most similar known word as a suggestion, if any is close enough', async t => {
   const known = ['http', 'tcp', 'interval', 'tags']
   for (const [word, expected] of [
     ['htpp', 'http'],

@@ -12,13 +12,13 @@ async function shell(script: string, more: Partial<ProcessLimits> = {}) {
 
 const success = { type: 'exit', code: 0 }
 
-t.test('a command can open its standard streams by name', async t => {
+t.test('a child process can open its standard streams by path, such as /dev/stdout', async t => {
   t.strictSame(await shell('echo a; echo b > /dev/stderr; echo c > /dev/stdout; echo d'), [success, 'a\nb\nc\nd\n'])
   t.strictSame(await shell('wc -c /dev/stdin', { input: 'x'.repeat(200_000) }), [success, '200000 /dev/stdin\n'])
   t.strictSame(await shell('true', { input: 'x'.repeat(200_000) }), [success, ''], 'unread input is dropped')
 })
 
-t.test("a command never gets another command's output", async t => {
+t.test('the captured output of a child process never includes that of another child process', async t => {
   const env = { PATH: process.env.PATH, DIR: temporaryDirectory(t) }
   const waitFor = (name: string): string => `until test -e $DIR/${name}; do sleep 0.02; done`
   const daemon = `(${waitFor('go')}; echo late; touch $DIR/done) &`
@@ -26,7 +26,7 @@ t.test("a command never gets another command's output", async t => {
   t.strictSame(await shell(`touch $DIR/go; ${waitFor('done')}; echo own`, { env }), [success, 'own\n'])
 })
 
-t.test('running commands leaks no file descriptors', { skip: process.platform !== 'linux' }, async t => {
+t.test('running child processes leaks no file descriptors', { skip: process.platform !== 'linux' }, async t => {
   const round = async (): Promise<number> => {
     await shell('cat', { input: 'a' })
     await shell('sleep 100', { timeout: 10 })

@@ -10,7 +10,7 @@ const made = () => {
   return { log, clock, repeats, shown: () => log.lines.map(({ level, message, fields }) => [level, message, fields]) }
 }
 
-void t.test('a repeated reason is logged once, and then once a minute with its count', async t => {
+void t.test('a repeated failure reason is logged once, and then once a minute with its count', async t => {
   const { clock, repeats, shown } = made()
   for (let attempt = 1; attempt <= 185; attempt++) {
     repeats.log('warn', 'join failed', 'refused', { attempt })
@@ -24,7 +24,7 @@ void t.test('a repeated reason is logged once, and then once a minute with its c
   ])
 })
 
-void t.test('a new reason is logged immediately, and alternating ones are not repeated', t => {
+void t.test('a new failure reason is logged immediately, and alternating reasons are not logged again', t => {
   const { repeats, shown } = made()
   for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.log('error', 'failed', reason, { reason })
   t.strictSame(
@@ -37,7 +37,7 @@ void t.test('a new reason is logged immediately, and alternating ones are not re
   t.end()
 })
 
-void t.test('the deduplicating log evicts its oldest reasons, so its memory is bounded', t => {
+void t.test('the deduplicating log evicts its oldest messages, so its memory is bounded', t => {
   const { repeats, log } = made()
   for (let i = 0; i < 100; i++) repeats.log('warn', 'failed', String(i))
   t.equal(log.lines.length, 100)

@@ -105,7 +105,7 @@ void t.test('an unwritable log path fails at startup, and a later write failure 
   t.end()
 })
 
-void t.test('the log file gets the same lines as the stream, without colors', async t => {
+void t.test('the log file gets the same lines as the console stream, without colors', async t => {
   const folder = t.testdir({})
   const written: string[] = []
   const stream = new Writable({

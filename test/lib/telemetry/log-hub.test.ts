@@ -138,7 +138,7 @@ void t.test('log listeners receive lines asynchronously', t => {
     t.equal(received.length, 1)
     await hub.close()
   })
-  void t.test('a log listener loses lines beyond its backlog, and is notified how many', async t => {
+  void t.test('a log listener loses lines beyond its backlog limit, and is notified how many it lost', async t => {
     const { hub } = setup({ level: 'error' })
     const received: LogLine[] = []
     hub.subscribe('info', line => {

@@ -45,7 +45,7 @@ void t.test('counters, gauges and histograms are rendered in the Prometheus text
   metrics.close()
 })
 
-void t.test('JSON metrics show the last complete interval, or the current one before that', async t => {
+void t.test('JSON metrics show the last complete interval, or the current interval if none is complete', async t => {
   const { clock, metrics } = setup({ hostname: 'n1' })
   const counter = metrics.counter('dns.queries', 'q')
   metrics.counter('never', 'q')

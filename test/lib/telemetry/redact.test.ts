@@ -28,7 +28,7 @@ void t.test('secrets in URLs and headers are masked in log messages, and long me
   t.end()
 })
 
-void t.test('the path of every route that takes a secret is masked', async t => {
+void t.test('a secret in the URL path is masked in logs, for every route that accepts one', async t => {
   const routes = allRoutes({ settings: () => settingsWith() } as RouteDeps).filter(({ secretRest }) => secretRest)
   t.ok(routes.length >= 5)
   for (const { path } of routes) t.equal(scrub(path.replace('*', 's3cret')), path.replace('*', '<hidden>'))

@@ -26,7 +26,7 @@ const vectors = [
 
 const sha256 = (pem: string): string => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex')
 
-t.test('an encryption key and its join key derive the CAs of the documented test vectors', t => {
+t.test('an encryption key and its join key (for client agents) yield the documented test CAs', t => {
   for (const { key, id, servers, members, join } of vectors) {
     const full = readEncryptionKey(key)
     t.match(full, { id, joinKey: join, text: key })
@@ -42,7 +42,7 @@ t.test('an encryption key and its join key derive the CAs of the documented test
   t.end()
 })
 
-t.test('an invalid encryption key is rejected, and so is a join key with one wrong character', t => {
+t.test("an invalid encryption key is rejected, and so is a client's join key with one wrong character", t => {
   t.throws(() => readEncryptionKey('no base64 at all'), { message: 'illegal base64 data at input byte 2' })
   t.throws(() => readEncryptionKey('AAAA'), { message: 'key size must be 16, 24 or 32 bytes' })
   const { join } = vectors[0]

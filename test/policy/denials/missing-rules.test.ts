@@ -18,7 +18,7 @@ const examples: readonly {
   readonly rules: readonly string[]
 }[] = [
   {
-    name: 'suggested rules for the same name are merged',
+    name: 'suggested ACL rules for the same resource name are merged',
     missing: [
       permission('service', 'read', 'web'),
       permission('service', 'write', 'web'),
@@ -43,7 +43,7 @@ const examples: readonly {
     rules: ['key "a" { policy = "write" }'],
   },
   {
-    name: 'a weaker existing rule under a requested prefix is raised too',
+    name: 'suggested ACL rules for a prefix also upgrade weaker existing rules under that prefix',
     has: 'key "app/x" { policy = "read" }',
     missing: [permission('key', 'write', 'app/', true)],
     rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
@@ -88,7 +88,7 @@ const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: M
     ? authorizer.allowsAll(resource, access, of)
     : authorizer.allows(resource, access, of)
 
-t.test('the suggested rules grant every permission that no rule denies, and none is redundant', async () => {
+t.test('suggested ACL rules grant every missing permission that no rule denies, and none is redundant', async () => {
   const defaults = fc.constantFrom('allow', 'deny')
   fc.assert(
     fc.property(

@@ -83,7 +83,7 @@ t.test('invalid identities and templated policies are rejected with the reason',
   assert.equal(nodeIdentityError({ node: 'a_b-1', datacenter: 'dc1' }, 'token'), undefined)
 })
 
-t.test('identities are deduplicated and retain their order', async () => {
+t.test('service and node identities are deduplicated and retain their order', async () => {
   const web = (...datacenters: readonly string[]) => ({ service: 'web', datacenters })
   assert.deepEqual(mergeServiceIdentities([web('dc2'), { service: 'api', datacenters: [] }, web('dc1')]), [
     { service: 'web', datacenters: ['dc2', 'dc1'] },
@@ -109,7 +109,7 @@ t.test('every policy template renders valid rules', async () => {
   assert.ok(!gateway.allows('service', 'write', 'api') && !gateway.allows('operator', 'read'))
 })
 
-t.test('tokens with the same policy sources share an authorizer', async () => {
+t.test('tokens with the same set of policies share one cached authorizer', async () => {
   const cache = new AuthorizerCache('deny')
   const [a, b] = [source('a', 'acl = "read"'), source('b', 'operator = "read"')]
   assert.equal(cache.get([a, b]), cache.get([b, a, b]))
@@ -118,7 +118,7 @@ t.test('tokens with the same policy sources share an authorizer', async () => {
   assert.ok(changed.allows('acl', 'write'))
 })
 
-t.test('a policy source is compiled once, however many authorizers use it', async () => {
+t.test('an ACL policy is compiled once, however many authorizers use it', async () => {
   const cache = new AuthorizerCache('deny')
   let reads = 0
   const counted = (id: string) => ({

@@ -114,7 +114,7 @@ t.test('the address and port of a container service depend on its published port
   t.strictSame(dual?.taggedAddresses?.lan_ipv6, { address: 'fd00::2', port: 80 })
 })
 
-t.test('a container that shares the network of another one is registered with its own port', async t => {
+t.test("a container that shares another container's network is registered with its own port", async t => {
   const owner = { ports: { '80/tcp': [8080], '9100/tcp': [19100] } }
   const beside = (labels: Record<string, string>, ...own: number[]): ScriptedContainerSpec =>
     web(labels, { mode: 'container:owner', ports: Object.fromEntries(own.map(port => [`${port}/tcp`, []])) })
@@ -176,7 +176,7 @@ t.test('flat labels, a JSON5 label, or both together declare the same service', 
   t.strictSame(declare({ ports, labels: composed }).endpoints, ['cart :8080'])
 })
 
-t.test('a container is registered only if its labels, its variables or register_all opt it in', async t => {
+t.test('a container is registered only if its labels, environment variables or register_all opt it in', async t => {
   const cases: readonly (readonly [ScriptedContainerSpec, readonly string[], Options?])[] = [
     [{ ports }, []],
     [{ ports, env: { SERVICE_TOKEN: 'secret' }, labels: { 'muster.network': 'bridge' } }, []],
@@ -271,7 +271,7 @@ t.test('the muster.tags label accepts a JSON list', async t => {
   t.strictSame(tags('[a],b'), ['[a]', 'b'])
 })
 
-t.test('a check target without a host resolves to the container', async t => {
+t.test('a check address without a host in a container label points to that container', async t => {
   const env = (more: Record<string, string>): ScriptedContainerSpec => ({ ports, env: more })
   const cases: readonly (readonly [ScriptedContainerSpec, object])[] = [
     [web({ 'muster.check.http': '/up' }), { url: 'http://127.0.0.1:8080/up', interval: 10_000 }],

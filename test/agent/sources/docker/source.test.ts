@@ -88,7 +88,7 @@ async function act(engine: ScriptedEngine, stopping: Set<string>, [step, id, por
 }
 
 for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
-  t.test(`${dialect}: after any events, lost events and restarts, the catalog equals the engine's list`, async t => {
+  t.test(`${dialect}: the catalog matches Docker's containers after any events, lost or not, and restarts`, async t => {
     const engine = await startEngine(t, dialect)
     const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }), { dev: true })
     const stopping = new Set<string>()
@@ -145,7 +145,7 @@ t.test('a crashed container turns critical immediately, even if inspecting it ha
   await becomes(t, node, ['web:a 1 critical', 'web:c 2'])
 })
 
-t.test('listing containers periodically repairs lost events and failed inspections, and skips the rest', async t => {
+t.test('periodic listing of containers inspects only those with lost events or failed inspections', async t => {
   const engine = await startEngine(t)
   for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -184,7 +184,7 @@ t.test('listing containers periodically repairs lost events and failed inspectio
   })
 })
 
-t.test('a stop signal from before a restart does not count, even if the start event was lost', async t => {
+t.test("a container's stop signal is forgotten once it restarts, even if the start event was lost", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -223,7 +223,7 @@ t.test('a stopping container stays marked as stopping while the Docker engine is
   t.ok(isStopping(next), 'nor when a reload changes the host')
 })
 
-t.test('a health status that an engine restart reset to starting is recomputed from the probe log', async t => {
+t.test('a container health that a Docker restart reset to "starting" is recomputed from the probe log', async t => {
   const read = (spec: ScriptedContainerSpec) => readContainer('a', inspectResponse('a', { startedAt: 1000, ...spec }))
   const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
   const cases: readonly (readonly [string, ScriptedContainerSpec['probes'], string, ScriptedContainerSpec?])[] = [
@@ -243,7 +243,7 @@ t.test('a health status that an engine restart reset to starting is recomputed f
   }
 })
 
-t.test('a restart of the engine with live-restore leaves a healthy container passing', async t => {
+t.test('a Docker restart with live-restore leaves a healthy container passing', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, {}, { health: 'healthy' }))
   const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
@@ -254,7 +254,7 @@ t.test('a restart of the engine with live-restore leaves a healthy container pas
 })
 
 for (const dialect of ['1.52', 'podman'] as const)
-  t.test(`${dialect}: a network event makes the agent inspect its container`, async t => {
+  t.test(`Docker (${dialect}): a network event makes the agent inspect the affected container`, async t => {
     const engine = await startEngine(t, dialect)
     engine.start('a', web(1))
     const containers = new Map<string, Container>()
@@ -266,7 +266,7 @@ for (const dialect of ['1.52', 'podman'] as const)
     await t.resolves(until('it has the address', () => containers.get('a')?.attachments[0]?.ipv4 === '10.1.0.2'))
   })
 
-t.test('container services stay registered while the engine is unreachable, but are never persisted', async t => {
+t.test('container services stay registered while Docker is unreachable, but are never persisted', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }))
   engine.start('b', web(2))
@@ -323,7 +323,7 @@ t.test('the maintenance mode of a container service lasts as long as the contain
   await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 4'], 'another container does not inherit it')
 })
 
-t.test('a container cannot use an ID of a file, an API client, the cluster or an older container', async t => {
+t.test('a container cannot take an ID that a config file, the API, the cluster or an older container uses', async t => {
   const engine = await startEngine(t)
   const files = { 'db.json': { service: { name: 'db', port: 1 }, check: { id: 'disk', name: 'disk', ttl: '1h' } } }
   const where = agentDirs(t, { ...files, 'agent.json': config(engine) })
@@ -378,7 +378,7 @@ t.test('a stopping container does not reclaim a service ID from an API client', 
   await becomes(t, node, ['web:a 2', 'web:b 3 critical'])
 })
 
-t.test('a reload enables, reconfigures and disables the Docker source', async t => {
+t.test('a reload enables, reconfigures and disables the registration of Docker containers', async t => {
   const [engine, other] = [await startEngine(t), await startEngine(t, 'podman')]
   engine.start('a', web(1))
   engine.start('plain', { image: 'cache:7', ports: { '6379/tcp': [2] } })

@@ -6,7 +6,7 @@ import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
 
 for (const initial of [0, 300])
-  t.test(`every new file is reported while a directory grows from ${initial} entries`, async t => {
+  t.test(`the directory watcher reports every new file while a directory grows from ${initial} entries`, async t => {
     const directory = temporaryDirectory(t)
     const add = (name: string): void => {
       fs.writeFileSync(path.join(directory, name), '')

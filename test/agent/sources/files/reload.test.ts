@@ -62,7 +62,7 @@ t.test('a config diagnostic retains the time of its first occurrence across relo
     t.equal(since, origin?.file.endsWith('web.json') === true ? first : later.at)
 })
 
-t.test('a reload applies only the added, changed and removed entries', async t => {
+t.test('a reload applies only the added, changed and removed services and checks', async t => {
   const at = agentDirs(t, {
     'web.json': web,
     'old.json': { service: { name: 'old' }, check: { id: 'old-check', name: 'old', ttl: '1h' } },
@@ -97,7 +97,7 @@ t.test('a reload applies only the added, changed and removed entries', async t =
   t.strictSame(agent.lastReload, report)
 })
 
-t.test("a declared service with the ID consul replaces the server's until it is removed", async t => {
+t.test("a configured service with the ID consul replaces the server's built-in service until removed", async t => {
   const at = agentDirs(t, { 'consul.json': { service: { name: 'consul', port: 7, check: { id: 'c', ttl: '1h' } } } })
   const { agent, catalog, log } = await startNode(t, at)
   const port = (): number | undefined => catalog.services.get('n1', 'consul')?.port
@@ -155,7 +155,7 @@ t.test('a broken config file falls back to its last good content and is reported
   t.equal(second.metrics.values.get('reload.older_config'), 0)
 })
 
-t.test('a reload restores declared entries that an API client removed or replaced', async t => {
+t.test('a reload restores configured services and checks that an API client removed or replaced', async t => {
   const at = agentDirs(t, { 'web.json': web, 'disk.json': { check: { id: 'disk', name: 'disk', ttl: '1h' } } })
   const { agent, catalog, log } = await startNode(t, at)
   t.equal(await agent.deregisterService('web'), true)
@@ -207,7 +207,7 @@ t.test('a reload applies reloadable settings, and reports the others as needing 
   t.match(agent.settings, { nodeMeta: { rack: 'r2' } })
 })
 
-t.test('a reload plan changes nothing, not even the last good content of a file', async t => {
+t.test('planning a reload (a dry run) changes nothing, not even the saved last good content of a file', async t => {
   const at = agentDirs(t, { 'web.json': web })
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
@@ -226,7 +226,7 @@ t.test('a reload plan changes nothing, not even the last good content of a file'
   ])
 })
 
-t.test('reload requests that arrive during a reload share the next one', async t => {
+t.test('reload requests that arrive during a reload are all served by a single further reload', async t => {
   const at = agentDirs(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('more.json', { service: { name: 'more' } })

@@ -180,7 +180,7 @@ t.test('the config watcher reports files that are created, edited, renamed or re
   }
 })
 
-t.test('a rename is reported as one batch, and a deleted and rewritten file as a change', async t => {
+t.test('the config watcher reports a rename as one batch, and a deleted and rewritten file as changed', async t => {
   const { directory, seen, batches } = await watching(t, conf, oneFile)
   const at = (name: string): string => path.join(directory, 'conf', name)
   await seen(

@@ -13,7 +13,7 @@ type Expect = NonNullable<WrittenCheck['expect']>
 
 const limits = { checkOutputMaxSize: 4096 }
 
-t.test('a mismatch describes the first failed expectation and the actual value', async t => {
+t.test('a failed HTTP check expectation reports the first mismatch and the actual value', async t => {
   const document = { 'status': 'UP', 'db': [{ lag: 0, error: null }], 'a/b': { '~': true } }
   const response = {
     code: 200,
@@ -58,7 +58,7 @@ t.test('a mismatch describes the first failed expectation and the actual value',
   )
 })
 
-t.test('an HTTP check applies its expectations to the response of a real server', async t => {
+t.test('an HTTP check applies its "expect" conditions to the response of a real server', async t => {
   const server = createServer(({ url = '' }, response) => {
     if (url === '/endless') response.write(`ready${'.'.repeat(300_000)}`)
     else if (url === '/stalled') response.write('ready')
@@ -93,7 +93,7 @@ t.test('an HTTP check applies its expectations to the response of a real server'
   }
 })
 
-t.test('expectations apply to the whole response, decompressed', async t => {
+t.test('the "expect" conditions of an HTTP check apply to the whole decompressed response', async t => {
   const up = '{"status":"UP"}'
   const long = `ready${'.'.repeat(5_000_000)}!`
   const bodies: Record<string, readonly [body: Buffer | string, coding?: string]> = {
@@ -144,7 +144,7 @@ t.test('expectations apply to the whole response, decompressed', async t => {
   }
 })
 
-t.test('invalid expectations are errors in a file and in an API request', async t => {
+t.test('invalid "expect" conditions of an HTTP check are errors in a file and in an API request', async t => {
   const cases: [Partial<WrittenCheck>, string, string][] = [
     [{ expect: { status: [] } }, 'expect.status', 'no response can pass'],
     [{ expect: { status: [200, '20x'] } }, 'expect.status.1', '"20x" is not a status code or class'],
@@ -168,7 +168,7 @@ t.test('invalid expectations are errors in a file and in an API request', async 
   }
 })
 
-t.test('the API accepts and returns the keys of Expect in CamelCase', async t => {
+t.test("the API accepts and returns the keys of an HTTP check's Expect field in CamelCase", async t => {
   const Expect = { Status: [401], Body: 'a', Headers: { A: 'b' }, JSON: { '/a': null }, MaxLatency: '1s' }
   const { kind, written } = checkFromApi({ Name: 'c', HTTP: 'http://localhost/', Interval: '1s', Expect }, limits)
   t.hasStrict(kind, {

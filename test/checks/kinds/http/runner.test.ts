@@ -95,7 +95,7 @@ void t.test('an HTTP check sends the configured method, headers, body and URL cr
   })
 })
 
-void t.test('a password in the URL does not show in the output', async t => {
+void t.test("a password in the URL of an HTTP check does not show in the check's output", async t => {
   const result = await check('http://me:se@cr@et@127.0.0.1:1/')
   t.equal(result.output, 'HTTP GET http://me:xxxxx@127.0.0.1:1/: dial tcp 127.0.0.1:1: connect: connection refused')
   const { output } = await check('http://me:se@127.0.0.1:1/et@host/')
@@ -324,7 +324,7 @@ void t.test('an HTTPS check verifies the certificate and takes SNI from the URL 
   )
 })
 
-void t.test("a container's check reads a limited part of the response", async t => {
+void t.test('an HTTP check defined by container labels reads only a limited part of the response', async t => {
   const port = await serve(t, (request, response) => {
     if (request.url === '/headers') response.setHeader('x', 'a'.repeat(66_000)).end()
     else response.write('a'.repeat(300_000))

@@ -145,7 +145,7 @@ t.test('a __proto__ key is rejected and pollutes no prototype', async t => {
   }
 })
 
-t.test('a document locates keys and values by line and column, in JSON and HCL', async t => {
+t.test('a parsed config file locates keys and values by line and column, in JSON and HCL', async t => {
   const texts: readonly [ConfigFormat, string][] = [
     [
       'json',
@@ -197,7 +197,7 @@ t.test('a file is decoded as UTF-8, and the first invalid byte is reported with 
   t.strictSame(decodeFile('f', Uint8Array.of(0xff, 0xfe, 0x7b, 0x00)), { ok: true, text: '{' })
 })
 
-t.test('the example declarations of the conformance cases parse', async t => {
+t.test('the example service and check definitions of the Consul conformance tests parse', async t => {
   const folder = 'test/conformance/cases'
   if (!fs.existsSync(folder)) return
   for (const name of fs.readdirSync(folder).filter(name => name.endsWith('.json'))) {
