@@ -20,7 +20,10 @@ const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'lef
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
 
-/** Connects the formation state machine to etcd, the server-to-server RPCs and the rest of the agent. */
+/**
+ * Implements cluster formation: how a server bootstraps, joins and leaves its datacenter's etcd cluster. Connects the
+ * state machine that decides this (./state-machine) to etcd, the server-to-server RPCs and the rest of the agent.
+ */
 export class EtcdFormation implements OpenedFormation {
   readonly store: Promise<Store>
   readonly started: Promise<void>
@@ -153,6 +156,7 @@ export class EtcdFormation implements OpenedFormation {
   }
 }
 
+/** The state machine's side effects: steps are synchronous and jobs asynchronous. They share etcd's stop promise. */
 function formationEffects(deps: EffectDeps): Effects {
   const stop = { promise: Promise.resolve() }
   return { steps: stepEffects(deps, stop), jobs: jobEffects(deps, stop) }

@@ -3,7 +3,10 @@ import path from 'node:path'
 import { moveAsideSync, removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 
-/** File access for cluster formation. Names are relative to the data directory and use `/` as the separator. */
+/**
+ * Access to the files that a server uses to bootstrap, join or recover a cluster, such as `servers.json`. Names are
+ * relative to the data directory and use `/` as the separator.
+ */
 export interface FormationFiles {
   /** Returns a file's path, for messages. */
   path(name: string): string

@@ -1,3 +1,6 @@
+// Builds and connects the components of cluster formation: how a server bootstraps, joins and leaves its datacenter's
+// etcd cluster.
+
 import { randomUUID } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
 import { Autopilot } from './autopilot/index.js'
@@ -14,7 +17,7 @@ import { RaftOperator } from './raft/raft-operator.js'
 import { ClusterSearch } from './discovery/cluster-search.js'
 import { PeerSecurityUpdater } from './encryption/peer-security-updater.js'
 
-/** Runs the leader tasks for Raft, one round at a time. */
+/** Runs autopilot, the promotion of learners and the rollout of etcd peer TLS changes, one round at a time. */
 class RaftLeaderTasks {
   readonly #autopilot: Autopilot
   readonly #learners: Learners
@@ -40,7 +43,7 @@ class RaftLeaderTasks {
   }
 }
 
-/** The components of cluster formation, apart from its state. */
+/** The components that the formation state machine acts on. */
 export interface FormationDeps {
   readonly group: ServerGroup
   readonly context: MemberContext

@@ -1,3 +1,6 @@
+// The "formation record", `servers.json`: what a server must remember about bootstrapping, joining and leaving its etcd
+// cluster. Some fields are stored under the names that earlier releases gave them.
+
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
@@ -12,7 +15,7 @@ export interface FormationData {
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
-  /** The server's vote in the bootstrap election. */
+  /** The server's vote in the election of the one server that bootstraps the cluster. */
   readonly bootstrap: BootstrapRecord
   /** The server has requested to join a cluster and is not a voter yet. */
   readonly joining?: true

@@ -11,8 +11,9 @@ import type { FormationRecord } from './formation-record.js'
 import type { PreviousCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 
-/** Dependencies shared by bootstrapping, joining and recovery. */
+/** What a server needs to bootstrap, join or recover an etcd cluster ("cluster formation"). */
 export interface MemberContext {
+  /** This server. */
   readonly self: ServerInfo
   readonly files: FormationFiles
   /** The local etcd process. */
@@ -21,17 +22,19 @@ export interface MemberContext {
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
   readonly knownServers: KnownLanServers
+  /** The state persisted in `servers.json`: cluster ID, bootstrap vote and known servers. */
   readonly record: FormationRecord
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
+  /** Aborted when the server leaves or stops. */
   readonly signal: AbortSignal
   /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
   readonly token: () => string
   /** Returns a unique ID for a bootstrap candidacy or a join attempt. */
   readonly newToken: () => string
   readonly openStore: () => Promise<Store>
-  /** The catalog from this server's time as a single server, if any. */
+  /** The catalog from this server's time as a single server without etcd, if any. */
   readonly previous: PreviousCatalog | undefined
   readonly onBootstrapFailed: ((error: unknown) => void) | undefined
 }

@@ -1,3 +1,7 @@
+// Handlers for the RPCs that the servers of a datacenter send each other to elect the server that bootstraps the etcd
+// cluster, to join it, and to operate Raft. The `token` of a vote is a random ID of one candidacy, and that of a join
+// request is a random ID of one attempt. Neither is an ACL token.
+
 import { checkPermission } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
@@ -21,7 +25,7 @@ export interface MemberRpcDeps {
   readonly context: MemberContext
   readonly admission: Admission
   readonly operator: RaftOperator
-  /** The cluster in which this server is a voter. */
+  /** The ID of the cluster in which this server is a voter, if any. */
   readonly cluster: () => string | undefined
   readonly bootstrapState: () => BootstrapState
   /** Persists a changed bootstrap vote before it returns. */
@@ -30,7 +34,7 @@ export interface MemberRpcDeps {
   readonly reportConflict: (error: MusterError) => void
   /** Whether this server may cast a bootstrap vote. */
   readonly mayVote: () => boolean
-  /** The token of the join attempt in progress. */
+  /** The ID of this server's join attempt in progress, if any. */
   readonly joinToken: () => string | undefined
   /** This server's Raft position during `raft/peers.json` recovery. */
   readonly position: () => RaftPosition | undefined
@@ -114,7 +118,7 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
 
 /**
  * A joining server receives the entire catalog, including token secrets. Known servers (bootstrap participants and
- * previous members) need no token, because none exists before ACLs are bootstrapped.
+ * previous members) need no ACL token, since none exists before ACLs are bootstrapped.
  */
 export const joinRequirements: RpcRequirements = {
   from: 'servers',
@@ -180,6 +184,7 @@ export async function localServerStatus({
   }
 }
 
+/** @throws MusterError STORE_NO_LEADER unless the cluster has a leader, which may be another server */
 function requireLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
 }

@@ -10,7 +10,7 @@ import type { MemberStatus, ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
 import type { RetryJoin } from '../join.js'
 
-/** The catalog that a server has from its time as a single server. */
+/** The catalog that a server has from its time as a single server, when it ran without etcd. */
 export interface PreviousCatalog {
   readonly summary: CatalogSummary
   read(): Promise<Snapshot>
@@ -21,6 +21,7 @@ export interface PreviousCatalog {
   imported(): void
 }
 
+/** Options for cluster formation: how a server bootstraps, joins and leaves its datacenter's etcd cluster. */
 export interface FormationOptions {
   readonly self: ServerInfo
   readonly dataDir: string
@@ -31,7 +32,7 @@ export interface FormationOptions {
   readonly process: EtcdProcess
   /** Opens the store over a connection to etcd. */
   readonly openStore: (connection: EtcdConnection) => Store | Promise<Store>
-  /** Addresses to join once. `started` rejects if none responds. */
+  /** Addresses to join once. The start fails if none responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: RetryJoin
   /** Called when the `retryJoin` attempts are exhausted. The agent must exit with this error. */
@@ -46,6 +47,7 @@ export interface FormationOptions {
   readonly anyAgent?: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
+  /** Where the autopilot configuration is stored. */
   readonly configuration: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined

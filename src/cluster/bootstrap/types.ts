@@ -2,7 +2,10 @@ import type { MusterError } from '../../lib/errors.js'
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 
-/** A server's formation status: waiting for enough servers, bootstrapping or joining, a member, or left. */
+/**
+ * A server's progress into and out of its etcd cluster: `waiting` for other servers, `forming` (bootstrapping or
+ * recovering a cluster), `entering` (joining one), `member` (a voter) or `left`. `expect` is `bootstrap_expect`.
+ */
 export type FormationState =
   | {
       readonly phase: 'waiting'
@@ -15,7 +18,9 @@ export type FormationState =
   | { readonly phase: 'member'; readonly cluster: string }
   | { readonly phase: 'left' }
 
-/** Cluster formation for a server in a datacenter where each server runs an etcd member. */
+/**
+ * Cluster formation: how a server bootstraps, joins and leaves the cluster in which each server runs an etcd member.
+ */
 export interface Formation {
   readonly state: FormationState
   /** Whether the server is leaving or stopping, or has done so. Its etcd and store stop with it. */

@@ -1,3 +1,5 @@
+// Each agent's side of `muster keyring`: the RPCs with which a server lists and changes the agent's `encrypt` keys.
+
 import type { RpcServer } from '../rpc/index.js'
 import type { Keyring } from '../../lib/tls/index.js'
 import { keyringMethods, keyringRequirements, readChange, type AgentKeys, type KeyChange } from './keyring-messages.js'

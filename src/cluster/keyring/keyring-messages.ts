@@ -1,3 +1,5 @@
+// The RPCs and messages behind `muster keyring`, which lists, installs, activates and removes the `encrypt` keys.
+
 import { MusterError } from '../../lib/errors.js'
 import { MessageReader, type RpcRequirements } from '../rpc/index.js'
 
@@ -12,7 +14,8 @@ export const keyringMethods = {
 } as const
 
 /**
- * No token is needed: an authenticated server already has the server keys, which allow everything that a token could.
+ * Only servers that authenticated with a server certificate may call. They need no ACL token, because they already hold
+ * the full keys, which allow everything that a token could.
  */
 export const keyringRequirements = {
   from: 'proven servers',
@@ -25,7 +28,7 @@ export const keyringRequirements = {
 export type KeyChange =
   { readonly change: 'install'; readonly key: string } | { readonly change: 'use' | 'remove'; readonly id: string }
 
-/** An agent's keys, with the primary key first. */
+/** An agent's keys, with the primary key first. `text` is the key itself, in the format of `encrypt`. */
 export type AgentKeys = readonly { readonly id: string; readonly text: string }[]
 
 export type AgentKeyringResponse = { readonly name: string; readonly server: boolean } & (

@@ -1,3 +1,5 @@
+// Turns the agents' responses to a keyring operation into the result or error that Consul's keyring API would return.
+
 import { MusterError } from '../../lib/errors.js'
 import { keyringChangeError } from '../../lib/tls/index.js'
 import type { AgentKeyringResponse, DatacenterKeyringResponse, AgentKeys, KeyChange } from './keyring-messages.js'
@@ -96,7 +98,10 @@ export const keyringFailed = (failures: readonly string[]): MusterError =>
 
 const keysOf = (agent: AgentKeyringResponse): AgentKeys => ('keys' in agent ? agent.keys : [])
 
-/** Maps key IDs to keys. A client agent's join key is shown as the key that it was derived from. */
+/**
+ * Maps key IDs to keys. Client agents may hold only a "join key", a restricted key that is derived from the full key,
+ * has the same ID and starts with `join`. The full key is preferred for display.
+ */
 function keysById(keys: AgentKeys): ReadonlyMap<string, string> {
   const texts = new Map<string, string>()
   for (const { id, text } of keys) if (!texts.has(id) || !text.startsWith('join')) texts.set(id, text)

@@ -55,7 +55,11 @@ const max = { concurrency: 64, agent: 5000, datacenter: 240_000 }
 
 export type KeyringOperator = Pick<Keyrings, 'list' | 'change'>
 
-/** Lists and changes the keys of all agents. Works on any server. */
+/**
+ * Implements `muster keyring` on any server: lists and changes the `encrypt` keys of all agents. Servers hold the full
+ * keys. Client agents get a "join key" derived from each, which cannot authenticate a server. In the private methods,
+ * an undefined `change` only lists the keys.
+ */
 export class Keyrings {
   readonly #deps: KeyringsDeps
 
@@ -68,7 +72,7 @@ export class Keyrings {
   }
 
   /**
-   * Lists the keys by pool. `localOnly` limits it to this datacenter.
+   * Lists the keys by pool (Consul's WAN and LAN pools). `localOnly` limits it to this datacenter.
    * @throws MusterError KEYRING_CLEAR
    */
   async list(localOnly: boolean): Promise<readonly KeyringPool[]> {

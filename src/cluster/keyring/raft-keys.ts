@@ -18,8 +18,8 @@ interface RaftKeysDeps {
 const timingMs = { change: 180_000, poll: 500, call: 5000 }
 
 /**
- * Waits until no etcd in the datacenter authenticates with a key. A server that lost the key sooner could not
- * authenticate to the others.
+ * Waits until no etcd in the datacenter uses a peer certificate signed by a keyring key, so that the key can be
+ * removed. A server that lost the key sooner could not authenticate to the others.
  * @param id an EncryptionKey ID
  * @throws MusterError KEYRING_RAFT on timeout
  */
@@ -38,7 +38,7 @@ async function isKeyUnused(key: string, { servers, client }: RaftKeysDeps): Prom
     servers().map(server =>
       client.call(lanAddress(server), methods.security, {}, { timeout: timingMs.call }).then(
         response => readServerSecurity(response).current.signingKey,
-        // Servers without etcd do not have this RPC.
+        // A server without etcd lacks this RPC and uses no key. After any other error, assume that the key is in use.
         (error: unknown) => (error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD' ? '' : key),
       ),
     ),

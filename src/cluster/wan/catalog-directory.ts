@@ -10,7 +10,8 @@ import type { WanDirectory } from './types.js'
 const waitMs = 600_000
 
 /**
- * Stores the WAN directory in the catalog.
+ * Persists the list of other datacenters' servers in this datacenter's catalog, one expiring record per server, so that
+ * all local servers share the list and still have it after a restart.
  * @param recordTtl TTL of a record: an unresponsive server is forgotten after this time
  */
 export function catalogDirectory(

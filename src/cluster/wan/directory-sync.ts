@@ -22,7 +22,10 @@ interface DirectorySyncDeps {
   readonly log: Logger
 }
 
-/** Synchronizes the known servers of other datacenters with their records in the store. */
+/**
+ * Synchronizes this server's in-memory list of other datacenters' servers (`known`) with their persisted records
+ * (`store`), in both directions. All servers of this datacenter share those records, which expire unless renewed.
+ */
 export class DirectorySync {
   readonly #deps: DirectorySyncDeps
   readonly #pendingWrites = new Map<string, () => Promise<void>>()
@@ -100,6 +103,7 @@ export class DirectorySync {
     this.#recorded = recorded
   }
 
+  /** Forgets a failed server. Pings one that seems alive, then restores its record or marks it as left. */
   async #onRecordRemoved(server: KnownServer): Promise<void> {
     const { clock, confirm, known } = this.#deps
     if (server.status === 'failed') known.forget(server.info.id)

@@ -13,21 +13,30 @@ import { helloLimit, methods, readSelf, readWanHello, type WanHello, type WanPon
 
 interface WanDiscoveryDeps {
   readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
+  /** The in-memory list of WAN servers. */
   readonly known: KnownServers
+  /** Persists the servers of other datacenters in this datacenter's store. */
   readonly directory: DirectorySync
   readonly pings: Pings
-  /** Called when no known server of a datacenter responds. */
+  /** Tries the `retry_join_wan` addresses again. Called when no known server of a datacenter responds. */
   readonly rejoin: () => void
+  /** The ACL token sent to other datacenters. */
   readonly token: () => string
+  /** This server's network coordinate. */
   readonly coordinate: () => Coordinate
+  /** Whether a server's datacenter name differs from this server's. */
   readonly isForeign: (server: ServerInfo) => boolean
   readonly isLeaving: () => boolean
 }
 
 /**
- * Learns about WAN servers from their calls and by exchanging server lists with them. A call without a trusted token
- * changes nothing by itself, but is checked with the servers that are already known. That is how a secondary datacenter
- * keeps up with the primary, whose servers have only node identities.
+ * Discovers the servers of federated datacenters: handles their hello, ping and leave RPCs, and exchanges server lists
+ * with them. In these messages, `self` is the sender.
+ *
+ * What a caller reports is applied only if it is trusted, meaning that its ACL token has acl or operator write
+ * permission. An untrusted call only makes this server query the servers that it already knows, at their known
+ * addresses. A secondary datacenter learns of changes in the primary that way, because the primary's servers usually
+ * call with tokens that lack those permissions.
  */
 export class WanDiscovery {
   readonly #deps: WanDiscoveryDeps
@@ -93,6 +102,7 @@ export class WanDiscovery {
     return { self: this.#deps.options.self(), servers: others }
   }
 
+  /** Responds with the known servers. An untrusted caller gets only those that its token may read. */
   #handleHello(body: unknown, caller: Caller | undefined): WanHello {
     const { self, servers } = readWanHello(body)
     this.#assertListening()
@@ -110,8 +120,8 @@ export class WanDiscovery {
   }
 
   /**
-   * Responds before the token is resolved, which can take long without a leader or without the primary datacenter. The
-   * caller would list this server as failed, and send it no requests.
+   * Responds without waiting for the caller's ACL token to be resolved, which can take long without a leader or without
+   * the primary datacenter. If the ping timed out, the caller would mark this server as failed and stop using it.
    */
   #handlePing(body: unknown, caller: RpcCaller): WanPong {
     this.#assertListening()
@@ -131,7 +141,8 @@ export class WanDiscovery {
     const known = this.#deps.known.get(readSelf(body).id)
     if (known === undefined || known.status === 'left') return
     if (isTrusted(caller)) this.markLeft(known)
-    // A server that is leaving confirms it in its response. The first ping may have been in flight already.
+    // Verify an untrusted notice by ping: a leaving server responds with CLUSTER_LEAVING, which marks it as left.
+    // Ping twice, because the first call may only join a ping that was sent before the server started leaving.
     else for (let i = 0; i < 2 && known.status === 'alive'; i++) await this.#deps.pings.pingNow(known)
   }
 
@@ -142,7 +153,10 @@ export class WanDiscovery {
     options.log.info('WAN server left', { server: wanName(server.info) })
   }
 
-  /** Schedules a check of an untrusted caller's claim to be a live server. Never contacts the address that it gave. */
+  /**
+   * Handles an untrusted caller's claim to be a live server: schedules a ping to its known address and a list exchange
+   * with its datacenter, where those are known. Never contacts the address in the claim.
+   */
   #verify(claimed: ServerInfo): void {
     const { isForeign, known, pings } = this.#deps
     const server = known.get(claimed.id)
@@ -156,7 +170,9 @@ export class WanDiscovery {
     if (this.#deps.isLeaving()) throw new MusterError('CLUSTER_LEAVING', 'this server is leaving', { status: 503 })
   }
 
-  /** @throws MusterError CLUSTER_WRONG_DATACENTER for a server of another datacenter with the same name as this one */
+  /**
+   * @throws MusterError CLUSTER_WRONG_DATACENTER if `other` uses this datacenter's name but is not one of its servers
+   */
   #assertNoNameClash(other: ServerInfo): void {
     if (this.#deps.isForeign(other) || this.#isLocal(other.id)) return
     throw new MusterError(
@@ -173,7 +189,7 @@ export class WanDiscovery {
     return id === this.#deps.options.self().id || this.#deps.options.lanServers().some(one => one.id === id)
   }
 
-  /** Applies a server's description of itself. */
+  /** Adds or updates another server from its own description of itself, which overrides second-hand reports. */
   learnFromSelf(info: ServerInfo): void {
     const { clock, log, self } = this.#deps.options
     if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
@@ -189,7 +205,7 @@ export class WanDiscovery {
     }
   }
 
-  /** Applies second-hand server information. Local servers are learned only from the LAN members. */
+  /** Applies another server's list of servers. Skips those of this datacenter, which come from the LAN member list. */
   #learnFromPeer(servers: readonly ServerInfo[]): void {
     const now = this.#deps.options.clock.monotonic()
     for (const info of servers) {

@@ -23,7 +23,7 @@ export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string =
 
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
-/** The source of an update about a server: the server itself, another server, or the store. */
+/** The source of an update about a server: that server itself, another server, or this datacenter's stored records. */
 export type WanUpdateSource = 'self' | 'other' | 'store'
 
 /**
@@ -32,7 +32,7 @@ export type WanUpdateSource = 'self' | 'other' | 'store'
  */
 export type LearnResult = 'new' | 'changed' | 'same' | 'rejected'
 
-/** The servers of all datacenters except this server, by node ID. */
+/** This server's in-memory list of the other servers in all federated datacenters, including its own, by node ID. */
 export class KnownServers {
   readonly #servers = new Map<string, KnownServer>()
 
@@ -51,7 +51,7 @@ export class KnownServers {
     return this.all().filter(({ info }) => sameName(info.datacenter, datacenter))
   }
 
-  /** Whether a responding server has this one's name. A reinstalled server has a new ID. */
+  /** Whether a responding server with another ID has the given server's name, as happens after a reinstall. */
   isReplaced({ id, name, datacenter }: ServerInfo): boolean {
     return this.of(datacenter).some(
       ({ info, status, lastContactAt }) =>

@@ -12,10 +12,12 @@ import { methods, readPong } from './wan-messages.js'
 export interface PingsDeps {
   readonly self: () => ServerInfo
   readonly known: KnownServers
+  /** Updates this server's network coordinate from round-trip times. */
   readonly estimator: CoordinateEstimator
   readonly client: RpcClient
+  /** The ACL token sent with each ping. */
   readonly token: () => string
-  /** Called with the description that a server gives of itself. */
+  /** Called with the pinged server's description of itself. */
   readonly onSelfReport: (info: ServerInfo) => void
   /** Called when a server responds that it is leaving. */
   readonly onLeft: (server: KnownServer) => void
@@ -32,7 +34,7 @@ const scaleThreshold = 32
 /** Idle connections are closed after a while, and a ping that has to reconnect is not a valid RTT sample. */
 const warmConnectionMs = 20_000
 
-/** Pings all WAN servers periodically to check liveness and measure round-trip times. */
+/** Pings the servers of all federated datacenters periodically to check liveness and measure round-trip times. */
 export class Pings {
   readonly #deps: PingsDeps
   readonly #inFlight = new Map<string, Promise<void>>()

@@ -33,7 +33,10 @@ const timeoutMs = 3000
 const queryLimit = 64 * 1024
 const queryResources = ['node', 'service'] as const
 
-/** Runs prepared queries across datacenters: serves requests from other datacenters and sends this one's. */
+/**
+ * Implements prepared-query failover between datacenters. Registers the RPC that runs other datacenters' queries on the
+ * local catalog, and returns the client side, whose `remote` resolves with undefined if no server there succeeds.
+ */
 export function remoteQueries({
   server,
   client,

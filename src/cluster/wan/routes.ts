@@ -16,7 +16,7 @@ import type { Pings } from './pings.js'
 const stickyMs = 120_000
 /** Maximum servers of a datacenter tried per request. */
 const maxTries = 4
-/** How long a quick read waits for one server before it is also sent to the next, in ms. */
+/** How long a non-blocking read waits for one server before it is also sent to the next, in ms. */
 const hedgeMs = 300
 
 /** Milliseconds between checks of the servers that requests go to. */
@@ -59,7 +59,10 @@ export class Routes {
     for (const monitor of this.#monitors.values()) monitor.close()
   }
 
-  /** A server that is cut off from its leader still responds to pings, so its requests need a monitor to move them. */
+  /**
+   * Starts monitoring a datacenter's servers, to move requests away from one that is cut off from its leader. Pings
+   * cannot detect that, because such a server still responds to them.
+   */
   #monitor(datacenter: string): void {
     if (this.#closed || this.#monitors.has(datacenter)) return
     const { client: rpc, clock, log } = this.#deps
@@ -136,6 +139,7 @@ export class Routes {
     }
   }
 
+  /** Returns a random position for each server by node ID, reshuffled after one to two times {@link stickyMs}. */
   #ranks(datacenter: string, candidates: readonly KnownServer[]): ReadonlyMap<string, number> {
     const { clock, random } = this.#deps
     const now = clock.monotonic()

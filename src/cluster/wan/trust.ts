@@ -1,3 +1,5 @@
+// Decides by ACL token whether to believe what a server of another datacenter reports about itself and other servers.
+
 import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -33,13 +35,14 @@ export async function resolveWanCaller({
 }
 
 /**
- * Whether to accept server information from a caller. Requests are forwarded to those servers with their tokens, so the
- * caller must already be able to obtain these tokens.
+ * Whether to accept server addresses from a caller. Users' requests are forwarded to those addresses with their ACL
+ * tokens, so the caller must be privileged enough to obtain such tokens anyway.
  */
 export const isTrusted = (caller: Caller | undefined): boolean =>
   caller !== undefined
   && (caller.unrestricted || caller.authorizer.allows('acl', 'write') || caller.authorizer.allows('operator', 'write'))
 
+/** Warns, with repeats suppressed, that a server is ignored because its ACL token lacks the permissions. */
 export class UntrustedServerLog {
   readonly #log: DeduplicatingLog
 

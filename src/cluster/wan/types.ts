@@ -1,3 +1,5 @@
+// The interfaces of WAN federation, through which the servers of different datacenters find and call each other.
+
 import type { AutoJoin } from '../../auto-join/index.js'
 import type { CatalogReads, RemoteDatacenters } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
@@ -9,7 +11,7 @@ import type { DatacenterCoordinates } from '../coordinates/types.js'
 import type { RequestRoute, RpcClient, RpcServer } from '../rpc/index.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 
-/** Persists the servers of other datacenters, shared by all local servers and across restarts. */
+/** The stored list of other datacenters' servers. All servers of this datacenter share it, and it survives restarts. */
 export interface WanDirectory {
   servers(): readonly ServerInfo[]
   /** Calls `listener` after each change, until closed. */
@@ -28,7 +30,7 @@ export interface WanOptions {
   readonly lanServers: () => readonly (ServerInfo & { readonly status?: MemberStatus })[]
   readonly server: RpcServer
   readonly client: RpcClient
-  /** The token sent to servers of other datacenters if ACLs are enabled; '' for none. */
+  /** The ACL token sent to servers of other datacenters if ACLs are enabled; '' for none. */
   readonly token?: () => string
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
   readonly directory: WanDirectory
@@ -59,7 +61,7 @@ export interface WanOptions {
  * The datacenters federated through `join -wan`. Everything except `join` is served from memory, even without a leader.
  */
 export interface Wan {
-  /** Starts watching the directory, pinging and joining. */
+  /** Starts watching the stored server list, pinging and joining. */
   start(): void
   /** Servers of all datacenters, this one included: `node.datacenter` with WAN addresses and ports. */
   members(): readonly Member[]

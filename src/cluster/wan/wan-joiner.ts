@@ -5,6 +5,7 @@ import { joinAddresses, joinTargets } from '../join.js'
 import type { WanOptions } from './types.js'
 
 interface WanJoinerDeps {
+  /** `autoJoin` holds the entries of `retry_join_wan` whose addresses must be looked up, as in cloud auto-join. */
   readonly options: Pick<
     WanOptions,
     'self' | 'resolve' | 'startJoin' | 'retryJoin' | 'autoJoin' | 'retryInterval' | 'retryMax' | 'onJoinExhausted'
@@ -56,7 +57,7 @@ export class WanJoiner {
     })
   }
 
-  /** Repeats the lookups of `retry_join_wan`, if there are any and they are due. */
+  /** Repeats the auto-join address lookups of `retry_join_wan`, if there are any and they are due. */
   repeatAutoJoin(): void {
     this.#deps.options.autoJoin?.rejoin(addresses => this.join(addresses))
   }

@@ -1,3 +1,5 @@
+// The RPCs between the servers of federated datacenters. In every message, `self` describes the sender.
+
 import { readCoordinate, type Coordinate } from '../../model/catalog/coordinate.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'

@@ -24,7 +24,10 @@ import type { Wan, WanOptions } from './types.js'
  */
 const timingMs = { exchange: 30_000, maintain: 1000, leave: 2000 }
 
-/** Creates a server's WAN node. It handles RPCs immediately but sends none before {@link Wan.start}. */
+/**
+ * Creates a server's part in WAN federation: it tracks the servers of all datacenters and routes requests to them. It
+ * handles RPCs immediately but sends none before {@link Wan.start}.
+ */
 export const createWan = (options: WanOptions): Wan => new WanNode(options)
 
 class WanNode implements Wan {
@@ -32,6 +35,7 @@ class WanNode implements Wan {
   readonly #known = new KnownServers()
   readonly #estimator: CoordinateEstimator
   readonly #pings: Pings
+  /** Persists the servers of other datacenters in this datacenter's store. */
   readonly #directory: DirectorySync
   readonly #discovery: WanDiscovery
   readonly #joiner: WanJoiner
@@ -235,6 +239,7 @@ class WanNode implements Wan {
     return !sameName(info.datacenter, this.#options.self().datacenter)
   }
 
+  /** Pings a server and returns whether it responded. */
   async #confirm(server: KnownServer): Promise<boolean> {
     const before = this.#options.clock.monotonic()
     await this.#pings.pingNow(server)

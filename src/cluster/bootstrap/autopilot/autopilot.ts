@@ -22,6 +22,7 @@ export interface AutopilotOptions {
   readonly msSinceContact: (id: string) => number | undefined
   /** Whether a server's etcd responds, even if its agent does not. Checked just before removal. */
   readonly etcdResponds: (server: { readonly id: string; readonly address: string }) => Promise<boolean>
+  /** Removes a server from Raft. Resolves with false if it is not a member. */
   readonly remove: (id: string) => Promise<boolean>
 }
 
@@ -41,7 +42,10 @@ interface HealthRecord {
   readonly responded: boolean
 }
 
-/** A leader task that evaluates the health of the servers and removes dead ones from Raft. */
+/**
+ * Consul's autopilot for etcd: evaluates the health of the servers and, on the leader, removes dead ones from Raft.
+ * Each server is an agent plus a separate etcd process, and either can be down without the other.
+ */
 export class Autopilot {
   readonly #options: AutopilotOptions
   readonly #healthById = new Map<string, HealthRecord>()
@@ -113,6 +117,7 @@ export class Autopilot {
     return found?.health.healthy === true && now - found.healthChangedAt >= time
   }
 
+  /** Whether the Raft servers, their voter status or the leader have changed since the last health check. */
   #isOutdated(): boolean {
     const raftServers = this.#options.servers().filter(({ id }) => id !== '')
     const differs = ({ id, leader, voter }: RaftServer): boolean => {
@@ -189,7 +194,7 @@ export class Autopilot {
   }
 
   #status({ id, voter }: RaftServer, responds: boolean): MemberStatus {
-    // A non-voter cannot announce that it is back, so its promotion must not depend on that.
+    // A non-voter cannot yet set its own member status back to alive, so its promotion must not depend on that.
     if (!voter && responds) return 'alive'
     const status = this.#options.memberStatus(id)
     if (status !== undefined) return status

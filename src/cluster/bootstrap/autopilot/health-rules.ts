@@ -1,3 +1,5 @@
+// Autopilot's rules, as pure functions: which Raft servers are healthy, and which dead ones are safe to remove.
+
 import type { AutopilotConfiguration, ServerHealth } from '../../types.js'
 
 export interface LeaderPosition {

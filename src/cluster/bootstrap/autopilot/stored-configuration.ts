@@ -1,7 +1,7 @@
 import { revision } from '../../../store/index.js'
 import type { ConfigurationStore, StoredConfiguration } from './types.js'
 
-/** Returns the stored configuration, initializing it from the settings if there is none. */
+/** Returns the cluster's stored autopilot configuration, initializing it from the agent's settings if there is none. */
 export async function effectiveConfiguration(store: ConfigurationStore): Promise<StoredConfiguration> {
   const stored = await store.read()
   if (stored !== undefined) return stored

@@ -1,12 +1,14 @@
 import type { Revision } from '../../../store/index.js'
 import type { AutopilotConfiguration } from '../../types.js'
 
+/** The autopilot configuration, with the store revisions at which it was created and last modified. */
 export interface StoredConfiguration {
   readonly configuration: AutopilotConfiguration
   readonly created: Revision
   readonly modified: Revision
 }
 
+/** Reads and writes the cluster-wide autopilot configuration. */
 export interface ConfigurationStore {
   /** The configuration from the settings: written when the cluster has none yet, and used until then. */
   readonly initial: AutopilotConfiguration

@@ -1,3 +1,6 @@
+// Creates a new etcd cluster on the server that won the bootstrap election, and imports the catalog that this server
+// had as a single server without etcd, if any.
+
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { stopAndDiscardData, pollUntil, type MemberContext } from '../member-context.js'
@@ -41,7 +44,8 @@ async function importEntries(entries: readonly StoreEntry[], store: Store): Prom
 
 /**
  * Bootstraps a single-member cluster for the other servers to join, and resolves with its ID. No server joins and no
- * client reads until the record marks it complete, so an attempt interrupted by a crash is discarded and repeated.
+ * client reads until that ID is persisted in `record` (`servers.json`), so an attempt interrupted by a crash is
+ * discarded and repeated.
  */
 export async function bootstrapCluster(context: MemberContext): Promise<string> {
   const { process, member, log, signal } = context

@@ -2,7 +2,8 @@ import type { CatalogSummary } from '../../server-messages.js'
 
 /**
  * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
- * pure: they take events and return actions.
+ * pure: they take events and return actions. A server that previously ran alone, without etcd, may have a catalog.
+ * Only the winner's catalog is imported into the cluster, so such a server is preferred.
  *
  * A server gives its bootstrap vote to one candidate at a time and persists it across restarts. A vote is for a token,
  * a random ID of one candidacy (not an ACL token). Only the candidate can abandon its token, and an abandoned token is
@@ -21,7 +22,7 @@ export interface BootstrapRecord {
 /** This server's state in the election. `self` is its node ID. */
 export interface BootstrapState {
   readonly self: string
-  /** The number of single-server records that this server has to import into the cluster. */
+  /** The number of entries in the catalog that this server would import into the cluster. */
   readonly records: number
   readonly record: BootstrapRecord
   /** The servers that voted for this server's current token. */

@@ -21,7 +21,11 @@ const callTimeoutMs = 2000
 /** The result of a search: bootstrap a cluster, or join through another server. */
 export type SearchResult = Extract<BootstrapAction, { readonly do: 'bootstrap' | 'join' }>
 
-/** Searches for other servers until one of them belongs to a cluster or enough have voted for a bootstrap server. */
+/**
+ * Runs on a server that belongs to no cluster. Contacts the other servers in rounds, until one of them belongs to a
+ * cluster or enough have elected this server to bootstrap one. bootstrap-votes.ts has the election's rules; a `token`
+ * is the random ID of one candidacy, not an ACL token. The vote is persisted in `record` (`servers.json`).
+ */
 export class ClusterSearch {
   readonly #context: MemberContext
   readonly #expect: number
@@ -63,7 +67,7 @@ export class ClusterSearch {
     this.#bootstrap = state
   }
 
-  /** Handshakes with all known servers and decides what to do next. */
+  /** Handshakes with all known servers and advances the election. Returns undefined if the search must continue. */
   async runRound(): Promise<SearchResult | undefined> {
     const { knownServers, signal, record, newToken } = this.#context
     await knownServers.handshakeAll(signal)
@@ -108,6 +112,7 @@ export class ClusterSearch {
     }
   }
 
+  /** Withdraws this server's vote if the candidate that holds it has abandoned that candidacy. */
   async #verifyVote(id: string, token: string): Promise<void> {
     try {
       const isValid = readVoteValidity(await this.#call(id, methods.verifyVote, { token }))

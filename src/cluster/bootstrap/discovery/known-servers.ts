@@ -15,7 +15,10 @@ import {
   type HelloResponse,
 } from '../../server-messages.js'
 
-/** What a server reports about itself in a handshake. */
+/**
+ * What a server reports about itself in a handshake (the `join/hello` RPC): its cluster ID if it has one, its
+ * `bootstrap_expect`, and the catalog that it could import into a new cluster from its time as a single server.
+ */
 export interface HandshakeInfo {
   readonly cluster: string | undefined
   readonly expect: number
@@ -37,7 +40,7 @@ export interface KnownLanServersOptions {
 
 /**
  * A server counts as `reachable` for this long after the last contact, and is dropped after `forget` without contact.
- * `hello` and `join` are handshake timeouts.
+ * Reports about a dropped server are ignored for `ignoreForgotten`. `hello` and `join` are handshake timeouts.
  */
 const timingMs = { hello: 2000, join: 5000, reachable: 5000, forget: 3_600_000, ignoreForgotten: 120_000 }
 /** Maximum number of alternative addresses to try if a server does not respond at its current one. */

@@ -1,3 +1,6 @@
+// A single server runs without etcd. When a second server wants to join it, it must first bootstrap an etcd cluster
+// from its catalog. These functions handle that request and persist the decision in `servers.json`.
+
 import { randomUUID } from 'node:crypto'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import type { RpcServer } from '../../rpc/index.js'
@@ -26,8 +29,9 @@ export function registerSecondServerHandler(
 }
 
 /**
- * Records that this server bootstraps a cluster by itself at its next start with etcd, regardless of other servers.
- * @throws the system error if the record cannot be written
+ * Persists a won bootstrap election, so that this server bootstraps a cluster at its next start with etcd without the
+ * votes of other servers.
+ * @throws the system error if `servers.json` cannot be written
  */
 export function decideToBootstrap(dataDir: string, nodeId: string): void {
   FormationRecord.open(directoryFiles(dataDir)).set({

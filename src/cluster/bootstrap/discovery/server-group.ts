@@ -14,7 +14,8 @@ import { serversOnly, openRpc } from '../../rpc-requirements.js'
 const leaderPollMs = 1000
 
 /**
- * Manages the known servers of the datacenter independently of the storage engine: persistence, handshakes and joining.
+ * This server's link to the other servers of its datacenter, apart from etcd: handles their handshakes and leave
+ * notices, runs `start_join` and `retry_join`, and persists the known servers in `record` (`servers.json`).
  */
 export class ServerGroup {
   readonly knownServers: KnownLanServers

@@ -1,11 +1,17 @@
+// Wire format of the election of the one server that bootstraps the cluster (see bootstrap-votes.ts). Some fields are
+// sent under the names that earlier releases gave them: `carries`, `promised` and `meant`.
+
 import { renameKeys } from '../../../lib/data/plain-data.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { VoteResponse } from './bootstrap-votes.js'
 
 /** A candidate's request for a bootstrap vote. */
 export interface VoteRequest {
+  /** The candidate's node ID. */
   readonly from: string
+  /** Whether the candidate has a catalog from its time as a single server to import into the cluster. */
   readonly hasCatalog: boolean
+  /** A random ID of this candidacy, not an ACL token. */
   readonly token: string
   /** The candidate's etcd version. Earlier releases omit it. */
   readonly etcd: string | undefined
@@ -35,6 +41,7 @@ export function readVoteGranted(body: unknown): boolean {
   return !response.has('cluster') && response.flag('promised')
 }
 
+/** The candidate's response to a voter that checks whether the candidacy it voted for is still running. */
 export const encodeVoteValidity = (isValid: boolean): object => ({ meant: isValid })
 
 /** @throws MusterError CLUSTER_MESSAGE */

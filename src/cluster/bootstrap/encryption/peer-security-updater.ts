@@ -22,8 +22,9 @@ const timingMs = { poll: 1000, call: 2000 }
 const maxLagEntries = 250
 
 /**
- * Rolls out key and encryption changes to the etcd peer connections of all servers without an outage. Runs only on the
- * leader.
+ * Rolls out changes of the keyring (the `encrypt` keys, from which etcd's peer certificates are derived) and of peer
+ * TLS to all servers without an outage. Runs only on the leader. Each poll applies at most one change to one server, as
+ * chosen by security-rollout.ts.
  */
 export class PeerSecurityUpdater {
   readonly #deps: PeerSecurityUpdaterDeps

@@ -1,3 +1,6 @@
+// Wire format of a server's etcd peer TLS settings ("security"), which the leader reads and sets during a key rotation.
+// Fields are sent under the names that earlier releases gave them: `now`, `wanted`, `trusts` and `proves`.
+
 import type { PeerSecurity } from '../../../store/etcd/supervisor/index.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { ServerSecurity } from './security-rollout.js'

@@ -1,3 +1,6 @@
+// Plans a rolling change of the TLS settings ("security") between the servers' etcd members. Each key in the keyring
+// acts as a CA: a server trusts a set of keys, and authenticates with a certificate signed by one, its signing key.
+
 import type { PeerSecurity } from '../../../store/etcd/supervisor/index.js'
 import { quorum } from '../autopilot/index.js'
 

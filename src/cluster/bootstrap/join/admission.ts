@@ -1,3 +1,6 @@
+// The cluster's side of a server's request to join Raft. An etcd member's `name` is its server's node ID, or '' until
+// its etcd has started for the first time.
+
 import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
@@ -14,7 +17,7 @@ export interface AdmissionOptions {
   readonly log: Logger
 }
 
-/** A server that requests to join, with its etcd peer URL and a random token that identifies this attempt. */
+/** A server that requests to join, with its etcd peer URL. `attemptId` is random and identifies this request. */
 export interface JoiningServer {
   readonly server: ServerInfo
   readonly peerUrl: string
@@ -96,6 +99,7 @@ export class Admission {
     return 'its previous Raft membership is being removed first'
   }
 
+  /** Calls the server back to check that this join attempt is its current one. */
   async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
     const response = await this.#options.rpc.call(lanAddress(server), methods.joinStatus, { token }, { timeout: 2000 })
     return new MessageReader(response, 'the response').flag('entering')

@@ -8,8 +8,9 @@ import { methods } from '../../server-messages.js'
 const timingMs = { announce: 1500, call: 2000, retry: 200 }
 
 /**
- * Announces this server's changed address before its etcd starts, so that the other servers can reach it immediately.
- * Requires the others to have a quorum. Returns true on success.
+ * Has another server update this server's changed peer URL in the Raft member list before the local etcd starts, so
+ * that the others can reach it immediately. Requires them to have a quorum. Returns true on success, after persisting
+ * the URL in `record` (`servers.json`).
  */
 export async function announceAddress({
   self,
@@ -45,7 +46,10 @@ export async function announceAddress({
   return false
 }
 
-/** Persists this server's peer URL once the Raft member list has it. The etcd supervisor updates that list. */
+/**
+ * Persists this server's peer URL once the Raft member list has it. If announcing failed, the code that supervises the
+ * etcd process updates that list later.
+ */
 export function recordPeerUrl({ process, member, record }: MemberContext): void {
   const localMember = member.members.find(({ id }) => id === member.status?.member)
   if (localMember?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })

@@ -1,3 +1,6 @@
+// The joining server's side of entering an existing etcd cluster, and queries to other servers about its membership. In
+// the context, `member` polls the local etcd's Raft status and `record` is the state persisted in `servers.json`.
+
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
@@ -6,15 +9,14 @@ import { hasCatalogToImport, stopAndDiscardData, pollUntil, type MemberContext }
 import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
 import { MessageReader } from '../../rpc/index.js'
 
-/**
- * The delay between join requests, and how long to wait for membership and then for promotion before searching again.
- */
+/** The delay between join requests, and the timeouts for being added as a learner and for being promoted to voter. */
 const timingMs = { retry: 300, admission: 30_000, promotion: 120_000 }
 
 /**
- * Joins the cluster through one of its servers: requests Raft membership, starts etcd and waits to become a voter.
- * Resolves with the cluster ID, or undefined if the attempt must be repeated. Progress is retained so that a retry
- * continues from it.
+ * Joins the cluster through one of its servers: requests to be added as a learner, starts etcd and waits to become a
+ * voter. Resolves with the cluster ID, or undefined if the attempt ended without that and must be repeated. A new
+ * member must start empty, so any etcd data from an earlier attempt is moved aside first.
+ * @param attemptId a random ID, not a credential: the other server calls back with it to verify the request
  */
 export async function joinRaft(
   context: MemberContext,
@@ -96,7 +98,7 @@ export async function othersHaveLeader(
 
 /**
  * Whether the cluster has removed this server's etcd member. True only if the member is missing from a list that a
- * quorum has confirmed. Lists from earlier releases are ignored, because they may be stale on etcd 3.4.
+ * quorum has confirmed. Older muster releases send unconfirmed lists, which may be stale on etcd 3.4 and are ignored.
  */
 export async function wasRemoved(
   { knownServers, rpc, log, signal }: MemberContext,

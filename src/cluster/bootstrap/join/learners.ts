@@ -16,7 +16,10 @@ export interface LearnersOptions {
   readonly canPromote: (id: string) => boolean
 }
 
-/** Promotes learners that have caught up, and removes those that never start or go silent. Runs only on the leader. */
+/**
+ * Promotes etcd learners that have caught up, and removes those that never start or go silent. Runs only on the leader.
+ * A member's `name` is its server's node ID, or '' until its etcd has started for the first time.
+ */
 export class Learners {
   readonly #options: LearnersOptions
   readonly #firstSeenAt = new Map<string, number>()

@@ -1,3 +1,5 @@
+// Removes this server's own etcd member from Raft when the server leaves. `member` caches the local etcd's Raft status.
+
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { lanAddress } from '../../addresses.js'
 import type { MemberContext } from '../member-context.js'

@@ -1,3 +1,6 @@
+// Restarts a server that already has etcd data. The results are events for the cluster formation state machine
+// (../state-machine), in which `at` is the current monotonic time.
+
 import { MusterError } from '../../../lib/errors.js'
 import { becomeVoter, othersHaveLeader, wasRemoved } from './join-raft.js'
 import type { JobOutcome } from '../state-machine/event.js'

@@ -21,6 +21,7 @@ const timingMs = {
 export interface EtcdFailoverOptions {
   /** This server's node ID. */
   readonly self: string
+  /** This server's cluster membership state, and the servers that it knows. */
   readonly formation: Pick<Formation, 'state' | 'servers'>
   readonly process: Pick<EtcdProcess, 'state' | 'admin'>
   readonly rpc: Pick<RpcClient, 'call'>
@@ -53,7 +54,10 @@ export class EtcdFailover implements Failover {
     return this.#isActive
   }
 
-  /** A write that has reached a frozen etcd cannot be retried, so it waits for a recent probe. */
+  /**
+   * Returns whether to send a write to another server. A write that has reached a frozen etcd cannot be retried, so the
+   * result is a promise of a new probe unless the last one is recent.
+   */
   check(): boolean | Promise<boolean> {
     const { clock, process } = this.#options
     const age = process.state === 'running' ? clock.monotonic() - this.#probedAt : Infinity

@@ -17,7 +17,10 @@ const pollIntervals = { changing: 250, stable: 1000, settle: 3000 }
 /** The member list is read every this many polls even if nothing appears to have changed. */
 const readMembersEvery = 4
 
-/** Caches the Raft state as the local etcd sees it. Polls every second, or every 250 ms during changes. */
+/**
+ * Caches the Raft state as the local etcd sees it. Polls every second, or every 250 ms during changes. An etcd member's
+ * `name` is its server's node ID, or '' until its etcd has started for the first time.
+ */
 export class LocalEtcdMember {
   readonly #options: LocalEtcdMemberOptions
   #timer: Timer | undefined
@@ -42,6 +45,7 @@ export class LocalEtcdMember {
   get members(): readonly EtcdMember[] {
     return this.#members
   }
+  /** The leader's Raft address, or '' if there is no leader, and whether the leader is this server. */
   get leader(): { readonly address: string; readonly self: boolean } {
     return this.#leader
   }

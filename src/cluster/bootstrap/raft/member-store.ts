@@ -3,7 +3,10 @@ import type { Store } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { deferred } from '../../../lib/async/deferred.js'
 
-/** The store on the local etcd. It is opened once, when this server first becomes a voter. */
+/**
+ * A promise of the key-value store on the local etcd, which callers can wait on before the cluster exists. The store is
+ * opened once, when this server first becomes a voter.
+ */
 export class MemberStore {
   readonly #store = deferred<Store>()
   readonly #open: () => Promise<Store>

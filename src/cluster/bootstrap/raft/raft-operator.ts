@@ -19,8 +19,10 @@ import { unknownPeer } from './unknown-peer.js'
 import { isMemberStatus } from '../../../catalog/index.js'
 
 export interface RaftOperatorOptions {
+  /** This server's node ID. */
   readonly self: string
   readonly admin: EtcdAdmin
+  /** The cached Raft state of the local etcd. A member's `name` in it is its server's node ID. */
   readonly member: LocalEtcdMember
   readonly knownServers: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
@@ -86,6 +88,7 @@ export class RaftOperator implements ClusterOperator {
     return true
   }
 
+  /** Transfers leadership to the server with this node ID, or to any other voter if undefined. Works on any server. */
   async transferLeader(id: string | undefined): Promise<void> {
     await this.#catchUp()
     const { member } = this.#options

@@ -1,4 +1,7 @@
-/** A surviving server's Raft log position. The server that is furthest ahead continues as the only member. */
+/**
+ * The last Raft log entry of the server with node ID `id`. In a `raft/peers.json` recovery after a loss of quorum, the
+ * surviving server that is furthest ahead continues as the only member.
+ */
 export interface RaftPosition {
   readonly id: string
   readonly term: number

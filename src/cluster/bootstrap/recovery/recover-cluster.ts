@@ -11,9 +11,11 @@ import type { SurvivingServer } from './recovery-file.js'
 import { MessageReader } from '../../rpc/index.js'
 
 /**
- * Recovers from the loss of a majority, as a last resort. The surviving servers agree on which has the most complete
- * log. That one continues as a single-member cluster, and the others rejoin from scratch. Resolves with `alone` if this
- * server continued, `superseded` if another did, or `quorum` if no recovery was needed.
+ * Recovers from the loss of a majority, as a last resort. The surviving servers, `listed` by the operator in
+ * `raft/peers.json`, agree on which has the most complete log. That one continues as a single-member cluster, and the
+ * others rejoin from scratch. Resolves with `recovered-here` if this server continued, `recovered-elsewhere` if another
+ * did, or `has-quorum` if no recovery was needed.
+ * @param publishPosition makes this server's log position available to the other survivors' RPCs
  */
 export async function recover(
   context: MemberContext,

@@ -1,3 +1,5 @@
+// The format of `raft/peers.json`, which an operator writes to recover from a loss of quorum, as in Consul.
+
 import { isIP } from 'node:net'
 import { MusterError } from '../../../lib/errors.js'
 import { parseHostPort } from '../../../lib/net/host-port.js'
@@ -49,6 +51,7 @@ function elementOffset(text: string, index: number): number {
   return skipTrivia(text, at)
 }
 
+/** Returns the server, or an error message. */
 function readSurvivor(item: unknown): SurvivingServer | string {
   const { id, address } = isObject(item) ? { id: '', address: undefined, ...item } : { id: '', address: item }
   if (typeof address !== 'string' || typeof id !== 'string')

@@ -1,3 +1,5 @@
+// Loads and deletes `raft/peers.json`, with which an operator requests recovery from a loss of quorum, as in Consul.
+
 import { MusterError, errorCode, errorMessage } from '../../../lib/errors.js'
 import { raftAddress } from '../../addresses.js'
 import type { MemberContext } from '../member-context.js'
@@ -10,8 +12,8 @@ const recoveryFile = `${recoveryFolder}/peers.json`
 type RecoveryFileDeps = Pick<MemberContext, 'files' | 'self' | 'log'>
 
 /**
- * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. The agent can
- * delete the file afterward, so that the recovery runs only once.
+ * Returns the surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. Also checks that
+ * the agent will be able to delete the file, since the recovery must run only once.
  * @throws MusterError CLUSTER_RECOVERY_FILE
  */
 export function loadSurvivors(deps: RecoveryFileDeps): readonly SurvivingServer[] | undefined {

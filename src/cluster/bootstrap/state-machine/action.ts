@@ -1,3 +1,6 @@
+// The side effects that the cluster formation state machine can request while it takes a server through bootstrapping,
+// joining and leaving an etcd cluster. The "record" is `servers.json`, the server's persisted formation state.
+
 import type { RecordChange } from '../formation-record.js'
 import type { SurvivingServer } from '../recovery/recovery-file.js'
 import type { ReportedPhase } from './state.js'
@@ -16,7 +19,7 @@ export type FormationJob =
   | { readonly do: 'search' }
   /** Bootstraps a new cluster with this server as its only member. */
   | { readonly do: 'bootstrap' }
-  /** Requests Raft membership through the server with this node ID, and waits to become a voter. */
+  /** Joins Raft through the server whose node ID is `through`, and waits to become a voter. */
   | { readonly do: 'join'; readonly through: string; readonly token: string }
   /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-promotion' }
@@ -25,9 +28,9 @@ export type FormationJob =
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
   | { readonly do: 'clear' }
-  /** Removes this server from Raft. */
+  /** Removes this server, a voter, from Raft. */
   | { readonly do: 'depart' }
-  /** Releases any Raft membership: unconditionally, or only if the record shows that it was joining. */
+  /** Requests removal from Raft after an interrupted join: always, or only if the record shows an unfinished join. */
   | { readonly do: 'release-membership'; readonly when: 'always' | 'if-joining' }
   /** Notifies the other servers that this one has left. */
   | { readonly do: 'announce-leave' }
@@ -48,14 +51,17 @@ export type FormationStep =
   | { readonly do: 'log-failure'; readonly phase: ReportedPhase; readonly error: unknown }
   /** Resets the rate limit so that the next failure is logged. */
   | { readonly do: 'reset-failure-log' }
-  /** Reloads the search's bootstrap votes from the record on disk. */
+  /** Reloads this server's vote in the bootstrap election from the record. */
   | { readonly do: 'reset-search' }
+  /** Deletes `raft/peers.json`. */
   | { readonly do: 'delete-recovery-file' }
   /** Updates etcd with the current addresses of the other servers. */
   | { readonly do: 'update-peer-addresses' }
+  /** Persists that this server is a voter in the cluster with this ID. */
   | { readonly do: 'record-membership'; readonly cluster: string }
   /** Moves the single-server store aside if the cluster was bootstrapped from it. */
   | { readonly do: 'finish-import' }
+  /** Opens the key-value store on the local etcd. */
   | { readonly do: 'open-store' }
   /** Rejects callers that wait for the store. */
   | { readonly do: 'reject-store' }
@@ -63,7 +69,7 @@ export type FormationStep =
   | { readonly do: 'abort' }
   /** Starts stopping etcd. */
   | { readonly do: 'request-etcd-stop' }
-  /** Settles the pending start, leave or close call, rejecting it if `error` is set. */
+  /** Resolves the promise of the pending start, leave or close call, or rejects it if `error` is set. */
   | { readonly do: 'settle'; readonly to: 'start' | 'leave' | 'close'; readonly error?: unknown }
 
 /** An event leads to steps followed by at most one job. */

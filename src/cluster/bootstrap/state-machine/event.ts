@@ -1,15 +1,19 @@
+// The events of the cluster formation state machine, which takes a server through bootstrapping, joining and leaving an
+// etcd cluster. Most report the outcome of a "job", an asynchronous side effect listed in action.ts.
+
 import type { JobName } from './action.js'
 import type { RaftPosition } from '../recovery/position.js'
 import type { SurvivingServer } from '../recovery/recovery-file.js'
 
 /** The persisted state that a server finds at startup. */
 export interface DiskState {
+  /** Whether etcd has data from an earlier run. */
   readonly hasData: boolean
   /** The surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. */
   readonly listed: readonly SurvivingServer[] | undefined
-  /** The cluster in which the server is a voter, according to its record. */
+  /** The ID of the cluster in which the server is a voter, according to `servers.json`. */
   readonly cluster: string | undefined
-  /** The server has enough votes to bootstrap a cluster. */
+  /** The server has won the election of the one server that bootstraps the cluster. */
   readonly decided: boolean
   /** The server's address differs from the one that the cluster knows. */
   readonly addressChanged: boolean
@@ -23,17 +27,20 @@ export type JobOutcome =
   /** Another server performed the recovery. */
   | { readonly type: 'superseded' }
   | { readonly type: 'address-announced' }
+  /** etcd has restarted from its existing data. */
   | { readonly type: 'resumed'; readonly at: number }
-  /** The server cannot resume its previous membership. */
+  /** The server was removed from Raft or its etcd data is damaged, so it must join again as a new member. */
   | { readonly type: 'unusable'; readonly reason: string }
   | { readonly type: 'nothing-discovered' }
+  /** This server has won the bootstrap election. */
   | { readonly type: 'may-bootstrap' }
-  /** A server that belongs to a cluster responded. */
+  /** The server with node ID `through` belongs to a cluster. `attemptId` is a random ID for the join that follows. */
   | { readonly type: 'cluster-discovered'; readonly through: string; readonly token: string }
   | { readonly type: 'bootstrapped'; readonly cluster: string; readonly at: number }
   /** The server became a voter. */
   | { readonly type: 'joined'; readonly cluster: string; readonly at: number }
   | { readonly type: 'not-joined' }
+  /** A voter's periodic check found that it is still a member. */
   | { readonly type: 'maintained'; readonly at: number }
   | { readonly type: 'paused' }
   | { readonly type: 'cleared' }

@@ -1,3 +1,6 @@
+// The asynchronous side effects ("jobs") of the cluster formation state machine, which takes a server through
+// bootstrapping, joining and leaving an etcd cluster. Each job resolves with the machine's next event; see action.ts.
+
 import { announceAddress, recordPeerUrl } from '../join/announce-address.js'
 import type { EffectDeps } from './effect-deps.js'
 import { joinRaft, wasRemoved } from '../join/join-raft.js'
@@ -14,7 +17,10 @@ import type { DiskState, JobOutcome } from './event.js'
 /** How long a silent server that is not a member stays known. */
 const nonMemberTimeoutMs = 60_000
 
-/** Runs a member's periodic maintenance: handshakes with the other servers and checks that it is still a member. */
+/**
+ * Runs a voter's periodic maintenance: handshakes with the other servers and checks that it is still a Raft member.
+ * `since` is when it became a voter, in monotonic milliseconds.
+ */
 async function maintainMembership(context: MemberContext, since: number): Promise<JobOutcome> {
   const { knownServers, member, clock, signal, process } = context
   await knownServers.handshakeAll(signal)
@@ -41,7 +47,7 @@ type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resu
 type MemberJobs = Pick<Jobs, 'search' | 'bootstrap' | 'join' | 'await-promotion' | 'maintain' | 'pause' | 'clear'>
 type ShutdownJobs = Pick<Jobs, 'depart' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
 
-/** Implements the jobs of the state machine. `etcdStop.promise` resolves when a requested stop of etcd is done. */
+/** Returns the function for each job. `etcdStop.promise` resolves when a requested stop of etcd is done. */
 export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promise<void> }): Jobs => ({
   ...startJobs(deps),
   ...memberJobs(deps),

@@ -1,3 +1,8 @@
+// The cluster formation state machine, which takes a server through bootstrapping, joining and leaving an etcd cluster.
+// Each table below maps one phase's events to the next state and its actions: "steps", which are synchronous, and at
+// most one asynchronous "job", whose outcome is the next event. See state.ts, event.ts and action.ts. The "record" is
+// `servers.json`, the server's persisted formation state.
+
 import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
 import {
   transitionTo,
@@ -140,7 +145,7 @@ const newMemberMs = 15_000
 
 type VoterState = StateOf<'serving' | 'departing'>
 
-/** Transitions that apply while the server is a voter, including while it is departing. */
+/** Transitions that apply while the server is a voter, including while its removal from Raft is in progress. */
 const voterHandlers = {
   maintained: (state: VoterState, { at }: FormationEventOf<'maintained'>): FormationTransition =>
     transitionTo(
@@ -162,7 +167,7 @@ const serving: FormationPhaseHandlers<'serving'> = {
 
 const departing: FormationPhaseHandlers<'departing'> = {
   ...voterHandlers,
-  // Losing membership is expected here. Wait for the outcome of `depart` before acting on it.
+  // Losing membership is expected here. Wait for the outcome of `leave-raft` before acting on it.
   unusable: state => transitionTo(state, pause(delays.failure)),
   departed: leave,
   failed: (state, event) =>
@@ -217,7 +222,7 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
           { do: 'log', level: 'info', message: 'left the cluster' },
           settleCall('leave'),
         ),
-  // The server has left even if a step of leaving failed.
+  // The server has left even if a part of the leave sequence failed.
   'failed': (state, event) =>
     state.step === 'awaiting-job'
       ? onJobDoneWhileLeaving(state, event)
@@ -291,7 +296,8 @@ export const initialTransition: FormationTransition = transitionTo({ phase: 'sta
 
 /**
  * The pure transition function: returns the next state and the actions to run. In every phase except `left`, `halted`
- * and `closed`, one job is running and its outcome starts the next. In `departing`, the `depart` job runs alongside it.
+ * and `closed`, one job is running and its outcome starts the next. In `leaving-raft`, the `leave-raft` job runs
+ * alongside it.
  */
 export function next(state: FormationPhaseState, event: FormationEvent): FormationTransition {
   // The compiler cannot relate the row of the phase to the type of the event.

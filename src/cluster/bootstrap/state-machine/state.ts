@@ -1,6 +1,9 @@
 import type { RaftPosition } from '../recovery/position.js'
 
-/** A server's phase while it joins, belongs to and leaves a cluster. */
+/**
+ * The state of the cluster formation state machine, which takes a server through bootstrapping, joining and leaving an
+ * etcd cluster. `cluster` is a cluster ID, and a "job" is the asynchronous action that the machine is waiting for.
+ */
 export type FormationPhaseState =
   /** Reading the persisted state. */
   | { readonly phase: 'starting' }
@@ -14,7 +17,7 @@ export type FormationPhaseState =
   | { readonly phase: 'searching' }
   /** Bootstrapping a cluster after receiving enough votes. */
   | { readonly phase: 'bootstrapping' }
-  /** Joining another server's cluster. `token` identifies this attempt. */
+  /** Joining another server's cluster. `attemptId` is a random ID that the cluster calls back to verify. */
   | { readonly phase: 'joining'; readonly token: string }
   /** Added to Raft before this start, and not yet promoted to voter. */
   | { readonly phase: 'awaiting-promotion' }
@@ -42,7 +45,7 @@ export type FormationPhaseState =
 export type FormationPhase = FormationPhaseState['phase']
 export type StateOf<Name extends FormationPhase> = Extract<FormationPhaseState, { readonly phase: Name }>
 
-/** The phase as reported and logged. */
+/** The coarser phase for status and logs. `forming` is bootstrapping or recovering, and `entering` is joining. */
 export type ReportedPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
 
 const reportedPhases = {

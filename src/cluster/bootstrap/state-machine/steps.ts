@@ -1,3 +1,6 @@
+// The synchronous side effects ("steps") of the cluster formation state machine, which takes a server through
+// bootstrapping, joining and leaving an etcd cluster. state-machine.ts chooses the steps, and action.ts defines each.
+
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import type { EffectDeps } from './effect-deps.js'
@@ -13,7 +16,10 @@ type RecordSteps = Pick<
 >
 type LifecycleSteps = Pick<StepEffects, 'open-store' | 'reject-store' | 'abort' | 'request-etcd-stop' | 'settle'>
 
-/** Implements the steps of the state machine. Sets `etcdStop.promise` when etcd starts stopping. */
+/**
+ * Returns the function for each step. `etcdStop` is shared with the asynchronous `stop-etcd` job (jobs.ts): the
+ * `request-etcd-stop` step stores the promise of etcd's shutdown there, and the job awaits it.
+ */
 export const stepEffects = (deps: EffectDeps, etcdStop: { promise: Promise<void> }): StepEffects => ({
   ...logSteps(deps.context),
   ...recordSteps(deps),
@@ -39,6 +45,10 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
   }
 }
 
+/**
+ * The steps that write or apply what the server persists. `record` is `servers.json`: the server's cluster ID, its vote
+ * for the server that bootstraps the cluster, and its known servers.
+ */
 function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): RecordSteps {
   const { record, process, log, previous } = context
   return {
@@ -55,6 +65,7 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
       deleteRecoveryFile(context)
     },
     'update-peer-addresses': updatePeerAddresses,
+    // Only the server that won the bootstrap election imported the catalog from its time as a single server.
     'finish-import': () => {
       if (record.data.bootstrap.decided !== true) return
       try {
@@ -66,6 +77,10 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
   }
 }
 
+/**
+ * The steps for startup and shutdown. `store` is the key-value store on the local etcd, `member` polls that etcd, and
+ * `pendingCalls` holds the promises that callers of start, leave and close are waiting on.
+ */
 function lifecycleSteps(
   { context, group, store, pendingCalls }: EffectDeps,
   etcdStop: { promise: Promise<void> },

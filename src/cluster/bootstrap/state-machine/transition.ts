@@ -1,3 +1,7 @@
+// Building blocks for the transitions of the cluster formation state machine (state-machine.ts). A transition lists
+// "steps", which are synchronous actions, and at most one "job", an asynchronous action whose outcome is the next
+// event.
+
 import { MusterError } from '../../../lib/errors.js'
 import type { Action, FormationJob, FormationStep } from './action.js'
 import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
@@ -100,7 +104,7 @@ export const rejoinFromScratch = (
 export const searchAgain = (state: FormationPhaseState, { error }: FormationEventOf<'failed'>): FormationTransition =>
   transitionTo({ phase: 'searching' }, { do: 'log-failure', phase: reportedPhase(state), error }, pause(delays.failure))
 
-/** Fails the start. */
+/** Rejects the pending start call with the job's error, and runs nothing further. */
 export const halt = (_: FormationPhaseState, { error }: FormationEventOf<'failed'>): FormationTransition =>
   transitionTo({ phase: 'halted' }, settleCall('start', error))
 
