@@ -2,6 +2,10 @@ import { portOf } from '../lib/http/http-url.js'
 import { hostPort } from '../lib/net/host-port.js'
 import type { AgentInfo } from './types.js'
 
+/*
+ * The `ip:port` addresses at which agents and their etcd members are reached.
+ */
+
 /** Returns the address where an agent serves RPCs from its datacenter. */
 export const lanAddress = ({ address, ports }: AgentInfo): string => hostPort(address, ports.lan)
 

@@ -3,8 +3,8 @@ import { sameSecret } from '../lib/text/same-secret.js'
 
 /**
  * A secret in the catalog, shared by all servers of a cluster. Servers use it to authenticate RPCs to each other
- * without a token and without revealing it. A proof is valid for one method and body only, so the recipient cannot
- * reuse it for anything else.
+ * without a token and without revealing it. A proof is an HMAC made with the secret. It is valid for one method and
+ * body only, so the recipient cannot reuse it for anything else.
  */
 export class ClusterKey {
   #secret: string

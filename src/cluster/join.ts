@@ -7,6 +7,11 @@ import { hostPort, parseHostPort } from '../lib/net/host-port.js'
 import { pause } from '../lib/async/pause.js'
 import { retryDelay } from '../lib/async/retry-delay.js'
 
+/*
+ * Joining by address: once (`muster join`, `start_join`) or until it succeeds (`retry_join`). A handshake is the
+ * `join/hello` RPC, in which two agents exchange the servers that they know.
+ */
+
 export interface JoinAddressOptions {
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */

@@ -2,6 +2,10 @@ import type { MemberRecord } from '../catalog/index.js'
 import { compareText } from '../lib/text/text-order.js'
 import type { AgentInfo, Member, MemberStatus, ServerInfo } from './types.js'
 
+/*
+ * Helpers that build, sort and count the entries of member lists. The LAN and WAN pools are named after Consul's.
+ */
+
 /** Returns a member's entry in the LAN pool, with its cluster port. */
 export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
   name: info.name,

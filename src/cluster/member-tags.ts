@@ -1,6 +1,10 @@
 import { buildTag } from '../version.js'
 import type { AgentInfo } from './types.js'
 
+/*
+ * The tags that `/v1/agent/members` shows for an agent. They mirror the Serf tags of a Consul agent.
+ */
+
 /** The protocol version tags that Consul clients expect. */
 const protocolTags = { vsn: '2', vsn_min: '2', vsn_max: '3' } as const
 

@@ -4,6 +4,11 @@ import { openToServers } from './rpc-requirements.js'
 import type { RpcClient, RpcServer, RpcSink } from './rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
+/*
+ * The RPC transport for the store's read lease. Instead of a quorum read, a server can serve a consistent read by
+ * fetching the current revision from the server that holds that lease.
+ */
+
 /** RPCs that servers sharing a store use to exchange their current revision, for lease-based reads. */
 const readMethods = { current: 'reads/current', watch: 'reads/follow' } as const
 

@@ -20,7 +20,8 @@ export interface RpcAccessDeps {
 }
 
 /**
- * Authorizes RPCs on the cluster ports. RPCs from the cluster's own servers are allowed; others depend on their token.
+ * Authorizes RPCs on the cluster ports. An RPC with a valid proof, an HMAC that only this cluster's servers can make
+ * (see {@link ClusterKey}), is allowed. Others depend on their ACL token.
  */
 export class RpcAccess implements RpcAuthorizer {
   readonly #deps: RpcAccessDeps
@@ -35,6 +36,7 @@ export class RpcAccess implements RpcAuthorizer {
     this.#resolver = permissions
   }
 
+  /** Returns the caller if it meets the requirements of the method, and throws or rejects otherwise. */
   admit(call: IncomingCall, { requires, filtersBy }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
     const { aclsEnabled, key } = this.#deps
     if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing secret')) return unrestrictedCaller
@@ -54,6 +56,7 @@ export class RpcAccess implements RpcAuthorizer {
     return found instanceof Promise ? found.then(checkCaller) : checkCaller(found)
   }
 
+  /** Also true if ACLs are disabled or the cluster key is not known yet, since nothing is verified then. */
   isServer({ proof, method, body }: IncomingCall): boolean {
     const { aclsEnabled, key } = this.#deps
     return !aclsEnabled || !key.isKnown || key.verify(proof, method, body)

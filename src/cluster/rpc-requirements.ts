@@ -2,14 +2,21 @@ import { fieldsOf } from '../lib/data/plain-data.js'
 import type { RpcRequirements } from './rpc/index.js'
 import { text } from '../lib/data/field-values.js'
 
-/** For RPCs open to anyone who can reach the port. They change nothing and reveal no more than `/v1/status`. */
+/*
+ * Common access requirements, passed to `RpcServer.handle` when an RPC method is registered.
+ */
+
+/** For RPCs that any agent may call without an ACL token. They change nothing and reveal no more than `/v1/status`. */
 export const openRpc = {
   from: 'agents',
   requires: 'nothing',
   filtersBy: 'nothing secret',
 } as const satisfies RpcRequirements
 
-/** For RPCs between servers, some of which cannot yet prove that they belong to the cluster. */
+/**
+ * For RPCs that need no ACL token but reject authenticated client agents. They run between servers, some of which
+ * cannot yet prove that they belong to the cluster.
+ */
 export const openToServers = { ...openRpc, from: 'servers' } as const satisfies RpcRequirements
 
 /** For RPCs between servers that would harm the cluster if anyone else could make them. */

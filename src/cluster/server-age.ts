@@ -3,6 +3,11 @@ import { hedged } from '../lib/async/hedged.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
 import { openRpc } from './rpc-requirements.js'
 
+/*
+ * The age of a server's data is the time since it was last known to be current; 0 while the server is in contact with a
+ * majority. Agents query it to avoid a server that is cut off from the others.
+ */
+
 /** A server's data counts as stale after this many ms without a majority: its probe interval, and time to respond. */
 export const staleAfterMs = 2000
 

@@ -5,6 +5,10 @@ import type { AgentInfo, ServerInfo } from './types.js'
 import { MessageReader } from './rpc/index.js'
 import { renameKeys } from '../lib/data/plain-data.js'
 
+/*
+ * The names, types and parsers of the RPCs for joining a cluster and for managing its Raft members.
+ */
+
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
 
@@ -59,7 +63,10 @@ export interface HelloResponse {
   readonly servers: readonly ServerInfo[]
 }
 
-/** Response to `servers/enter`. `wait` is the reason why the request must be retried shortly. */
+/**
+ * The response to `methods.joinRaft`, with which a server requests to become a Raft member. `wait` is the reason why
+ * the request must be retried shortly.
+ */
 export type RaftJoinResponse =
   | { readonly wait: string }
   | { readonly cluster: string; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }

@@ -17,7 +17,8 @@ export interface ServerMonitorDeps {
 
 /**
  * Moves requests away from a server that is unreachable or cut off from the others. Such a server cannot redirect its
- * callers, and a blocking query would wait there for minutes. While no server is current, nothing moves.
+ * callers, and a blocking query would wait there for minutes. A server is current if it responds and reports recent
+ * contact with a majority. While none is, nothing moves.
  */
 export class ServerMonitor {
   readonly #deps: ServerMonitorDeps

@@ -1,9 +1,14 @@
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
 
+/*
+ * The interfaces through which the rest of an agent uses the cluster: members, readiness and operator actions.
+ */
+
 /** Catalog types used throughout the cluster code. */
 export type { AgentInfo, AutopilotConfiguration, MemberStatus }
 
+/** An agent as `/v1/agent/members` lists it. */
 export interface Member {
   readonly name: string
   readonly id: string
@@ -12,12 +17,18 @@ export interface Member {
   readonly port: number
   readonly status: MemberStatus
   readonly tags: Readonly<Record<string, string>>
+  /**
+   * Set while the member counts as alive although it sends no heartbeats: it is restarting, it only responds to probes,
+   * or the servers reach no client agent at all.
+   */
   readonly absence?: Absence
 }
 
-/** How long a member may take to restart, in milliseconds, and whether it then leaves instead of failing. */
+/** What an agent announces to the servers before it restarts, so that its node does not fail in the meantime. */
 export interface RestartPlan {
+  /** How long the member counts as alive without heartbeats, in milliseconds. */
   readonly grace: number
+  /** If the member is not back within `grace`: true marks it as left, false as failed. */
   readonly leaves: boolean
 }
 
@@ -38,8 +49,9 @@ export type ClusterReadiness =
     }
 
 /**
- * The status of all members is unknown, except those whose ID is in `reachable`. `since` is in wall-clock ms; undefined
- * means since this agent started.
+ * Describes an agent that is cut off from the servers, or from their majority. It does not know the status of any
+ * member except those whose ID is in `reachable`. `since` is in wall-clock ms; undefined means since this agent
+ * started.
  */
 export interface LostContact {
   readonly since?: number
@@ -54,7 +66,7 @@ export interface ReadinessSource {
   lostContact(): LostContact | undefined
 }
 
-/** The members of the cluster and its leader. One implementation for a single machine, one for a cluster on etcd. */
+/** The members of the cluster and its leader. Servers and client agents each have an implementation. */
 export interface Membership {
   members(): readonly Member[]
   /** Names are `node.datacenter`, and ports are WAN ports. */

@@ -35,7 +35,7 @@ export interface ClientMembershipOptions {
   /** This agent's advertised identity. A function because ports are known only after binding. */
   readonly self: () => AgentInfo
   readonly pool: ServerPool
-  /** The secret that this agent shares with the servers to authenticate probes. */
+  /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
   /** RPC client for any agent, server or client. */
   readonly anyAgent: Pick<RpcClient, 'call'>

@@ -4,10 +4,14 @@ import { MessageReader, type RpcServer } from '../rpc/index.js'
 import { openRpc } from '../rpc-requirements.js'
 import { viewMethods } from './views/view-messages.js'
 
+/*
+ * How a client agent learns the names of the other datacenters: the server's RPC handler and the client's cache.
+ */
+
 /** Far above any real federation. */
 const maxDatacenters = 1024
 
-/** Registers the RPC that lists the other datacenters whose views client agents can request. */
+/** Registers the RPC that lists the other datacenters whose catalogs client agents can query. */
 export function registerDatacenters(server: RpcServer, others: () => Promise<readonly string[]>): void {
   server.handle(viewMethods.datacenters, openRpc, async () => ({
     datacenters: (await others()).slice(0, maxDatacenters),

@@ -30,8 +30,8 @@ const timeoutMs = 2500
 const retryMs = { min: 250, max: 3000 }
 
 /**
- * Sends periodic heartbeats to a server. The first one also makes this agent a member and registers its node in the
- * catalog.
+ * Sends a client agent's periodic heartbeats to a server, which renew the lease that makes it count as alive. The first
+ * one also makes this agent a member and registers its node in the catalog.
  */
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions
@@ -108,6 +108,7 @@ export class HeartbeatSender {
     await this.#pendingBeat
   }
 
+  /** Sends one heartbeat and schedules the next. Resolves to the error, or to undefined on success. */
   async #beat(): Promise<unknown> {
     const { pool, message, onResponse, random } = this.#options
     let failure: unknown

@@ -8,6 +8,10 @@ import type { Duration } from '../../lib/time/duration.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
+/*
+ * Prepared queries in a client agent's DNS: the server's RPC handler, and the client's resolver with its outage cache.
+ */
+
 const method = 'query/resolve'
 
 /** Maximum instances per response; more than fit in a DNS answer. */
@@ -54,7 +58,10 @@ export function registerQueryHandler(
 
 /** Maximum results cached for an outage. */
 const maxCached = 256
-/** A lookup waits this long for a server if it has a recent result, in ms. Servers are known to be down by then. */
+/**
+ * In ms. If its cached result is at most `recent` old, a lookup waits only `wait` for a server before it uses that
+ * result. By the time a result is older, an outage has been detected and lookups do not wait at all.
+ */
 const cachedAfterMs = { wait: 1000, recent: 60_000 }
 
 interface ClientQueriesDeps {

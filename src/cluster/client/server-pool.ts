@@ -63,7 +63,7 @@ export class ServerPool {
   /** Checks the servers in use until the result is closed. `members` returns the size of the datacenter. */
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    // Switching servers then takes at most 5 s in a small cluster, and half a lease in others.
+    // Switching servers then takes at most 5 s in a small cluster, and half a member's TTL in others.
     const interval = (): number => Math.max(1000, leaseTtl(members()) / 2 - 4000)
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()
@@ -93,6 +93,7 @@ export class ServerPool {
     if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
   }
 
+  /** Records that a server was unreachable, which moves it to the end of the order for a while. */
   failed(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failedAt = this.#options.clock.monotonic()
     this.#monitor?.observe(address, false)

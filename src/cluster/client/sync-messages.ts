@@ -20,6 +20,10 @@ import { nodeFields } from '../../model/catalog/node-fields.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
 
+/*
+ * Parsers for the anti-entropy RPCs, with which a client agent reads its node's catalog entries and writes changes.
+ */
+
 export const syncMethods = { read: 'sync/read', write: 'sync/write' } as const
 
 /** Maximum entries per RPC; well above what a large agent has. */
@@ -69,7 +73,7 @@ export const readSyncRejections = (body: unknown): readonly DeniedSyncEntry[] =>
   new MessageReader(body, 'a sync result').list('refused', maxEntries, item => item as DeniedSyncEntry)
 
 function readNode(value: unknown): NodeData {
-  // Only a mirror sets the origin.
+  // Drop `origin`: it marks nodes that were copied from a mirrored Consul cluster, and no agent may set it.
   const { origin: _origin, ...node } = readRecord(nodeFields, value, 'a node', ['node', 'id', 'address'])
   const { address } = node
   const error = isIP(address) === 0 ? `${JSON.stringify(address)} is not an IP address` : nodeNameError(node.node)

@@ -14,6 +14,10 @@ import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/inde
 import { readChanges, readSyncRejections, readRemoteNode, syncMethods } from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 
+/*
+ * Both ends of the anti-entropy RPCs, which sync a client agent's local services and checks to the catalog.
+ */
+
 /** Entries per RPC: enough to amortize the round trip, few enough that the server can serve others in between. */
 const batchSize = 1000
 const writeLimit = 16 * 1024 * 1024

@@ -8,6 +8,11 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
 
+/*
+ * ACL token resolution on a client agent, and the server's RPC handler for it. A verdict is a server's last response
+ * about a token: its permissions, or that it is unknown. The down policy is Consul's `acl.down_policy`.
+ */
+
 /** A server's description of a token, with everything another agent needs to make the same ACL decisions. */
 export interface DescribedToken {
   /** Undefined for anonymous callers until the built-in ACL objects exist. */
@@ -15,6 +20,7 @@ export interface DescribedToken {
   /** Unix time in ms. */
   readonly expires?: number
   readonly defaultPolicy: DefaultPolicy
+  /** The rules that apply to the token, from which its authorizer is compiled. */
   readonly parts: readonly PolicySource[]
 }
 

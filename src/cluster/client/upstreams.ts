@@ -2,6 +2,10 @@ import { systemClock, type Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
 
+/*
+ * Failover for forwarded HTTP API requests. An upstream here is an agent to forward to, not a service mesh upstream.
+ */
+
 /**
  * Agents that can serve an API request. Addresses are the `ip:port` of their LAN or WAN ports, in order of preference,
  * and are read again for each request.
@@ -10,7 +14,7 @@ export interface UpstreamCandidates {
   addresses(): readonly string[]
   /** Called when an agent is unreachable. */
   failed?(address: string): void
-  /** False while some agent is known to respond. */
+  /** True if none of the agents responds, false if one is known to, and undefined if that is not tracked. */
   readonly isDown?: boolean
 }
 

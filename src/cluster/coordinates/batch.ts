@@ -36,7 +36,10 @@ const periodMs = 5000
 const perWrite = 128
 const maxPending = 5 * perWrite
 
-/** Collects reported coordinates and writes them in batches, to keep the load on the store low. */
+/**
+ * Collects the network coordinates that agents report to this server and writes them in batches, to keep the load on
+ * the store low.
+ */
 export function createCoordinateBatch({ catalog, server, clock, log }: CoordinateBatchOptions): CoordinateBatch {
   let pending = new Map<string, CoordinateUpdate>()
   let timer: Timer | undefined

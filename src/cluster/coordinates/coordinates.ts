@@ -12,6 +12,11 @@ import type { Member } from '../types.js'
 import { Neighbors } from './neighbors.js'
 import { CoordinateEstimator } from './estimator.js'
 
+/*
+ * Network coordinates as in Consul: an agent pings a few members, estimates its Vivaldi coordinate from the round-trip
+ * times, and reports it to a server.
+ */
+
 /** A distance in seconds that is too small to affect sorting by proximity. */
 const noiseFloor = 50e-6
 

@@ -3,8 +3,8 @@ interface NeighborCandidate {
 }
 
 /**
- * Selects the peers to measure. A small set is measured repeatedly so that outliers have little weight, and one is
- * replaced periodically to cover the whole cluster.
+ * Selects the peers whose round-trip time is measured for the network coordinate. A small set is measured repeatedly so
+ * that outliers have little weight, and one is replaced periodically to cover the whole cluster.
  */
 export class Neighbors<Peer extends NeighborCandidate> {
   readonly #maxNeighbors: number

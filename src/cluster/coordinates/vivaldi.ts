@@ -8,6 +8,10 @@ import {
   type Coordinate,
 } from '../../model/catalog/coordinate.js'
 
+/*
+ * The Vivaldi algorithm as Serf implements it: distances between network coordinates estimate round-trip times.
+ */
+
 /**
  * A node's coordinate and its recent estimation errors in seconds, oldest first, from which the adjustment is computed.
  */

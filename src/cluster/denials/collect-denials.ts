@@ -28,8 +28,9 @@ export interface CollectDenialsDeps {
 const timeoutMs = 2000
 
 /**
- * Merges the denials known to all servers, including those reported by their client agents.
- * @param accessor the token to query, or undefined for all tokens
+ * Merges the ACL denials (requests rejected for lack of a permission) known to all servers, including those reported by
+ * their client agents.
+ * @param accessor the accessor ID of the token to query, or undefined for all tokens
  */
 export async function collectDenials(
   { local, servers, id, rpc, clock }: CollectDenialsDeps,

@@ -4,6 +4,11 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { RpcRequirements, RpcServer } from '../rpc/index.js'
 import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
 
+/*
+ * A denial records that a request was rejected because its ACL token lacked a permission. Servers collect denials so
+ * that an operator can see what a token is missing.
+ */
+
 /**
  * A report counts only for the token that sends it. This is safe because its holder could cause the same denials here.
  */

@@ -4,6 +4,10 @@ import { MusterError } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MessageReader } from '../rpc/index.js'
 
+/*
+ * The wire format of ACL denials: which permission a token lacked, how often and when. A holder is one token.
+ */
+
 /**
  * `report`: a client agent reports denials for the calling token. `list`: returns the denials that a server knows of.
  */

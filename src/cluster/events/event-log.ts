@@ -22,8 +22,8 @@ export interface EventLogDeps {
 const maxEvents = 256
 
 /**
- * Holds the latest 256 events that this agent accepted, in memory. Internal events are passed to `internal` and never
- * listed.
+ * Holds the latest 256 user events (`/v1/event`) whose filters match this agent, in memory. Internal events are passed
+ * to `internal` and never listed.
  */
 export class EventLog {
   readonly #clock: Clock

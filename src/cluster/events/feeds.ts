@@ -12,6 +12,11 @@ import type { RpcServer } from '../rpc/index.js'
 import { delayToSlot } from '../heartbeat-slots.js'
 import type { EventFeed } from './event-log.js'
 
+/*
+ * How user events (`/v1/event/fire`) reach every agent: they are written to the catalog, which servers watch and client
+ * agents long-poll through a server.
+ */
+
 /** The long-poll RPC that a client agent uses to get events from a server. */
 const sinceMethod = 'event/since'
 

@@ -3,6 +3,10 @@ import type { EventData } from '../../catalog/index.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { compileRegex } from '../../lib/text/regex.js'
 
+/*
+ * Creates user events (`/v1/event/fire`) and matches their node, service and tag filters against an agent.
+ */
+
 /** Maximum combined size of an event's name, payload and filters. It is small because events go to every agent. */
 const maxEventBytes = 512
 /**

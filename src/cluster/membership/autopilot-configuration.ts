@@ -2,7 +2,10 @@ import { initializeAutopilot, setAutopilot, type Catalog } from '../../catalog/i
 import type { ConfigurationStore } from '../bootstrap/autopilot/index.js'
 import type { AutopilotConfiguration } from '../types.js'
 
-/** Stores the autopilot configuration in the catalog. `initial` comes from the settings. */
+/**
+ * Stores the autopilot configuration in the catalog. `initial`, from the agent's configuration, applies until one is
+ * stored.
+ */
 export const catalogConfiguration = (catalog: Catalog, initial: AutopilotConfiguration): ConfigurationStore => ({
   initial,
   read: async () => {

@@ -6,6 +6,10 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import type { Member, Membership, MemberStatus } from '../types.js'
 
+/*
+ * Logs membership and leader changes, so that an agent's log shows when and why the cluster changed.
+ */
+
 /**
  * A change in a member's status, as this agent sees it. `unknown` means that it was not listed before, and `forgotten`
  * that it was removed from the list.

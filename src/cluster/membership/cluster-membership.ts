@@ -34,7 +34,8 @@ import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 
 /**
- * A server's membership, for any store. The members are those in the catalog, and each is alive as long as its lease.
+ * A server's membership. Members are catalog records, alive while heartbeats renew their leases. The store is `own`
+ * (single server), `raft` (an etcd member per server, managed by `formation`) or `shared` (an external etcd).
  */
 export class ClusterMembership implements Membership {
   readonly operator: ClusterOperator
@@ -144,7 +145,7 @@ export class ClusterMembership implements Membership {
     const servers =
       formation?.servers().filter(({ id }) => (this.#catalog.members.get(id)?.state ?? 'alive') === 'alive')
       ?? this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' ? info : []))
-    // A silent server cannot write its own heartbeat, so it cannot serve others either.
+    // A `silent` server responds to probes but cannot write its own heartbeat, so it cannot serve others either.
     return servers.filter(({ id }) => id === self().id || this.#catalog.members.get(id)?.absence?.reason !== 'silent')
   }
 
@@ -321,7 +322,7 @@ export class ClusterMembership implements Membership {
     return this.#membersBeforeCatalog().find(member => member.id === id)?.status ?? 'alive'
   }
 
-  /** Returns the actual members, without the temporary status of refuted leaves. */
+  /** Returns the actual members, without the brief `leaving` status that a force-leave gives a live agent. */
   #current(): readonly Member[] {
     if (!this.#catalog.loaded) return this.#membersBeforeCatalog()
     const at = this.#catalog.members.all()
@@ -356,10 +357,7 @@ export class ClusterMembership implements Membership {
     ]
   }
 
-  /**
-   * A local store has only one server, so any other server ID in it is this server's previous node ID. No other server
-   * would ever mark that entry failed, and it would keep holding the name.
-   */
+  /** A single server's store has other server IDs only if its node ID changed. They would hold the name forever. */
   async #removePreviousIds(): Promise<void> {
     const { self, log } = this.#options
     const { id: now } = self()

@@ -13,8 +13,12 @@ import type { Formation } from '../bootstrap/types.js'
 import type { ServerInfo } from '../types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
-/** Elects the server that runs the leader tasks. */
+/**
+ * Elects the server that runs the leader tasks: work that one server does for all, such as marking members as failed
+ * and expiring sessions. There is one implementation for each kind of store.
+ */
 export interface Election {
+  /** Whether this server is the elected one. */
   readonly self: boolean
   /** Whether the result can never change. */
   readonly isFinal: boolean
@@ -38,7 +42,9 @@ export const singleServerElection = (self: () => ServerInfo): Election => ({
 
 /**
  * Elects the server whose etcd is the Raft leader. If that agent is killed, its etcd keeps leading, and the live server
- * with the lowest node ID takes over the leader tasks.
+ * with the lowest node ID takes over the leader tasks. A server is live while its heartbeats maintain its leased key in
+ * the catalog.
+ * @param formation manages this server's etcd member and knows the Raft leader
  */
 export function raftElection(formation: Formation, catalog: CatalogReads, self: () => ServerInfo): Election {
   const effectiveLeader = (): ServerInfo | undefined => {
@@ -70,7 +76,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
   }
 }
 
-/** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per term. */
+/** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per TTL. */
 const term = milliseconds(6000)
 
 export interface LeaseElectionDeps {
@@ -80,7 +86,10 @@ export interface LeaseElectionDeps {
   readonly log: Logger
 }
 
-/** An election in a shared store. The first server to write a leased key is the leader until its lease expires. */
+/**
+ * An election among servers that share an external etcd. The first server to write the leased leader key
+ * is the leader until its lease expires.
+ */
 export class LeaseElection implements Election {
   readonly isFinal = false
   readonly #deps: LeaseElectionDeps

@@ -12,12 +12,14 @@ export interface LanJoinDeps {
   readonly client: RpcClient | undefined
   /** Whether a server that has no cluster yet can join. */
   readonly acceptsServers?: boolean
+  /** The error for an address that may not be joined. */
   readonly rejection: MusterError
 }
 
 /**
- * Joins from a server whose store already makes it a member. It may contact only itself, other members and agents
- * without a cluster, which learn of this server that way. Rejects with CLUSTER_JOIN_FAILED.
+ * Handles `muster join` on a single server or one with an external etcd. Its store defines its cluster, so it cannot
+ * join another. It may contact only itself, other members and agents without a cluster, which learn of this server that
+ * way. Rejects with CLUSTER_JOIN_FAILED.
  */
 export function joinMembers(
   addresses: readonly string[],

@@ -6,7 +6,10 @@ import type { LeaderTask } from './types.js'
 /** Leadership poll interval in milliseconds, which bounds the delay after a leader change. */
 const interval = 250
 
-/** Starts the leader tasks when this server becomes the leader, and stops them when it loses leadership. */
+/**
+ * Starts the leader tasks when this server becomes the leader, and stops them when it loses leadership. A leader task
+ * is background work that one server does for all, such as expiring sessions.
+ */
 export class LeaderTasks {
   readonly #election: Election
   readonly #tasks: readonly LeaderTask[]

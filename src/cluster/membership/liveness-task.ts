@@ -19,11 +19,20 @@ import { newSuspect, verdict, withFinding, type Finding, type Suspect } from './
 import { forgetAfter } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
 
+/*
+ * Failure detection, run by the leader. A liveness marker is a leased store key that exists while a member's heartbeats
+ * arrive. A member that is listed as alive but has no marker is a suspect. In an investigation, all servers probe it.
+ * The result is a finding, from which `verdict` decides whether the member has failed, has left, or is silent (alive
+ * without heartbeats).
+ */
+
 export interface LivenessDeps {
   readonly catalog: Catalog
+  /** Whether a member is alive without a marker, as a single server is. */
   readonly countsAsAlive: (id: string) => boolean
   /** Returns a finding for each member, in the same order. Never rejects. */
   readonly investigate: (members: readonly MemberRecord[]) => Promise<readonly Finding[]>
+  /** How long a failed member stays listed. */
   readonly reconnectTimeout: Duration
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   readonly respondingSince: () => number
@@ -46,9 +55,9 @@ const maxInvestigated = 256
 const maxInvestigationMs = 1.5 * suspicionMs
 
 /**
- * The leader task that handles lapsed leases. A lost marker makes a member a suspect, which fails unless an
- * investigation finds a sign of life. The task also reaps members that failed or left long ago. A server that just
- * started accepting heartbeats first waits for them, because after a restart of all servers no member could send one.
+ * Marks suspects as failed unless an investigation finds a sign of life. Also reaps members that failed or left long
+ * ago. A server that just started accepting heartbeats first waits for them, because after a restart of all servers no
+ * member could send one.
  */
 export const livenessTask =
   (deps: LivenessDeps): LeaderTask =>
@@ -106,7 +115,10 @@ class Liveness {
     }
   }
 
-  /** Returns the records of the current suspects. A restarting member becomes one shortly before its grace ends. */
+  /**
+   * Returns the records of the current suspects. A restarting member becomes one shortly before its announced time is
+   * up.
+   */
   #updateSuspects(): readonly MemberRecord[] {
     const { catalog, countsAsAlive, clock } = this.#deps
     const lapsed = this.#lapsed

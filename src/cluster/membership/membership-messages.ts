@@ -6,6 +6,10 @@ import { MessageReader } from '../rpc/index.js'
 import type { RestartPlan } from '../types.js'
 import type { Heartbeat } from './types.js'
 
+/*
+ * Parsers for the membership RPCs that client agents send to servers: heartbeat, leave, force-leave and restart.
+ */
+
 /** Limits for the number and length of a member's tags, several times what an agent sends. */
 const maxTags = 64
 const maxTagLength = 512
@@ -57,7 +61,7 @@ export function readForceLeave(body: unknown): { readonly name: string; readonly
 }
 
 /**
- * Parses a `member/restart` request.
+ * Parses a `member/restart` request: how long the agent may be away, and whether it has left if it does not return.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRestart(body: unknown): RestartPlan {

@@ -8,10 +8,12 @@ import { memberCounts } from '../member-entries.js'
 export interface MembershipStatsDeps {
   readonly membership: Pick<Membership, 'members' | 'wanMembers' | 'leader' | 'peers' | 'datacenters'>
   readonly catalog: CatalogReads
+  /** Manages this server's etcd member; undefined unless `store` is `raft`. */
   readonly formation: Formation | undefined
   readonly self: ServerInfo
+  /** `bootstrap_expect`. */
   readonly expect: number
-  /** The kind of store. `own` is a single server. */
+  /** `own`: a single server. `raft`: each server runs an etcd member. `shared`: an external etcd. */
   readonly store: 'own' | 'raft' | 'shared'
   readonly encrypted: boolean
 }
@@ -34,7 +36,7 @@ const raftVersions = {
 /** A single server has been the leader since it started. */
 const singleServerTerms = { term: '1', last_log_term: '1' }
 
-/** Returns the cluster sections of `info`, using Consul's names where the meaning is the same. */
+/** Returns the cluster sections of `muster info`, using Consul's names where the meaning is the same. */
 export async function membershipStats({
   membership,
   catalog,

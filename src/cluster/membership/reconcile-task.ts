@@ -21,6 +21,7 @@ import type { LeaderTask } from './types.js'
 
 export interface ReconcileDeps {
   readonly catalog: Catalog
+  /** Whether a member is alive without a liveness marker (the leased key that its heartbeats maintain). */
   readonly countsAsAlive: (id: string) => boolean
   readonly reconnectTimeout: Duration
   readonly clock: Clock
@@ -37,8 +38,8 @@ const interval = 60_000
 const membersPerTurn = 100
 
 /**
- * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and liveness
- * check, and nodes that have such a check but are not members are removed.
+ * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and
+ * `serfHealth` check, and nodes that have such a check but are not members are removed.
  */
 export const reconcileTask =
   (deps: ReconcileDeps): LeaderTask =>
@@ -122,8 +123,9 @@ async function reconcileMember(
         now: clock.now(),
         ...(service !== undefined && { service }),
       })
-      // The member may be leaving or restarting. A marker can outlast a short grace, so only one that is still there
-      // a whole interval later shows that the agent is back, at an older server that does not end the absence.
+      // Skip a member that is leaving or has announced a restart, since its marker can outlast a short restart. If the
+      // marker is still there an interval after the restart was due to end, the agent is back, and sends its heartbeats
+      // to a server of an older release, which does not clear `absence`.
       const command: CatalogCommand<boolean> = current => {
         const { state: now, absence } = current.members.get(info.id) ?? {}
         const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval

@@ -18,13 +18,14 @@ export interface MembershipRpcDeps {
   readonly members: () => readonly Member[]
   readonly heartbeats: HeartbeatProcessor
   readonly catalog: Catalog
+  /** Whether this server runs the leader tasks, which include expiring sessions. */
   readonly isTaskLeader: () => boolean
   /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
   readonly hasLeft: () => boolean
   readonly self: () => ServerInfo
   readonly leave: (id: string) => Promise<void>
   readonly restart: (id: string, plan: RestartPlan) => Promise<void>
-  /** Whether to handle `join/hello` here. Otherwise cluster formation handles it. */
+  /** Whether to handle the `join/hello` handshake here. With Raft, the bootstrap code handles it. */
   readonly hello: boolean
   readonly log: Logger
 }
@@ -43,6 +44,9 @@ const operatorAccess: RpcRequirements = {
   filtersBy: 'nothing secret',
 }
 
+/**
+ * Registers a server's membership RPCs: heartbeat, list, leave, restart, force-leave, session renewal and handshake.
+ */
 export function registerMembershipHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, members, heartbeats, catalog, hasLeft, self, leave, restart, log } = deps
   const revision = (): number => catalog.members.topics.all().index

@@ -3,6 +3,10 @@ import type { FormationState } from '../bootstrap/types.js'
 import type { ClusterReadiness, LostContact } from '../types.js'
 import { renameKeys } from '../../lib/data/plain-data.js'
 
+/*
+ * A server's readiness: whether it can serve writes and, if not, the reason and a remedy for the operator.
+ */
+
 /**
  * How long a majority may be silent before this server counts as partitioned: two probes a second apart, plus time for
  * their responses.
@@ -10,12 +14,13 @@ import { renameKeys } from '../../lib/data/plain-data.js'
 const maxSilenceMs = 4000
 
 export interface ServerReadinessInput {
-  /** The formation state, or undefined with an external etcd. */
+  /** How far this server is in bootstrapping or joining the Raft cluster; undefined with an external etcd. */
   readonly state: FormationState | undefined
   /** Whether it knows a leader. */
   readonly hasLeader: boolean
   /** Milliseconds since a majority last responded, or undefined if none has since startup. */
   readonly msSinceQuorum: number | undefined
+  /** Whether the catalog is loaded. */
   readonly loaded: boolean
   /** Whether etcd rejects writes because its space quota is exhausted. */
   readonly isQuotaExhausted: boolean
@@ -114,7 +119,7 @@ export const encodeServerReadiness = (readiness: ClusterReadiness): object =>
   readiness.writable ? readiness : renameKeys(readiness, { reachable: 'heard' })
 
 /**
- * Parses the response to `member/standing`.
+ * Parses the response to `memberMethods.readiness`.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readServerReadiness(body: unknown): ClusterReadiness {

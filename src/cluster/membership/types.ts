@@ -6,6 +6,10 @@ import type { RpcClient, RpcServer } from '../rpc/index.js'
 import type { Formation } from '../bootstrap/types.js'
 import type { AgentInfo, AutopilotConfiguration, Member, ServerInfo } from '../types.js'
 
+/*
+ * The options of a server's membership, and the membership RPCs that agents send to servers.
+ */
+
 /** The part of the WAN that membership exposes. */
 export interface WanMembership {
   /** Returns the servers of all datacenters, named `node.datacenter`. */
@@ -29,7 +33,7 @@ export interface MembershipOptions {
    */
   readonly store: 'own' | 'raft' | 'shared'
   readonly catalog: Catalog
-  /** Required with `raft`. */
+  /** Bootstraps or joins the Raft cluster and manages this server's etcd member. Required with `raft`. */
   readonly formation?: Formation
   readonly wan?: WanMembership
   /** Incoming and outgoing RPCs. Without them there are no client agents. */
@@ -39,7 +43,7 @@ export interface MembershipOptions {
     /** An RPC client that can also reach client agents. Defaults to `client`. */
     readonly anyAgent?: RpcClient
   }
-  /** The secret with which this server responds to probes. */
+  /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string
   /** Whether the host at a cluster address accepts or refuses a connection. Never rejects. */
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
@@ -62,6 +66,7 @@ export interface MembershipOptions {
 export interface Heartbeat {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
+  /** The secret with which the agent authenticates its responses to liveness probes. Older agents send none. */
   readonly probeKey?: string | undefined
 }
 

@@ -11,6 +11,11 @@ import {
 import { MessageReader } from './message-reader.js'
 import type { RpcRequirements, RpcClient, RpcServer } from './types.js'
 
+/*
+ * Both ends of `auto_encrypt`: a client agent without a TLS certificate requests one from a server. `servers` and
+ * `members` are the two CAs of the cluster's encryption key, for servers and for client agents.
+ */
+
 const method = 'agent/certificate'
 
 /** Maximum size of an encoded public key and certificate, in bytes. */

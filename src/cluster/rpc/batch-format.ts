@@ -3,10 +3,11 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { BatchedRequest, CompleteResponse } from './types.js'
 
 /*
- * Wire format for batches. The request is JSON: `[[target, headers], ...]` for reads, and
- * `[[target, headers, method, body in base64], ...]` for writes. Responses arrive in parts as they become ready. A part
- * is one line of JSON, `[{"at", "status", "headers", "length"}, ...]`, followed by the bodies. `at` is the index in the
- * request; an entry with only `at` means that the request had no effect and must be resent separately.
+ * Wire format for batches: several HTTP API requests that one agent forwards to another in a single request. The
+ * request is JSON: `[[target, headers], ...]` for reads, and `[[target, headers, method, body in base64], ...]` for
+ * writes. Responses arrive in parts as they become ready. A part is one line of JSON, `[{"at", "status", "headers",
+ * "length"}, ...]`, followed by the bodies. `at` is the index in the request; an entry with only `at` means that the
+ * request had no effect and must be resent separately.
  */
 
 /** Receives one response; undefined means that the request must be resent separately. */
@@ -53,6 +54,7 @@ export function decodeBatch(batch: unknown, methods: readonly string[]): readonl
   })
 }
 
+/** Encodes responses by their index in the request. Undefined means that the request must be resent separately. */
 export function encodePart(responses: ReadonlyMap<number, CompleteResponse | undefined>): Buffer {
   const heads = Array.from(responses, ([at, response]) =>
     response === undefined
@@ -72,6 +74,7 @@ interface BatchResponseHead {
   readonly length: number
 }
 
+/** Parses the parts of a batch response as its chunks arrive. */
 export class PartReader {
   readonly #onResponse: BatchResponseHandler
   #chunks: Buffer[] = []

@@ -11,10 +11,14 @@ import { readLines } from './read-lines.js'
 import type { InternalResponse, RpcCallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
 import { unreachable } from './unreachable.js'
 
+/*
+ * The client for RPCs (JSON over HTTP) and forwarded HTTP API requests to other agents.
+ */
+
 export interface RpcClientOptions extends PoolsDeps {
   /**
-   * Returns the proof that an RPC comes from a server of this cluster, or '' for none. Absent unless this agent is a
-   * server.
+   * Returns the proof (an HMAC) that an RPC comes from a server of this cluster, or '' for none. Absent unless this
+   * agent is a server.
    */
   readonly prove?: (method: string, body: unknown) => string
 }

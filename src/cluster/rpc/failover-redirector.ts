@@ -3,7 +3,10 @@ import { MusterError } from '../../lib/errors.js'
 import { headers } from './protocol.js'
 import type { Failover } from './types.js'
 
-/** Sends callers to another server while this one cannot reach its store. It never interrupts a write. */
+/**
+ * Sends callers to another server while this one cannot reach its store. The failover is active while that is so and
+ * another server can. It never interrupts a write.
+ */
 export class FailoverRedirector {
   readonly #failover: Failover
   readonly #reads = new Set<ServerResponse>()
@@ -16,7 +19,9 @@ export class FailoverRedirector {
     })
   }
 
-  /** Runs `serve`, or notifies the caller of a forwarded request that nothing was done. */
+  /**
+   * For a forwarded API request: runs `serve`, or responds that nothing was done and another server should be tried.
+   */
   request(response: ServerResponse, isWrite: boolean, serve: () => void): void {
     const decide = (isDiverted: boolean): void => {
       if (isDiverted) redirectElsewhere(response)
@@ -30,7 +35,10 @@ export class FailoverRedirector {
     else void isDiverted.then(decide)
   }
 
-  /** @throws MusterError CLUSTER_UNREACHABLE, on which a caller tries its next server */
+  /**
+   * For an RPC: rejects it during a failover. A stream that is let through is closed when a failover starts.
+   * @throws MusterError CLUSTER_UNREACHABLE, on which a caller tries its next server
+   */
   async call(response: ServerResponse, isStream: boolean): Promise<void> {
     if (await this.#failover.check())
       throw new MusterError('CLUSTER_UNREACHABLE', "this server's etcd is down or has no leader", { status: 503 })

@@ -2,6 +2,10 @@ import type { IncomingMessage } from 'node:http'
 import { tokenHeader } from '../../model/acl/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 
+/*
+ * Builds the headers of an HTTP API request that one agent forwards to another.
+ */
+
 /** Hop-by-hop headers, which are never forwarded. */
 const hopByHopHeaders = new Set([
   'connection',

@@ -5,6 +5,11 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { TlsAcceptor, type AgentIdentity, type TlsPeer, type Trusted } from '../../lib/tls/index.js'
 
+/*
+ * TLS termination on the cluster ports. A key here is an encryption key of the keyring, from which agents derive their
+ * certificates.
+ */
+
 export interface PeerAcceptorDeps {
   readonly identity: AgentIdentity
   /** Which peers may connect. */

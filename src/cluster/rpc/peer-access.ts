@@ -2,9 +2,14 @@ import { MusterError } from '../../lib/errors.js'
 import type { TlsPeer } from '../../lib/tls/index.js'
 import type { RpcRequirements } from './types.js'
 
+/*
+ * Restricts RPC methods by the TLS identity of the caller. ACL tokens are checked separately.
+ */
+
 /**
  * Whether this peer may call the method.
- * @param peer undefined if the caller presented no credentials
+ * @param peer undefined if the caller presented no credentials, as over plaintext; only `proven servers` methods reject
+ * that
  */
 export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {
   if (from === 'proven servers') return peer?.kind === 'server' && peer.proven

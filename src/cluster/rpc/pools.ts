@@ -9,8 +9,9 @@ import { UndiciHandler, type ResponseListener, type InFlightRequest } from './re
 import { secureConnector, type RpcSecurity } from './secure-connector.js'
 
 /**
- * Short, long and blocking requests use separate connections, so a thousand blocking queries delay neither heartbeats
- * nor writes.
+ * A lane is a separate connection pool to one address: `short` for quick RPCs, `long` for slow RPCs, streams and API
+ * requests, and `waiting` for blocking queries. That way a thousand blocking queries delay neither heartbeats nor
+ * writes.
  */
 export type Lane = 'short' | 'long' | 'waiting'
 
@@ -44,7 +45,7 @@ interface Connections {
 
 interface PeerConnections {
   readonly lanes: Map<Lane, Connections>
-  /** Pools created with previous keys. They get no new requests. */
+  /** Pools created with previous encryption keys. They get no new requests. */
   readonly retired: Set<Pool>
   /** Long requests that borrowed a short-lane connection. */
   borrowed: number

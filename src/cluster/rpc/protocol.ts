@@ -2,6 +2,10 @@ import { MusterError } from '../../lib/errors.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { version } from '../../version.js'
 
+/*
+ * The HTTP protocol between agents: versions, header names, paths and the encoding of errors.
+ */
+
 /**
  * Supported protocol versions. New RPCs and optional fields need no new version. An incompatible change raises
  * `highest` only, and src/compat serves the previous RPCs.

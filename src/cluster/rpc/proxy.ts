@@ -9,9 +9,10 @@ import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
 
 /**
- * Forwards a request and streams the response back. Resolves to false if it is safe to try another agent: nothing was
- * written, and the request was not sent, has no effect (a GET without a body), or was rejected by an agent that is
- * shutting down. Resolves to true if a response was written or the client connection was closed mid-response.
+ * Forwards an HTTP API request to another agent and streams the response back. Resolves to false if it is safe to try
+ * another agent: nothing was written, and the request was not sent, has no effect (a GET without a body), or was
+ * rejected by an agent that is shutting down. Resolves to true if a response was written or the client connection was
+ * closed mid-response.
  */
 export function proxy(
   pools: Pools,
@@ -113,7 +114,7 @@ class ReplayableBody {
   }
 }
 
-/** `redirected` means that the agent is shutting down and did not process the request. */
+/** `redirected` means that the other agent is shutting down or has lost its etcd, and did not process the request. */
 type RelayCallback = (outcome: 'ended' | 'failed' | 'redirected', failure?: { readonly sent: boolean }) => void
 
 /** Relays the response to the client, with backpressure. */

@@ -7,7 +7,10 @@ import { unreachable } from './unreachable.js'
 /** Maximum line length in characters; many times the largest service of a large cluster. */
 const maxLineLength = 64 * 1024 * 1024
 
-/** Reads a line-delimited response; see `write-lines.ts`. */
+/**
+ * Sends a streaming RPC and passes each line of its response to `onValue` as parsed JSON. Empty lines are keepalives,
+ * and a line that starts with `!` is an error. Resolves when the peer ends the stream without one.
+ */
 export function readLines(
   pools: Pools,
   address: string,

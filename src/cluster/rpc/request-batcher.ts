@@ -31,9 +31,9 @@ interface QueuedRequest {
 type BatchEntry = Omit<QueuedRequest, 'request'> & BatchedRequest
 
 /**
- * Forwards all reads, or all writes, of one event loop turn in a single request per agent. Under load this takes a
- * fraction of the work, and even less with encryption, since the cost depends on the number of socket reads and writes
- * rather than on bytes.
+ * Forwards the HTTP API reads, or writes, that arrive in one event loop turn in a single request per agent. Under load
+ * this takes a fraction of the work, and even less with encryption, since the cost depends on the number of socket
+ * reads and writes rather than on bytes.
  */
 export class RequestBatcher {
   readonly #pools: Pools
@@ -197,6 +197,7 @@ class InFlightBatch implements ResponseListener {
     return 'responded'
   }
 
+  /** @param response undefined if the other agent requires the request to be resent separately */
   #onResponse(at: number, response: CompleteResponse | undefined): void {
     const entry = this.#entries[at]
     if (entry === undefined)

@@ -1,14 +1,16 @@
 import type { Dispatcher } from 'undici'
 import { MusterError } from '../../lib/errors.js'
 
-/**
- * Progress callbacks for a request. In `failed`, `sent` means that the request may have been sent, so its outcome is
- * unknown.
+/*
+ * The client side of a request to another agent: receives undici's callbacks and passes the response to a listener.
  */
+
+/** Receives the response to an outgoing request. */
 export interface ResponseListener {
   head?(status: number, rawHeaders: readonly string[], control: Dispatcher.DispatchController): void
   data(chunk: Buffer, control: Dispatcher.DispatchController): void
   end(): void
+  /** @param mayHaveBeenSent false if the request never got a connection and so had no effect */
   failed(error: Error, sent: boolean): void
 }
 
@@ -22,6 +24,7 @@ export interface InFlightRequest {
 /** Adapts a {@link ResponseListener} to undici's handler interface. */
 export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightRequest {
   readonly #listener: ResponseListener
+  /** Called whenever response headers or data arrive, which shows that the peer is alive. */
   readonly #onActivity: () => void
   /** Called when the request finishes. */
   onSettled: () => void = () => undefined

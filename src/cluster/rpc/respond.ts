@@ -3,6 +3,10 @@ import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { encodeError, headers } from './protocol.js'
 
+/*
+ * Writes responses on the cluster ports: JSON for RPCs, and plain-text errors for forwarded HTTP API requests.
+ */
+
 export function respond(response: ServerResponse, status: number, json?: string): void {
   if (response.destroyed || response.headersSent) return
   if (json === undefined) response.writeHead(status).end()

@@ -22,7 +22,7 @@ interface SecureConnectorDeps extends RpcSecurity {
 /** TLS handshake timeout. It is generous because early retries would add load to a busy peer. */
 const handshakeTimeoutMs = 10_000
 
-/** Creates mutually authenticated TLS connections. */
+/** Returns an undici connector that opens mutually authenticated TLS connections to other agents. */
 export const secureConnector =
   (deps: SecureConnectorDeps): buildConnector.connector =>
   (options, callback) => {
@@ -93,7 +93,7 @@ function open(
 
 const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
   secureContext: identity.context(trusted),
-  // Without SNI, the peer presents the certificate that it derives from the key.
+  // Without SNI, the peer presents the certificate that it derives from the encryption key.
   serverName: identity.serverName,
   sendsName: identity.serverName !== undefined,
   // `peerOf` verifies the peer instead, because it can report why verification failed.

@@ -4,12 +4,19 @@ import { batchPaths } from './protocol.js'
 import { readJson } from './read-json.js'
 import type { BatchedRequest, BatchHandler, RpcPort, CompleteResponse } from './types.js'
 
+/*
+ * The receiving end of a batch: several HTTP API requests that another agent forwards in one request. Each gets either
+ * its response or `undefined`, which means "resend this request on its own". That is the result if the handler declines
+ * the request, or if a read throws or has a large response.
+ */
+
 /** Maximum size of a batch request, in bytes. */
 const bodyLimit = 1024 * 1024
 /** Larger responses to reads gain little from batching and would delay the others. */
 const maxBatchedResponseBytes = 16 * 1024
 
 const failure = Buffer.from('internal error; the request may or may not have been applied')
+/** The response to a write whose handler threw. */
 const unknownOutcome: CompleteResponse = {
   status: 500,
   headers: ['Content-Length', String(failure.length)],
@@ -58,6 +65,7 @@ class BatchWriter {
     if (count === 0) response.end()
   }
 
+  /** @param response undefined makes the sender resend the request at this position on its own */
   add(at: number, response: CompleteResponse | undefined): void {
     this.#ready.set(at, response)
     this.#pending--

@@ -33,6 +33,10 @@ import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/re
 import { pollUntil } from '../../lib/async/poll-until.js'
 import { respond, respondError, respondTextError } from './respond.js'
 
+/*
+ * The HTTP server on the LAN and WAN ports. It serves RPCs from other agents and the HTTP API requests they forward.
+ */
+
 /**
  * Listen settings for the LAN or WAN port. Port 0 picks a free port and -1 disables it. `allowed` lists CIDRs; empty
  * allows all.
@@ -94,6 +98,7 @@ class ClusterPort implements RpcServer {
   #calls = 0
   /** In-flight API requests that may write. */
   readonly #writesInFlight = new Set<ServerResponse>()
+  /** Set before shutdown. API requests are then redirected to another agent. */
   #retired = false
   readonly #readsInFlight = new Set<ServerResponse>()
   #redirector: FailoverRedirector | undefined

@@ -2,6 +2,11 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Caller, Requirements, ResultFilter } from '../../model/acl/access.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 
+/*
+ * The interfaces of the transport between agents, which carries RPCs (JSON over HTTP) and forwarded HTTP API requests.
+ */
+
+/** The sender of an RPC, as its handler sees it. */
 export interface RpcCaller {
   readonly address: string
   readonly aborted: AbortSignalLike
@@ -52,7 +57,7 @@ export interface IncomingCall {
   readonly method: string
   readonly body: unknown
   readonly token: string
-  /** Proves that the caller is a server of this cluster. */
+  /** An HMAC that proves that the caller is a server of this cluster. */
   readonly proof: string
 }
 
@@ -106,6 +111,7 @@ export type BatchHandler = (
 /** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
 
+/** The output of a streaming RPC. Sending returns false on backpressure; `drained` resolves when that ends. */
 export interface RpcSink {
   send(value: unknown): boolean
   /** Sends a pre-encoded line of JSON that ends with its only newline. The bytes are not copied. */

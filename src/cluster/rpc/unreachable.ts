@@ -2,7 +2,7 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 
 /**
  * The error for an RPC without a response. Its cause is CLUSTER_NOT_SENT if the RPC had no effect, or CLUSTER_NO_ANSWER
- * if the outcome is unknown.
+ * if the outcome is unknown because the request may have been sent.
  */
 export function unreachable(address: string, sent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined

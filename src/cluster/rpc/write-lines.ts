@@ -6,8 +6,8 @@ import type { RpcCaller, RpcStreamHandler } from './types.js'
 const keepaliveMs = 5000
 
 /**
- * Streams one line of JSON per value, with empty lines as keepalives. An error before the first line is thrown; a later
- * one ends the stream with a line that starts with `!`.
+ * Runs the handler of a streaming RPC and writes one line of JSON per value, with empty lines as keepalives. An error
+ * before the first line is thrown; a later one ends the stream with a line that starts with `!`.
  */
 export async function writeLines(
   response: ServerResponse,

@@ -4,6 +4,12 @@ import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
 
+/*
+ * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
+ * a stream. A state is a version number of its content: 1 after the first build, and one more after each change. A line
+ * is one JSON message of the stream.
+ */
+
 export const viewResources = ['node', 'service'] as const
 
 /** Maximum changes retained for readers that are more than one change behind. */
@@ -43,7 +49,7 @@ export class LiveView {
     return this.#state
   }
 
-  /** Rebuilds the view from the catalog and returns the topic of the state it was built from. */
+  /** Rebuilds the view from the catalog and returns the catalog topic to wait on for its next change. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
     const aclFilter = new AclFilter(this.#authorizer, viewResources)

@@ -12,6 +12,12 @@ import type { RemoteTokenResolver } from '../token-resolver.js'
 import { decodeViewsFile, encodeViewsFile, maxViewsFileBytes, type ViewsFile } from './views-file.js'
 import { maxRestoredAgeMs, type Views } from './views-types.js'
 
+/*
+ * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
+ * a stream. DNS views are filtered by the agent's DNS token, so the file also holds the verdict on that token: its
+ * permissions as a server last reported them.
+ */
+
 export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacenter'> {
   readonly dataDir: string
   /** The open views by datacenter; '' is the agent's own. */

@@ -21,6 +21,13 @@ import {
 } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
 
+/*
+ * The receiving end of the view stream. A view is a part of the catalog, such as the instances of one service, that an
+ * agent caches and a server updates over a stream. Besides updates, the server sends regular status lines with the age
+ * of its own data: 0 if it is current, more if the server is stale (cut off from the majority). A barrier is a request
+ * that the server confirms on the stream once it has sent all earlier changes.
+ */
+
 /** How long a stream may take to open, and a query waits for a server, in ms. Shorter than resolver timeouts. */
 export const timeoutMs = 2000
 const retryMs = { min: 100, max: 3000 }
@@ -37,7 +44,7 @@ export interface FeedTarget {
   isEmpty(): boolean
   /** Returns false if it ignored the update, because it has newer data than a stale server. */
   apply(update: ViewUpdate, isServerStale: boolean): boolean
-  /** Called after each attempt to find a server. */
+  /** Called when a stream has ended or no server could be reached, before the retry delay. */
   failed(): void
 }
 
@@ -45,13 +52,16 @@ interface FeedStream {
   readonly id: string
   readonly address: string
   readonly controller: AbortController
+  /** The number of status lines received. */
   statuses: number
   status: StreamStatus
   lastLineAt: number
   /** Whether the cache has ignored data from it. */
   isIgnored: boolean
+  /** Whether a search for a server with current data is running. */
   isSearching: boolean
   watchdog: Timer
+  /** The barriers that await confirmation, by sequence number. */
   readonly barriers: Map<number, Deferred<boolean>>
 }
 

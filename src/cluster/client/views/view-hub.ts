@@ -25,14 +25,21 @@ import {
   type ViewStreamRequest,
 } from './view-messages.js'
 
+/*
+ * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
+ * a stream. This file serves those streams. Agents with the same permissions share one view, which is built once. A
+ * barrier is a request to confirm on the stream that all earlier changes have been sent.
+ */
+
 export interface ViewHubOptions {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'barrier'>
   readonly clock: Clock
   /** Resolves a token. Each view is filtered by the token it was requested with. If omitted, nothing is filtered. */
   readonly callerOf?: (token: string) => Caller | Promise<Caller>
   /**
-   * For a catalog that is itself backed by views: loads a view and keeps it cached. Resolves to whether the view is
-   * available. Such a catalog's indexes are local to this server and meaningless to an agent coming from another one.
+   * Set if `catalog` is this server's cache of another datacenter, itself filled from views: loads a view and keeps it
+   * cached. Resolves to whether the view is available. Such a catalog's indexes are local to this server and
+   * meaningless to an agent coming from another one.
    */
   readonly ready?: (kind: ViewKind, name: string) => true | Promise<boolean>
   /** Resolves once the catalog has all changes from before the call. Defaults to the catalog's own barrier. */
@@ -51,7 +58,7 @@ const maxStreams = 20_000
 const minRebuildIntervalMs = 1000
 /** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
 const maxWait = { local: 600_000, remote: 30_000 }
-/** Status lines per lease period. An agent leaves a stream after missing two. */
+/** Status lines (keepalives with the age of the data) per member TTL. An agent leaves a stream after missing two. */
 const statusesPerLease = 8
 const requestBodyLimit = 8 * 1024 * 1024
 
@@ -201,7 +208,7 @@ export class ViewHub {
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
       shared.streams.add(stream)
       const { index, state } = shared.view
-      // An agent's own views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
+      // An agent's DNS views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
       const isSame =
         index === request.index && (visibility.caller === undefined || request.fingerprint !== noFingerprint)
       const clientState = ready === undefined && isSame ? state : 0

@@ -4,6 +4,12 @@ import { MusterError } from '../../../lib/errors.js'
 import { MessageReader } from '../../rpc/index.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
+/*
+ * The wire format of views. A view is a part of the catalog, such as the instances of one service, that an agent caches
+ * and a server updates over a stream. Each line of the stream is a JSON {@link ViewUpdate} or {@link StreamStatus}.
+ * Exact views hold whole entries for the HTTP API; the others hold only what DNS needs.
+ */
+
 export const viewMethods = {
   stream: 'view/entries',
   update: 'view/wanted',
@@ -15,7 +21,7 @@ export const viewMethods = {
 export interface ViewProtocol {
   readonly stream: string
   readonly update: string
-  /** The lines that bring an agent from `state` (0: nothing) to the view's current state. */
+  /** The lines that bring an agent from version `state` of a view (0: nothing) to its current version. */
   lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
 }
 
@@ -32,8 +38,8 @@ export interface ViewId {
   readonly kind: ViewKind | ExactKind
   readonly name: string
   /**
-   * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is
-   * {@link noFingerprint} if ACLs are disabled, and for an agent's own views, which are filtered by its token.
+   * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is {@link
+   * noFingerprint} if ACLs are disabled, and for an agent's DNS views, which are filtered by its token.
    */
   readonly fingerprint: string
 }

@@ -18,6 +18,12 @@ import { isExact, noFingerprint, type ViewId } from './view-messages.js'
 import { storedCheckFields } from '../../../model/catalog/check-fields.js'
 import { serviceFields } from '../../../model/catalog/service-fields.js'
 
+/*
+ * Selects and encodes the catalog entries (rows) of a view on a server. A view is a part of the catalog, such as the
+ * instances of one service, that an agent caches and a server updates over a stream. Exact views hold whole entries for
+ * the HTTP API; reduced ones hold only what DNS needs.
+ */
+
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */
 export type EncodedRows = ReadonlyMap<string, string>
 
@@ -85,7 +91,10 @@ function entriesOf(
   }
 }
 
-/** The topic of a view. Addresses have no topics of their own, so those views use the whole tables. */
+/**
+ * Returns the catalog topic to wait on for changes to a view. Addresses have no topics of their own, so those views use
+ * the whole tables.
+ */
 export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kind' | 'name'>): Topic {
   switch (kind) {
     case 'service':

@@ -5,6 +5,11 @@ import { readDescribedToken, type DescribedToken } from '../token-resolver.js'
 import { isExact, readUpdate } from './view-messages.js'
 import type { SavedView } from './views-types.js'
 
+/*
+ * The format of the file that lets a client agent serve DNS after a restart during an outage. A view is a part of the
+ * catalog, such as the instances of one service, that an agent caches and a server updates over a stream.
+ */
+
 /** Size limit of the file. The least recently used views are left out. */
 export const maxViewsFileBytes = 16 * 1024 * 1024
 /** Bytes encoded per event loop turn. */
@@ -15,7 +20,7 @@ export interface ViewsFile {
   /** The agent that wrote it. */
   readonly nodeId: string
   readonly datacenter: string
-  /** With ACLs, the SHA-256 of the DNS token and a server's last verdict on it. */
+  /** With ACLs, the SHA-256 of the DNS token and its permissions as a server last reported them. */
   readonly token?: DescribedToken & { readonly hash: string }
   readonly datacenters: readonly {
     /** '' for the agent's own. */

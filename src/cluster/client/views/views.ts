@@ -6,6 +6,13 @@ import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewSubscrip
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
 
+/*
+ * The view cache. A view is a part of the catalog, such as the instances of one service, that an agent caches and a
+ * server updates over a stream. Reduced views hold only what DNS needs and share one store. Exact views hold whole
+ * entries for the HTTP API. An ACL fingerprint is a string that is equal for tokens that may read the same nodes and
+ * services.
+ */
+
 /**
  * Idle lifetimes in ms. An empty view outlives any cached answer built from it. A view in use is looked up at least
  * once a minute.
@@ -45,6 +52,7 @@ class LiveViews implements Views {
   readonly #reduced = new Map<string, View>()
   readonly #exact = new Map<string, CachedExactView>()
   readonly #feed: ViewFeed
+  /** Whether a stream has ended or failed to open. Queries for views restored from disk then no longer wait. */
   #hasTried = false
   #closed = false
   #sweeper: Timer | undefined
@@ -186,6 +194,7 @@ class LiveViews implements Views {
     })
   }
 
+  /** Returns false if it ignored the update because a stale server sent data older than the cached view. */
   #onUpdate(update: ViewUpdate, isServerStale: boolean): boolean {
     const key = viewKey(update)
     const view = this.#reduced.get(key) ?? this.#exact.get(key)

@@ -19,6 +19,12 @@ import { heartbeatInterval, heartbeatJitter, shouldReuseLease, leaseTtl, markerT
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
 
+/*
+ * The server side of heartbeats. A liveness marker is a leased store key that exists while a member's heartbeats
+ * arrive. A lease group is the client agents whose markers share one lease of this server. A member's arrival is the
+ * data that a heartbeat writes to the catalog.
+ */
+
 export interface HeartbeatDeps {
   readonly catalog: Catalog
   /** Whether a member counts as alive without a lease. */

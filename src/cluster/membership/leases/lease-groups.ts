@@ -7,6 +7,16 @@ import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { markerTtl } from './lease-ttl.js'
 
+/*
+ * A liveness marker is a leased store key that exists while a member's heartbeats arrive. When it is gone, the leader
+ * probes the member and may mark it as failed. A lease group is the client agents whose markers share one store lease.
+ * Three durations apply:
+ *
+ * - `ttl`: how long a member may be silent before it fails.
+ * - `markerTtl(ttl)`: a little shorter; after this much silence the server deletes the member's marker.
+ * - `groupLeaseTtl(ttl)`: the TTL of the shared lease, which runs out only if this server stops renewing it.
+ */
+
 export interface LeaseGroupsDeps {
   readonly catalog: Catalog
   /** The ID of this server. */
@@ -62,7 +72,10 @@ export class LeaseGroups {
     return this.#groupOf(id)?.lastHeartbeatAt(id)
   }
 
-  /** Whether this server still receives heartbeats from a member that has lost its marker. If so, it restores it. */
+  /**
+   * Whether this server still receives heartbeats from a member that has lost its marker. If so, the server checks the
+   * lease soon, and restores the marker if the lease was lost.
+   */
   receivesHeartbeats(id: string): boolean {
     const group = [...this.#open.values()].find(one => one.isRecent(id))
     group?.checkSoon()
@@ -149,7 +162,7 @@ class LeaseGroup {
   readonly #ttl: Duration
   /** Called with the members that were alive when the lease ended. */
   readonly #onClosed: (orphans: readonly string[]) => void
-  /** Each member's last heartbeat, oldest first. */
+  /** Each member's last heartbeat, oldest first. `uptime` is its time on a clock that excludes `#downtime`. */
   readonly #heartbeats = new Map<string, LastHeartbeat & { readonly uptime: number }>()
   /** The liveness markers to delete: member ID to last modified revision. */
   readonly #silent = new Map<string, Revision>()

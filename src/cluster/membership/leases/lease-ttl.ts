@@ -1,12 +1,18 @@
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 
+/*
+ * The timing of failure detection. A member fails after `leaseTtl` without a heartbeat. That time has two parts:
+ * `markerTtl`, after which its liveness marker (a leased store key) is gone, and then `suspicionMs`, in which the
+ * leader probes it.
+ */
+
 const minTtlMs = 8000
 /** Up to this many members, the cost of heartbeats is negligible. */
 const smallClusterSize = 128
 
 /**
- * Returns how long a member's lease lasts without a heartbeat. It grows by one step each time the cluster doubles, to
- * limit the heartbeat load on the servers.
+ * Returns a member's TTL: how long it counts as alive without a heartbeat. It grows by `minTtlMs` each time the cluster
+ * doubles, to limit the heartbeat load on the servers.
  */
 export const leaseTtl = (members: number): Duration =>
   milliseconds(

@@ -7,6 +7,7 @@ import { pause } from '../../../lib/async/pause.js'
 import { heartbeatInterval } from './lease-ttl.js'
 
 export interface LocalHeartbeatDeps {
+  /** Renews this server's lease in the store and resolves with its TTL. */
   readonly beat: () => Promise<Duration>
   readonly clock: Clock
   readonly random: () => number

@@ -3,22 +3,31 @@ import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { LeaseGroups } from './lease-groups.js'
 import { leaseTtl, markerTtl } from './lease-ttl.js'
 
+/*
+ * Detects exited client agents early in a large cluster.
+ *
+ * Each live member has a liveness marker, a leased store key. When the marker is gone, the leader probes the member and
+ * marks it as failed unless it responds. Normally that takes the member's TTL, which grows with the cluster. After a
+ * lost connection, the shortest TTL applies instead.
+ */
+
 export interface LostConnectionsDeps {
   readonly catalog: Catalog
+  /** Tracks the heartbeats of this server's client agents and deletes the markers of silent ones. */
   readonly groups: LeaseGroups
   readonly clock: Clock
 }
 
-/** After losing its connection, an agent has the TTL of a small cluster to send a heartbeat. */
+/** The shortest member TTL. `markerTtl` of it is the wait for a heartbeat; the rest is left for the probe. */
 const shortTtl = leaseTtl(0)
 
 /**
- * Detects failed agents sooner than the long leases of a large cluster would. Each client agent holds an event long
- * poll open to its server, which closes if the agent exits. A live agent then immediately sends a heartbeat to any
- * server. One that sends none loses its marker, so that the leader has it probed.
+ * Each client agent holds a long poll for user events open to its server, which closes if the agent exits. An agent
+ * that is still running sends a heartbeat within a second of losing it. If none arrives, its marker is deleted early.
  */
 export class LostConnections {
   readonly #deps: LostConnectionsDeps
+  /** By node ID, the timers that wait for a heartbeat. */
   readonly #suspected = new Map<string, Timer>()
 
   constructor(deps: LostConnectionsDeps) {
@@ -32,7 +41,7 @@ export class LostConnections {
     if (agent === undefined || this.#suspected.has(agent.id)) return
     const lastHeartbeatAt = groups.lastHeartbeatAt(agent.id)
     const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
-    // Agents under another server's lease are that server's responsibility.
+    // Skip an agent that sends its heartbeats to another server, or whose TTL is already the shortest.
     if (lastHeartbeatAt === undefined || ttl <= shortTtl) return
     const timer = clock.after(markerTtl(shortTtl), () => {
       this.#suspected.delete(agent.id)

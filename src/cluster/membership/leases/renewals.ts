@@ -12,6 +12,7 @@ export interface RenewalDeps {
   /** Returns the leader's cluster address, or '' if there is none. */
   readonly leaderAddress: () => string
   readonly client: RpcClient | undefined
+  /** How long a renewal waits for a leader. */
   readonly holdTimeout: Duration
   readonly clock: Clock
 }

@@ -23,6 +23,12 @@ import {
 import { probe } from './probe.js'
 import type { Finding } from './suspects.js'
 
+/*
+ * Before the leader marks a member whose heartbeats have stopped (a suspect) as failed, it investigates: every server
+ * probes the suspect, directly and through a few client agents (witnesses), like SWIM's indirect probes. A suspect
+ * responds with a proof, an HMAC of a nonce with its own probe key, which a witness cannot forge.
+ */
+
 export interface InvestigatorDeps {
   readonly catalog: Pick<CatalogReads, 'members'>
   /** The client agents that send their heartbeats to this server. */
@@ -35,13 +41,10 @@ export interface InvestigatorDeps {
   readonly clock: Clock
 }
 
-/**
- * The number of witnesses: client agents that probe suspects for a server. It picks those with the latest heartbeats,
- * which it is most likely to reach.
- */
+/** Witnesses per server. A server picks those with the latest heartbeats, which it is most likely to reach. */
 const witnessCount = 3
 
-/** Checks for signs of life from members that have lost their liveness markers. */
+/** Runs investigations on the leader, and collects evidence for the leader on the other servers. */
 export class Investigator {
   readonly #deps: InvestigatorDeps
 

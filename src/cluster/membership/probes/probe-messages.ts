@@ -2,6 +2,12 @@ import { createHmac } from 'node:crypto'
 import { MessageReader } from '../../rpc/index.js'
 import { renameKeys } from '../../../lib/data/plain-data.js'
 
+/*
+ * The RPCs that check whether a member whose heartbeats have stopped (a suspect) is alive. The leader calls every
+ * server, and each probes the suspect directly and through a few client agents (witnesses). A probe key is a secret
+ * that one agent shares with the servers.
+ */
+
 export const probeMethods = {
   /** From the leader to a server: check for signs of life from these members. */
   investigate: 'member/investigate',
@@ -19,7 +25,10 @@ export const maxProbed = 32
 
 /** The response to `member/investigate`. */
 export interface Evidence {
-  /** The members from which the server still receives heartbeats. It restores their markers. */
+  /**
+   * The members from which the server still receives heartbeats. Only their leased keys were lost, and it restores
+   * those.
+   */
   readonly heartbeating: readonly string[]
   /** The members that responded to the server or to one of its witnesses. */
   readonly reached: readonly string[]

@@ -6,6 +6,12 @@ import { openRpc } from '../../rpc-requirements.js'
 import type { Member } from '../../types.js'
 import { probeMethods, probeTimeoutMs, proofOfLife, proofOfServer, readIds } from './probe-messages.js'
 
+/*
+ * Liveness probes of a member whose heartbeats have stopped. The member responds with a proof of life: an HMAC of the
+ * nonce with its probe key, a secret that it shares with the servers. A witness is a client agent that relays probes
+ * for a server, like SWIM's indirect probes.
+ */
+
 /** Returns the agent's proof of life, or '' if it does not respond with one. */
 export async function probe(rpc: Pick<RpcClient, 'call'>, address: string, nonce: string): Promise<string> {
   try {

@@ -3,6 +3,12 @@ import { maxAbsenceMs } from '../../../model/catalog/health.js'
 import type { Duration } from '../../../lib/time/duration.js'
 import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
 
+/*
+ * The leader's rules for suspects: members that are listed as alive but whose liveness marker, a leased key that
+ * heartbeats maintain, is gone. In an investigation all servers probe a suspect. `withFinding` applies the result, and
+ * `verdict` decides on the member's status.
+ */
+
 /**
  * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
  * probe. `cut off`: it did not, but the servers reach no other client agent either. `dead`: none of these.
@@ -36,8 +42,9 @@ export const newSuspect = (since: number): Suspect => ({
 })
 
 /**
- * Applies the finding of an investigation that started at `at`. A response counts like a heartbeat. So does a hold,
- * which gives all agents a full TTL to come back once the first has.
+ * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a TTL, like a
+ * heartbeat. So does `cut off`, up to `holdLimit`, so that all agents have a full TTL to return when the network
+ * recovers.
  */
 export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl: Duration): Suspect {
   const next = {
@@ -51,7 +58,9 @@ export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl:
 }
 
 /**
- * Decides what the leader writes about a suspect. No member fails without an investigation.
+ * Decides what the leader writes about a suspect. `silent` means alive without heartbeats, and undefined means no
+ * change. No member fails without an investigation.
+ * @param absence what the member's record has so far: an announced restart, or that it is silent
  * @param now monotonic and Unix milliseconds
  */
 export function verdict(
@@ -64,7 +73,7 @@ export function verdict(
   if (finding !== 'reached' && now.monotonic >= deadline)
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'
   if (absence?.reason === 'silent') return now.unix - absence.since >= maxAbsenceMs ? 'failed' : undefined
-  // A hold does not end a restart, after which the member may have to leave.
+  // `cut off` must not replace an announced restart, which records whether the member is to be marked as left.
   const isSilent = finding === 'reached' || (finding === 'cut off' && absence === undefined)
   return isSilent && now.monotonic - since >= listAfterMs ? 'silent' : undefined
 }
