@@ -8,13 +8,14 @@ import { version } from '../version.js'
  */
 export const dataFormat = 2
 
-/** The format marker that this version stores with its data. */
+/** The format marker: a line of JSON, stored with the data, that names its format and the version that wrote it. */
 export const formatMarker = `${JSON.stringify({ format: dataFormat, muster: version })}\n`
 
 /**
- * Validates a stored format marker. Data without one predates markers.
+ * Validates a stored format marker, and returns true if the caller must write {@link formatMarker} because the stored
+ * one is missing or names an older format.
+ * @param marker undefined for new data, or data from a version that wrote no marker
  * @param subject names the data in errors, e.g. "the data directory /var/lib/muster"
- * @returns whether the marker has to be written because it is missing or older
  * @throws MusterError DATA_FORMAT when the format is newer than this version reads, or the marker is damaged
  */
 export function checkFormat(marker: string | undefined, subject: string): boolean {

@@ -33,7 +33,10 @@ export interface StorageEngine {
   readonly name: 'memory' | 'lmdb'
   /** Returns the entries modified after a revision (0 for all), in key order. */
   entries(modifiedAfter: number): StoreEntry[]
-  /** Atomically persists a batch's writes and its revision. `ttlOf` returns the TTL of a lease with attached keys. */
+  /**
+   * Atomically persists a batch's revision and the final state of each key that it changed. `ttlOf` returns the TTL of
+   * a lease with attached keys.
+   */
   write(
     finals: ReadonlyMap<string, FinalState>,
     revision: Revision,
@@ -69,8 +72,9 @@ const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 type IndexedKeyState = { -readonly [Field in keyof KeyState]: KeyState[Field] }
 
 /**
- * An in-process store. Evaluates transactions in memory against an index of key revisions; the engine only stores
- * bytes. The index and watchers advance only after the engine persists a batch, so visible data is always durable.
+ * The store that runs inside the agent, on a memory or LMDB engine. Evaluates transactions in memory against an index
+ * of key revisions; the engine only stores bytes. The index and watchers advance only after the engine persists a
+ * batch, so visible data is always durable.
  */
 export class EmbeddedStore implements Store {
   readonly #engine: StorageEngine

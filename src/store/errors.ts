@@ -1,5 +1,9 @@
 import { MusterError } from '../lib/errors.js'
 
+/*
+ * Errors shared by all implementations of `Store`.
+ */
+
 export const storeClosed = (): MusterError =>
   new MusterError('STORE_CLOSED', 'the store is closed', {
     status: 503,

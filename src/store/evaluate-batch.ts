@@ -14,6 +14,10 @@ import {
 } from './store.js'
 import { transactionError } from './validate-transaction.js'
 
+/*
+ * Evaluates a batch of transactions for the memory and LMDB stores, without changing or persisting anything.
+ */
+
 export interface KeyState {
   readonly created: Revision
   readonly modified: Revision

@@ -1,3 +1,7 @@
+/*
+ * The key-value store that holds the catalog: its interface, and its memory, LMDB and etcd implementations.
+ */
+
 export * from './store.js'
 export { openMemoryStore } from './memory.js'
 export { ReadOnlyStore } from './read-only.js'

@@ -14,8 +14,8 @@ interface LeaseState {
 }
 
 /**
- * Tracks the deadlines and attached keys of an embedded store's leases, in memory only. The store reports which keys
- * are attached. `deleteLease` must delete a lease's keys in one commit and then call {@link forget}. A frequently
+ * Tracks the deadlines and attached keys of the memory or LMDB store's leases, in memory only. The store reports which
+ * keys are attached. `deleteLease` must delete a lease's keys in one commit and then call {@link forget}. A frequently
  * renewed lease costs one timer per TTL, not one per keep-alive.
  */
 export class Leases {

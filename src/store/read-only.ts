@@ -1,7 +1,7 @@
 import { MusterError } from '../lib/errors.js'
 import type { Committed, Lease, Store } from './store.js'
 
-/** Base class for replica stores; rejects all writes. */
+/** Base class for stores that only replicate another store's data; rejects all writes. */
 export class ReadOnlyStore implements Pick<Store, 'commit' | 'lease' | 'resumeLease'> {
   readonly #reason: string
 

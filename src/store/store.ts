@@ -1,9 +1,9 @@
 import type { Duration } from '../lib/time/duration.js'
 
 /**
- * The position of a write in the store: a store-wide number that is never 0 and never decreases. Embedded stores
- * increment it by one per commit; in etcd, batched transactions on different keys may share one. `X-Consul-Index`,
- * CreateIndex and ModifyIndex are revisions.
+ * The position of a write in the store: a store-wide number that is never 0 and never decreases. The memory and LMDB
+ * stores increment it by one per commit; in etcd, batched transactions on different keys may share one.
+ * `X-Consul-Index`, CreateIndex and ModifyIndex are revisions.
  */
 export type Revision = number & { readonly __unit: 'revision' }
 
@@ -90,7 +90,7 @@ export interface StoreStatus {
   /** Why writes are failing, if known. */
   readonly reason?: string
   readonly revision: Revision
-  /** Raft term; 1 for the embedded stores, which have no elections. */
+  /** Raft term; 1 for the memory and LMDB stores, which have no elections. */
   readonly term: number
   readonly members: readonly { readonly id: string; readonly address: string; readonly leader: boolean }[]
 }
@@ -123,8 +123,8 @@ export interface Store {
    */
   commit(transaction: Transaction): Promise<Committed>
   /**
-   * Linearizable read barrier: resolves to the latest committed revision once watchers can see it. `ofMajority`
-   * requires a quorum even where the read lease would suffice.
+   * Linearizable read barrier: resolves to the latest committed revision once watchers can see it. `requireQuorum`
+   * queries an etcd quorum even while a server holds the read lease, which lets that server skip the quorum.
    */
   barrier(options?: { readonly ofMajority?: boolean }): Promise<Revision>
   lease(ttl: Duration): Promise<Lease>

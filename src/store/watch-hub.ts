@@ -8,7 +8,10 @@ import {
   type Subscription,
 } from './store.js'
 
-/** Limits on the history retained for exact replay. Older watches get a difference instead. */
+/**
+ * Limits on the history retained for exact replay. An older watch gets a difference instead: the last change of each
+ * key that changed since its revision.
+ */
 export interface HistoryLimits {
   readonly changes: number
   /** Total size of the values in the history. */

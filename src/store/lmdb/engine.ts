@@ -39,15 +39,17 @@ export interface LmdbEngineDeps {
   readonly clock: Clock
 }
 
+/** Creates the storage engine that persists a single server's store in an open LMDB database. */
 export const lmdbEngine = (deps: LmdbEngineDeps): StorageEngine => new LmdbEngine(deps)
 
 class LmdbEngine implements StorageEngine {
   readonly name = 'lmdb'
   readonly #deps: LmdbEngineDeps
-  /** Every write is conditional on this key's existence. */
+  /** The key that exists while this process owns the database. Every write is conditional on it. */
   readonly #claim: Buffer
   /** A permanent failure that blocks all further writes. */
   #failure: MusterError | undefined
+  /** The error last passed to `report`; undefined once the recovery was reported. */
   #reported: MusterError | undefined
   /** Whether the last write failed. */
   #isFailing = false

@@ -1,5 +1,9 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 
+/*
+ * Converts LMDB and file system failures to store errors with a hint for the operator.
+ */
+
 /** Out-of-space codes, as numbers from LMDB and names from Node: ENOSPC, EDQUOT, EFBIG, MDB_MAP_FULL, MDB_TXN_FULL. */
 const fullCodes = new Set<unknown>([28, 122, 27, -30792, -30788, 'ENOSPC', 'EDQUOT', 'EFBIG'])
 

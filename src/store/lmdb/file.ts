@@ -18,6 +18,10 @@ import { flushFolderSync, removeTemporaries } from '../../lib/fs/durable-files.j
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { kindOf } from '../../lib/fs/small-files.js'
 
+/*
+ * Creates and checks the files in an LMDB store's directory.
+ */
+
 /** Fixed instead of the system's, so that files and key limits are the same everywhere. */
 export const pageSize = 4096
 
@@ -27,9 +31,9 @@ export const dataFile = (directory: string): string => join(directory, 'data.mdb
 export const lockFile = (directory: string): string => join(directory, 'lock.mdb')
 
 /**
- * Checks a store's files before opening them. Returns undefined if they are regular files and the data file is not
- * empty, or if neither exists. A new data file appears atomically (see {@link installDataFile}), so an empty one was
- * truncated.
+ * Returns what is wrong with a store's files, before they are opened. Returns undefined if they are regular files and
+ * the data file is not empty, or if neither exists. A new data file appears atomically (see {@link installDataFile}),
+ * so an empty one was truncated.
  */
 export function storeFilesError(directory: string): string | undefined {
   const data = statSync(dataFile(directory), { throwIfNoEntry: false })

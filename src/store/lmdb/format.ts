@@ -6,6 +6,10 @@ import { decodeRevision, encodeRevision, metaKey, revisionKey } from './record.j
 import type { Owner } from './owner.js'
 import { revision, type Revision } from '../store.js'
 
+/*
+ * The metadata in an LMDB database: its format, its revision, and its owner, the one process that may write to it.
+ */
+
 export type Database = RootDatabase<Buffer, Buffer>
 
 /** Stored in every database. A new layout gets a new number. */
@@ -18,8 +22,8 @@ export const formatKey = metaKey('format')
 export const ownerKey = metaKey('owner')
 
 /**
- * A key that exists while the process with this token owns the database. LMDB can make a write conditional on a key's
- * existence, but not on its value.
+ * A key that exists while a process owns the database; `token` is the random ID in its owner record. LMDB can make a
+ * write conditional on a key's existence, but not on its value.
  */
 export const claimKey = (token: string): Buffer => metaKey(`claim/${token}`)
 
@@ -64,7 +68,7 @@ export function revisionOf(database: Database, directory: string): Revision {
   return stored
 }
 
-/** The marker file that makes the store drop damaged records on start. */
+/** The file that an operator creates to make the next start drop damaged records. */
 export const dropDamagedFile = (directory: string): string => join(directory, 'drop-damaged')
 
 /** The error for a record with a bad checksum. Names the key as far as possible. */

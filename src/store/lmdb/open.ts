@@ -154,6 +154,7 @@ function takeOwnership(
   return { owner, needsMigration }
 }
 
+/** Validates every record, and returns the engine with the keys and leases that it holds. */
 function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): OpenedEngine {
   const { directory, report = () => undefined, clock = systemClock } = options
   const currentRevision = revisionOf(database, directory)
@@ -187,7 +188,8 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
 }
 
 /**
- * @throws MusterError STORE_FAILED for damaged records, unless the operator created the one-time `drop-damaged` file
+ * Deletes the damaged records.
+ * @throws MusterError STORE_FAILED instead, unless the operator created the one-time `drop-damaged` file
  */
 function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
   const [first] = damaged

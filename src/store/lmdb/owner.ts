@@ -2,13 +2,17 @@ import { randomUUID } from 'node:crypto'
 import { MusterError } from '../../lib/errors.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 
+/*
+ * Owner records, which lock a data directory for one process and show whether that process is still running.
+ */
+
 /**
- * The process that holds a data directory. `boot` and `started` distinguish it from a later process with the same PID;
- * they are absent if the OS does not provide them.
+ * The process that holds a data directory. `boot` (the kernel's boot ID) and `started` (its start time) distinguish it
+ * from a later process with the same PID; they are absent if the OS does not provide them.
  */
 export interface Owner {
   readonly pid: number
-  /** Unique to each open of a directory. */
+  /** A random ID, unique to each open of a directory. It is not a credential. */
   readonly token: string
   readonly boot?: string
   readonly started?: string
@@ -46,7 +50,7 @@ export const systemProcesses: ProcessTable = {
  */
 const localTokens = new Set<string>()
 
-/** Creates an owner record for this process, valid until {@link release}. */
+/** Creates an owner record for this process, valid until {@link releaseOwner}. */
 export function createOwner(processes: ProcessTable): Owner {
   const token = randomUUID()
   localTokens.add(token)

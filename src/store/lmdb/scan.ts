@@ -16,8 +16,8 @@ const damagedExitCode = 65
 const crashSignals = new Set(['SIGSEGV', 'SIGBUS', 'SIGABRT', 'SIGILL', 'SIGFPE', 'SIGTRAP'])
 
 /**
- * Its arguments are the paths of the lmdb package and of the store. LMDB's own error codes are negative; the system's
- * are not.
+ * The child process's script. Its arguments are the paths of the lmdb package and of the store. LMDB's own error codes
+ * are negative; the system's are not.
  */
 const scanScript = `
 process.on('SIGUSR1', () => {}) // It would open the debugger, or has while Node.js was starting.
@@ -44,6 +44,7 @@ function fingerprint(directory: string): string {
   return `${ino} ${size} ${ctimeNs}\n`
 }
 
+/** Records a clean close by saving the data file's inode, size and change time, so the next start can skip the scan. */
 export function markClosed(directory: string): void {
   try {
     writeFileSync(cleanCloseFile(directory), fingerprint(directory), { mode: 0o600 })

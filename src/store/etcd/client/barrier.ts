@@ -13,7 +13,7 @@ import type { ReadLease } from './read-lease/read-lease.js'
  */
 const maxInFlight = 16
 
-/** `lease` is undefined if there are no other servers. */
+/** `lease` is the read lease; undefined if there are no other servers. */
 interface BarrierDeps {
   readonly client: EtcdClient
   readonly feed: WatchFeed
@@ -23,8 +23,9 @@ interface BarrierDeps {
 }
 
 /**
- * Linearizable read barriers. A barrier resolves locally while this server holds the read lease; otherwise queries the
- * lease holder, or a quorum if there is none.
+ * Linearizable read barriers: each finds the latest committed revision and waits until this server's watch on etcd has
+ * delivered it. The read lease lets one server know that revision without a quorum. A barrier resolves locally while
+ * this server holds the lease; otherwise it queries the holder, or an etcd quorum if there is none.
  */
 export class Barrier {
   readonly #feed: WatchFeed
@@ -35,6 +36,7 @@ export class Barrier {
   constructor({ client, feed, feedSync, keys, lease }: BarrierDeps) {
     this.#feed = feed
     this.#lease = lease
+    // This key is never written. It is read only for the revision in the response header.
     const key = keys.internalKey('barrier')
     const waitForRevision = async (newest: number): Promise<Revision> => {
       await feedSync.waitFor(newest)
@@ -54,7 +56,7 @@ export class Barrier {
 
   /**
    * Waits until watchers have seen everything committed before this call, and returns their revision.
-   * @param ofMajority query a quorum even if a server holds the lease
+   * @param requireQuorum query an etcd quorum even if a server holds the read lease
    */
   wait(ofMajority: boolean): Promise<Revision> {
     if (ofMajority || this.#lease === undefined) return this.#quorumRead.run()

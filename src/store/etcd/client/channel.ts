@@ -28,15 +28,15 @@ export interface EtcdStream<Request> {
 
 /**
  * Sends gRPC calls to one etcd endpoint at a time; {@link EtcdChannel.failOver} selects the next. Streams on other
- * endpoints are aborted once the current one proves to have a leader. With a user, each call carries that user's token,
- * fetched again when etcd no longer accepts it.
+ * endpoints are aborted once the current one proves to have a leader. If etcd credentials are configured, each call
+ * carries an etcd auth token, fetched again when etcd no longer accepts it.
  */
 export class EtcdChannel {
   readonly #connection: EtcdConnection
   readonly #endpoints: readonly EndpointConnection[]
   #currentIndex = 0
   #closed = false
-  /** Resolves with undefined while etcd has authentication disabled. */
+  /** The cached etcd auth token. Resolves with undefined while etcd has authentication disabled. */
   #token: Promise<string | undefined> | undefined
   /** The endpoint of each open stream, by the function that aborts it. */
   readonly #streams = new Map<(error: Error) => void, string>()

@@ -9,8 +9,8 @@ const keepAlive = { intervalMs: 10_000, timeoutMs: 3000 }
 const dialTimeoutMs = 3000
 
 /**
- * The connection to one endpoint. Connects on the first call, and again on the first call after a failure. Has no
- * backoff, since callers wait before retrying.
+ * The gRPC connection to one etcd endpoint. Connects on the first call, and again on the first call after a failure.
+ * Has no backoff, since callers wait before retrying.
  */
 export class EndpointConnection {
   /** `http(s)://host:port` or `unix:///path/of/socket`. */

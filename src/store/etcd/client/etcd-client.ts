@@ -23,12 +23,18 @@ const attemptTimeoutMs = 1500
 
 /** An event to log, with a hint if it is actionable. */
 export interface EtcdStoreEvent {
+  /**
+   * `lost`, `resumed`, `compacted`: the watch on etcd broke, recovered, or must reload. `full`, `writable`: etcd
+   * reached its quota, or has space again. `limit`: its transaction limit was detected. `lease`, `lease-broken`: this
+   * server acquired or released the read lease (which lets it serve reads without a quorum), or had it revoked.
+   */
   readonly kind: 'lost' | 'resumed' | 'compacted' | 'full' | 'writable' | 'limit' | 'lease' | 'lease-broken'
   readonly message: string
   readonly hint?: string
 }
 
 export interface RetryOptions {
+  /** How long to retry while there is no Raft leader. */
   readonly holdTimeoutMs?: number
   readonly mapError?: (error: unknown) => MusterError
   /** Timeout per attempt, for a large response. An attempt that starts within `holdTimeoutMs` gets all of it. */

@@ -16,9 +16,9 @@ const expectedDelayMs = 25
 const stuckAfterMs = 1000
 
 /**
- * Waits until the watch feed has delivered everything up to a revision. etcd revisions also count writes to other
- * prefixes, which produce no events. In that case it writes an internal key, whose event arrives after all earlier
- * ones.
+ * Waits until the store's watch on etcd (the feed) has delivered everything up to a revision. etcd revisions also count
+ * writes outside the store's key prefix, which produce no events. If the revision does not arrive, this writes a
+ * marker: an empty put to the scratch key 'beat', whose event arrives after all earlier ones.
  */
 export class FeedSync {
   readonly #client: EtcdClient
@@ -32,12 +32,12 @@ export class FeedSync {
     this.#keys = keys
   }
 
-  /** @throws MusterError STORE_NO_LEADER if this takes longer than the hold timeout */
+  /** @throws MusterError STORE_NO_LEADER if this takes longer than `holdTimeoutMs` */
   async waitFor(revision: number): Promise<void> {
     const { published } = this.#feed
     if (published.revision >= revision) return
     await this.#waitUntilReceived(revision)
-    // The read lease holder may have to see it first, which takes at most the lease duration.
+    // Received changes are withheld until the server that holds the read lease has them too, or its lease expires.
     await published.waitFor(revision)
   }
 
@@ -59,7 +59,7 @@ export class FeedSync {
     }
   }
 
-  /** Writes the internal key and resolves to its revision. */
+  /** Writes the marker and resolves to its revision. */
   async #writeMarker(): Promise<number> {
     try {
       const { header } = await this.#client.call(methods.txn, {

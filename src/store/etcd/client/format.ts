@@ -6,7 +6,8 @@ import type { Keyspace } from './keyspace.js'
 import { methods } from './protocol/methods.js'
 
 /**
- * Guards against a catalog written by a newer version. The format marker is an internal key under the store's prefix.
+ * Prevents this version of muster from using etcd data that a newer version wrote. The format marker, which names the
+ * data's format, is stored in an internal key: one that is hidden from the store's users.
  */
 export class FormatGuard {
   readonly #client: EtcdClient

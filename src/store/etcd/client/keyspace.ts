@@ -36,7 +36,7 @@ export class Keyspace {
     return Buffer.from(this.#prefix + key)
   }
 
-  /** Returns the etcd key for one of the store's own records, such as the fence or the read lease. */
+  /** Returns the etcd key for one of the store's own records, such as its format version. */
   internalKey(name: string): Buffer {
     return Buffer.from(`${this.#prefix}\0${name}`)
   }

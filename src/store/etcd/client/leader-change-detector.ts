@@ -1,7 +1,7 @@
 import type { EtcdClient } from './etcd-client.js'
 import { methods } from './protocol/methods.js'
 
-/** How long a batch is in flight before its endpoint is polled. */
+/** How long a write is in flight before its etcd endpoint's status is polled. */
 const suspectAfterMs = 400
 const pollIntervalMs = 100
 /** A polled member that commits nothing for this long counts as partitioned. Its own election may take 2 s. */

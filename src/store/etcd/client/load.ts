@@ -20,7 +20,8 @@ interface EtcdLoadOptions {
 }
 
 /**
- * Loads the entries modified after `after` (0 for all), as of revision `at` or the latest.
+ * Loads from etcd, page by page, the store's entries modified after `after` (0 for all), as of revision `at` or the
+ * latest.
  * @throws MusterError STORE_COMPACTED if `at` has been compacted
  */
 export async function load(client: EtcdClient, keys: Keyspace, options: EtcdLoadOptions = {}): Promise<Snapshot> {

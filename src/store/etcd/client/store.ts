@@ -57,14 +57,16 @@ export interface EtcdStoreOptions {
    */
   readonly onIncompatible?: (error: MusterError) => void
   readonly history?: HistoryLimits
-  /** The store's other servers. Enables the read lease; without it, linearizable reads query a quorum. */
+  /**
+   * The store's other servers. Enables the read lease, which lets one server serve linearizable reads from memory;
+   * without it, they query a quorum.
+   */
   readonly peers?: ReadPeers
 }
 
 /**
  * Opens a store backed by etcd. It connects on the first call, which should be `load`; a watch before that fails with
- * STORE_COMPACTED. Without a quorum, `load` waits and all other calls reject with STORE_NO_LEADER after the hold
- * timeout.
+ * STORE_COMPACTED. Without a quorum, `load` waits and all other calls reject with STORE_NO_LEADER after `holdTimeout`.
  */
 export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore(options)
 
@@ -72,6 +74,7 @@ export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore
 interface Components {
   readonly feed: WatchFeed
   readonly batcher: CommitBatcher
+  /** etcd's leases, which expire keys. Unrelated to the read lease. */
   readonly leases: EtcdLeases
   readonly barrier: Barrier
   readonly lease: ReadLease | undefined
@@ -247,7 +250,7 @@ class EtcdStore implements Store {
   }
 
   /**
-   * Waits up to the hold timeout for the first load.
+   * Waits up to `holdTimeout` for the first load.
    * @throws MusterError STORE_NO_LEADER
    */
   async #waitForStart(): Promise<Components> {

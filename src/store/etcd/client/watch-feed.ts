@@ -29,14 +29,19 @@ interface ReceivedChanges {
 }
 
 /**
- * An ordered, gapless feed of the changes under the prefix. Uses one etcd watch and resumes it after a failure. If the
- * history was compacted, reloads and emits the difference, for which it tracks every key's revision.
+ * An ordered, gapless feed of the changes under the store's key prefix in etcd. Uses one etcd watch and resumes it
+ * after a failure. If the history was compacted, reloads and emits the difference, for which it tracks every key's
+ * revision.
  */
 export class WatchFeed {
+  /** Delivers the published changes to the store's watchers. */
   readonly hub: WatchHub
   /** The revision that watchers have seen. */
   readonly published: RevisionTracker
-  /** The revision received from etcd. The read lease withholds the changes between `published` and this. */
+  /**
+   * The revision received from etcd. The changes between `published` and this are withheld until the server that holds
+   * the read lease, and so serves linearizable reads from memory, has them too.
+   */
   readonly received: RevisionTracker
   readonly #client: EtcdClient
   readonly #keys: Keyspace

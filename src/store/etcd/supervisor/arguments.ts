@@ -4,6 +4,10 @@ import type { EtcdProcessOptions } from './options.js'
 import { securityArguments, withoutSecurity, type PeerSecurity } from './peers/peer-security.js'
 import type { EtcdStart } from './types.js'
 
+/*
+ * Builds the command line and environment of the etcd process that a server runs.
+ */
+
 /** The socket's name in etcd's working directory. etcd 3.4 requires a unix URL to have a port and no path. */
 export const socketName = 'client:0'
 
@@ -65,8 +69,8 @@ export function baseArguments(
     // Group commit nests hundreds of transactions in one.
     '--max-txn-ops=100000',
     `--max-request-bytes=${maxRequestBytes}`,
-    // Each entry holds a whole batch. Entries since the last snapshot, plus 5,000 before it, stay in memory and are
-    // read on restart.
+    // Take a Raft snapshot every 1,000 entries, far more often than by default: each entry holds a whole batch of
+    // transactions, and entries since the last snapshot, plus 5,000 before it, stay in memory and are read on restart.
     '--snapshot-count=1000',
     // The strict check requires every voter to be connected for 5 s before the next can join, which slows cluster
     // formation. muster provides the same protection: it promotes a learner only once it has caught up, and checks the
@@ -80,7 +84,8 @@ export function baseArguments(
 }
 
 /**
- * Returns the flags that only the first start needs. `token` distinguishes clusters bootstrapped at the same address.
+ * Returns the flags that only the first start needs. `token`, etcd's initial cluster token, distinguishes clusters
+ * bootstrapped at the same address.
  */
 export function initialArguments(
   { name: localName, advertiseAddress, port }: EtcdProcessOptions,
@@ -100,7 +105,8 @@ export function initialArguments(
         `--initial-cluster=${self}`,
         '--initial-cluster-state=new',
         `--initial-cluster-token=${token}`,
-        // Overrides the base flag until the restart in `first-revision.ts`.
+        // A cluster that starts at a given revision needs a Raft snapshot at once, because that revision is not in its
+        // log (see `data/first-revision.ts`). This overrides the earlier `--snapshot-count` until etcd restarts.
         ...(start.revision === undefined ? [] : ['--snapshot-count=1']),
       ]
     case 'join': {
@@ -140,7 +146,9 @@ export interface EtcdMachine {
 
 /**
  * Returns etcd's environment. Drops `ETCD_*` variables, which would conflict with the flags, and web proxy variables,
- * which must not apply to Raft.
+ * which must not apply to Raft. Also drops `REQUEST_METHOD`: Go takes it as a sign of CGI and then rejects
+ * `HTTP_PROXY`.
+ * @param proxyPort the agent's loopback proxy for members whose address has changed; undefined if none is needed
  */
 export function etcdEnvironment(
   env: NodeJS.ProcessEnv,

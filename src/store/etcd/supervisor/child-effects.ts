@@ -25,6 +25,7 @@ export interface ChildEffectsDeps {
   readonly options: EtcdProcessOptions
   readonly probes: EtcdProbes
   readonly lockedDirectory: LockedDirectory
+  /** Connects members whose addresses have changed. */
   readonly relocation: PeerRelocation
   readonly credentials: PeerCredentials
   readonly reports: ChildReports
@@ -32,7 +33,10 @@ export interface ChildEffectsDeps {
   readonly stateChanged: (state: EtcdState) => void
 }
 
-/** Performs the actions of the state machine that supervises the etcd child process. */
+/**
+ * Performs the actions of the state machine that supervises the etcd child process. To "adopt" an etcd is to take over
+ * one that a previous agent left running. `state-machine/runner.ts` documents each method.
+ */
 export class EtcdChildEffects implements ChildEffects {
   readonly #deps: ChildEffectsDeps
   readonly #reports: ChildReports

@@ -10,6 +10,7 @@ const maxReportedLines = 10
 
 /** Logs the lifecycle events of the agent's etcd. */
 export class ChildReports {
+  /** Why etcd last exited on its own or could not be started. */
   lastFailure: EtcdProcess['lastFailure']
   readonly #log: Logger
   readonly #failures: DeduplicatingLog
@@ -59,6 +60,7 @@ export class ChildReports {
   }
 }
 
+/** Returns the error with which a failed `start` call rejects. */
 export function startError(failure: StartFailure, directory: string): unknown {
   switch (failure.why) {
     case 'error':

@@ -34,8 +34,8 @@ export class EtcdProbes {
   }
 
   /**
-   * Whether etcd responds to peers or clients. An adopted process is queried, since it logged its readiness to the
-   * previous agent.
+   * Whether etcd responds to peers or clients. A process that a previous agent started (`isAdopted`) is queried on its
+   * peer port, since that agent consumed the log line that shows its readiness.
    */
   async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
     const servesPeers = isAdopted
@@ -49,8 +49,9 @@ export class EtcdProbes {
   }
 
   /**
-   * Ensures that the cluster knows this member's address, and stores the members if `isCurrent` returns true. Returns
-   * true if nothing is left to do. Never rejects.
+   * Reads the members through the client API, persists them if `isCurrent` returns true (no newer probe has started),
+   * and corrects this member's peer URL in the cluster. Returns true if the cluster has a leader and no stored address
+   * is known to be outdated. Never rejects.
    */
   async readMembers(isCurrent: () => boolean): Promise<boolean> {
     const { admin, compactor, members, relocation, options } = this.#deps
@@ -73,7 +74,8 @@ export class EtcdProbes {
 
   /**
    * Reads the members from the peer port, which needs no quorum, and stores them if `isCurrent` returns true. Returns
-   * whether this etcd was started without the proxy needed to reach some of them.
+   * whether this etcd was started without the agent's proxy, which it needs to reach members whose addresses have
+   * changed.
    */
   async readPeers(isCurrent: () => boolean): Promise<boolean> {
     const { members, relocation } = this.#deps

@@ -4,15 +4,19 @@ import { systemProcesses } from '../../index.js'
 import { dataFolder } from './arguments.js'
 import { tryListFolder } from '../../../lib/fs/folder.js'
 
+/*
+ * Finds, signals and waits for etcd processes by PID, including those that a previous agent left running.
+ */
+
 /**
- * An etcd process that uses a directory, started by this agent or a previous one. `started` distinguishes it from a
- * later process with the same PID.
+ * An etcd process that uses a directory, started by this agent or a previous one. `started`, its start time,
+ * distinguishes it from a later process with the same PID.
  */
 export interface FoundEtcd {
   readonly pid: number
   readonly started: string
   readonly args: readonly string[]
-  /** Port of the proxy that it was started with. */
+  /** The port in its `HTTP_PROXY`: the agent's proxy to members whose addresses have changed. Undefined for none. */
   readonly proxyPort: number | undefined
 }
 

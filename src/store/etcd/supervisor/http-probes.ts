@@ -6,6 +6,10 @@ import type { DialTarget } from '../../../lib/net/dial.js'
 import type { EtcdMember } from '../../index.js'
 import type { PeerClientTls } from './peers/peer-credentials.js'
 
+/*
+ * Queries etcd's plain HTTP endpoints: `/version` on its client socket and `/members` on its peer port.
+ */
+
 /** Maximum response size. */
 const maxResponseBytes = 1_000_000
 

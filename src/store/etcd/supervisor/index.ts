@@ -1,3 +1,7 @@
+/*
+ * The etcd supervisor, which starts, monitors and restarts a server's etcd process.
+ */
+
 export { isListenable } from './peers/can-listen.js'
 export { maxRequestBytes } from './arguments.js'
 export { discardEtcdData, hasEtcdData } from './data/data-directory.js'

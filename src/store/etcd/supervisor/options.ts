@@ -2,7 +2,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { EncryptionKey } from '../../../lib/tls/index.js'
 
-/** The current keys with which servers authenticate to each other. */
+/** The agent's encryption keyring. Each key yields a CA for the TLS certificates of etcd's peer connections. */
 export interface PeerKeys {
   /** The primary key first; the others are also trusted. */
   readonly keys: readonly EncryptionKey[]
@@ -17,6 +17,7 @@ export interface MemberIdentity {
   readonly datacenter: string
 }
 
+/** Settings for the etcd process that a server runs. */
 export interface EtcdProcessOptions {
   /** The etcd executable; a bare name is looked up on PATH. */
   readonly program: string

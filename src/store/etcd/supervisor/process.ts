@@ -33,7 +33,8 @@ import { lastEntry } from './data/wal-recovery.js'
 const writePauseMs = { drain: 1000, max: 4000 } as const
 
 /**
- * Creates the etcd supervisor for a directory without starting etcd.
+ * Creates the supervisor that starts, monitors and restarts a server's etcd process. Does not start etcd yet.
+ * `types.ts` documents its methods.
  * @throws MusterError ETCD_FAILED if the directory is unusable
  */
 export const openEtcdProcess = (options: EtcdProcessOptions): EtcdProcess => new EtcdSupervisor(options)

@@ -6,7 +6,7 @@ import { socketName } from './arguments.js'
 /** Maximum length of a Unix socket path, excluding the terminating zero. */
 const maxPathBytes = 107
 
-/** The path through which this process reaches the client socket. */
+/** The path through which this process reaches etcd's Unix socket for clients. */
 export interface SocketPath {
   readonly path: string
   close(): void

@@ -34,9 +34,9 @@ export interface WaitingEtcd {
 }
 
 /**
- * Wraps an admin so that `status` and `members(false)` also work while etcd waits for a quorum after starting. It
- * serves no clients then, so the results come from its peer port and its log. They stay accurate, since nothing changes
- * without a leader.
+ * Wraps an etcd admin client so that `status` and `members(false)` also work while etcd waits for a quorum after
+ * starting. It serves no clients then, so the results come from its peer port and its log. They stay accurate, since
+ * nothing changes without a leader.
  */
 export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): EtcdAdmin {
   return {

@@ -18,8 +18,8 @@ export type EtcdStart =
 export type EtcdState = 'stopped' | 'starting' | 'running' | 'restarting' | 'removed' | 'failed'
 
 /**
- * Supervises a server's etcd process: starts, monitors and restarts it with backoff, adopts it if it is already
- * running, and copies its log to the agent's.
+ * Supervises a server's etcd process: starts, monitors and restarts it with backoff, takes it over if a previous agent
+ * left it running, and copies its log to the agent's.
  */
 export interface EtcdProcess {
   /** Whether the data directory holds a member's data already. */
@@ -27,6 +27,7 @@ export interface EtcdProcess {
   readonly state: EtcdState
   /** Why etcd exited on its own or could not be started; undefined once it runs again. */
   readonly lastFailure?: { readonly reason: string; readonly hint?: string | undefined } | undefined
+  /** Whether etcd last exited because its data is damaged. Reset by the next start. */
   readonly isDamaged: boolean
   /** The `unix:///...` URL that clients connect to. */
   readonly endpoint: string
@@ -49,7 +50,7 @@ export interface EtcdProcess {
    * any time. Has an effect only if the address differs from the stored one and there is no quorum to update it.
    */
   relocate(name: string, address: string): void
-  /** The current peer TLS settings, and those that the keyring calls for. */
+  /** The current peer TLS settings, and those that the agent's encryption keyring calls for. */
   readonly security: { readonly current: PeerSecurity; readonly target: PeerSecurity }
   /**
    * Changes the peer TLS settings. A new certificate applies to new connections. Any other change updates the cluster

@@ -1,5 +1,10 @@
 import type { Clock, Timer } from '../../../../lib/async/clock.js'
 
+/*
+ * Decides when to send the next batch of transactions to etcd. A "caller" is code that commits a transaction and waits
+ * for the result.
+ */
+
 /** Latency and caller count are estimated from this many recent batches, none older than `ms`. */
 const sampleWindow = { batches: 8, ms: 1000 } as const
 

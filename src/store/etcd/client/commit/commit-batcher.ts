@@ -54,6 +54,9 @@ type SendOutcome = { readonly response: TxnResponse } | { readonly error: unknow
  * Group commit: concurrent transactions share one etcd transaction, each nested with its own conditions. The next batch
  * accumulates while others are in flight. Transactions that were definitely not applied are retried within the hold
  * timeout, the time that a call may wait for a Raft leader.
+ *
+ * Every batch is conditional on the version of one etcd key, the {@link Fence}. Raising the fence (writing that key)
+ * ensures that a batch whose response was lost cannot be applied later.
  */
 export class CommitBatcher {
   /** Whether etcd is rejecting puts because its database has reached its quota. */
@@ -75,7 +78,7 @@ export class CommitBatcher {
   #pauseRequests = 0
   #closeWaiters: (() => void)[] = []
   #drainWaiters: (() => void)[] = []
-  /** Applied batches that watchers have not seen yet. */
+  /** The number of batches that etcd has applied but whose changes have not reached the store's watchers yet. */
   #unpublished = 0
 
   constructor(deps: { client: EtcdClient; keys: Keyspace; feed: WatchFeed; feedSync: FeedSync; fence: Fence }) {
@@ -217,8 +220,8 @@ export class CommitBatcher {
         {
           compare: [this.#fence.condition()],
           success: commits.map(({ encoded }) => ({ requestTxn: encoded.request })),
-          // etcd checks its quota only for top-level puts in either branch, not for nested ones, so add a put to the
-          // rarely taken failure branch.
+          // etcd checks its quota only for top-level puts in either branch, not for nested ones, so add a dummy put to
+          // the rarely taken failure branch. 'beat' is a scratch key whose value is never read.
           failure: commits.some(hasPut)
             ? [{ requestPut: { key: this.#keys.internalKey('beat'), value: emptyValue } }]
             : [],
@@ -373,7 +376,7 @@ export class CommitBatcher {
     }
   }
 
-  /** Milliseconds until the latest hold timeout among these transactions. */
+  /** Milliseconds until the hold timeout of the newest of these transactions expires. */
   #timeLeft(commits: readonly PendingCommit[]): number {
     const newest = commits.reduce((newest, { submittedAt }) => Math.max(newest, submittedAt), 0)
     return newest + this.#client.holdTimeoutMs - this.#client.clock.monotonic()

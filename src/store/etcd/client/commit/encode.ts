@@ -13,13 +13,14 @@ export interface EncodedTransaction {
   readonly request: TxnRequest
   /** Approximate size on the wire. */
   readonly bytes: number
-  /** Length of the longer of its two lists. */
+  /** The number of conditions or of writes, whichever is greater. */
   readonly operations: number
 }
 
 /** Estimated encoding overhead per key and value, in bytes. */
 const overheadBytes = 24
 
+/** Converts a store transaction (`when` conditions, `then` writes) to an etcd Txn request. */
 export function encodeTransaction({ when, then }: Transaction, keys: Keyspace): EncodedTransaction {
   const compare: Compare[] = []
   const success: RequestOp[] = []

@@ -4,9 +4,9 @@ import { compareResult, compareTarget, type Compare } from '../protocol/etcd-mes
 import { methods } from '../protocol/methods.js'
 
 /**
- * A fencing token for this writer's batches. Every batch is conditional on the version that the fence key had when the
- * batch was sent. Raising the fence, which increments that version, therefore settles all batches in flight: each was
- * either already applied or never will be.
+ * An etcd key that lets this server cancel its batches of transactions that are still in flight. Every batch is
+ * conditional on the version that the key had when the batch was sent. "Raising" the fence writes the key, which
+ * increments its version: after that, each earlier batch was either already applied or never will be.
  */
 export class Fence {
   /** The version that new batches use; 0 if the fence was never raised. */
@@ -17,6 +17,7 @@ export class Fence {
   readonly #key: Buffer
   #raising: Promise<void> | undefined
 
+  /** @param instance identifies this server; each server has its own fence key */
   constructor(client: EtcdClient, keys: Keyspace, instance: string) {
     this.#client = client
     this.#key = keys.internalKey(`fence/${instance}`)

@@ -1,6 +1,10 @@
 import { isWithin } from '../../../key-order.js'
 import type { Transaction } from '../../../store.js'
 
+/*
+ * Detects conflicts between transactions, to decide which may share an etcd request or be in flight together.
+ */
+
 interface Range {
   readonly from: string
   readonly to: string

@@ -17,8 +17,8 @@ const minOperations = 8
 const byteLimitDescription = '--max-request-bytes: just under 10 MiB for a managed etcd, otherwise 1.5 MiB by default'
 
 /**
- * etcd's limits per transaction. A managed etcd is configured with sufficient limits. An external one does not report
- * its limits, so they are learned from its rejections.
+ * etcd's limits per transaction. An etcd that muster starts is configured with sufficient limits. An external one does
+ * not report its limits, so they are learned from its rejections.
  */
 export class TransactionLimits {
   operations = maxOperations

@@ -3,12 +3,12 @@ import type { Committed, LeaseId, Transaction } from '../../../store.js'
 import type { BatchFootprint, Footprint } from './footprint.js'
 import type { EncodedTransaction } from './encode.js'
 
-/** A submitted transaction whose promise has not settled yet. */
+/** A store transaction that is queued for etcd or in flight. `footprint` lists the keys that it reads and writes. */
 export interface PendingCommit {
   readonly transaction: Transaction
   readonly footprint: Footprint
   readonly encoded: EncodedTransaction
-  /** Monotonic submission time, from which the hold timeout runs. */
+  /** Monotonic submission time, from which the time limit for finding a Raft leader (the hold timeout) runs. */
   readonly submittedAt: number
   readonly resolve: (committed: Committed) => void
   readonly reject: (reason: MusterError | Error) => void
@@ -23,6 +23,7 @@ export interface CommitBatch {
   readonly operations: number
 }
 
+/** Returns the first etcd lease that the transaction attaches a key to, if any. */
 export const leaseOf = ({ transaction }: PendingCommit): LeaseId | undefined => {
   for (const write of transaction.then) if (write.kind === 'put' && write.lease !== undefined) return write.lease
   return undefined

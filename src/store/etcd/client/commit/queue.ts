@@ -5,7 +5,10 @@ import type { CommitBatch, PendingCommit } from './pending-commit.js'
 /** Maximum queued writes scanned per batch. Bounds the cost that many writes to one key impose on others. */
 const maxScanned = 8192
 
-/** The transactions that wait to be sent, in submission order. */
+/**
+ * The transactions that wait to be sent to etcd, in submission order. Groups them into batches whose footprints (the
+ * keys that they read and write) do not conflict.
+ */
 export class CommitQueue {
   #waiting: PendingCommit[] = []
   /** Halves of a rejected batch, which are sent unchanged and before anything else. */

@@ -1,6 +1,10 @@
 import { MusterError, errorMessage } from '../../../../lib/errors.js'
 import { GrpcError, grpcCode } from '../../../../lib/grpc/grpc-error.js'
 
+/*
+ * Classifies etcd's gRPC errors and converts them to store errors.
+ */
+
 const codeOf = (error: unknown): number | undefined => (error instanceof GrpcError ? error.code : undefined)
 
 /** Returns the error text from etcd or gRPC, without the status code prefix. */
@@ -14,7 +18,7 @@ export function detailsOf(error: unknown): string {
 /** A user or role changed after the JWT was issued. Early 3.4 releases send the second message. */
 const outdatedToken = /revision of auth store is old|revision in header is old/
 
-/** The token is missing, expired or outdated. */
+/** The etcd auth token is missing, expired or outdated. */
 export const isAuthError = (error: unknown): boolean =>
   codeOf(error) === grpcCode.unauthenticated
   || /invalid auth token|user name is empty/.test(detailsOf(error))
@@ -75,7 +79,10 @@ export const isTooLarge = (error: unknown): boolean =>
   detailsOf(error).includes('request is too large')
   || (codeOf(error) === grpcCode.exhausted && detailsOf(error).includes('larger than max'))
 
-/** No quorum or no reachable member within the hold timeout. Uses the message that Consul clients recognize. */
+/**
+ * No quorum or no reachable member within the time that a call may wait for a leader. Uses the message that Consul
+ * clients recognize.
+ */
 export const noLeader = (cause: unknown): MusterError =>
   new MusterError('STORE_NO_LEADER', 'No cluster leader', {
     status: 500,

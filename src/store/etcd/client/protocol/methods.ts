@@ -21,6 +21,7 @@ const method = <Request, Response>(
   decode: bytes => decodeMessage(read, bytes),
 })
 
+/** The methods of etcd's gRPC API that muster calls. */
 export const methods = {
   range: method('KV/Range', to.writeRange, from.readRange),
   txn: method('KV/Txn', to.writeTxn, from.readTxn),

@@ -20,6 +20,10 @@ import type {
 } from './etcd-messages.js'
 import { ProtobufReader } from '../../../../lib/data/protobuf.js'
 
+/*
+ * Protobuf decoders for the responses of etcd's gRPC API. Field numbers are from etcd's `rpc.proto` and `kv.proto`.
+ */
+
 /** Reads all fields of a response. */
 export type MessageDecoder<Response> = (reader: ProtobufReader) => Response
 

@@ -21,7 +21,8 @@ import type {
 } from './etcd-messages.js'
 import { ProtobufWriter } from '../../../../lib/data/protobuf.js'
 
-// Field numbers are from etcd's API. The writer fills its buffer backward, so fields are written in reverse order.
+// Protobuf encoders for the requests of etcd's gRPC API. Field numbers are from etcd's `rpc.proto`. The writer fills
+// its buffer backward, so fields are written in reverse order.
 
 /** Writes the fields of a request. */
 export type MessageEncoder<Request> = (writer: ProtobufWriter, request: Request) => void

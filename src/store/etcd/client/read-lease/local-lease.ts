@@ -8,8 +8,8 @@ const minReadsPerTick = 5
 /** Ticks below that rate before the lease is released. */
 const maxIdleTicks = 8
 /**
- * How long to wait before reacquiring a broken lease, in milliseconds. A break means that a server had to wait too long
- * for the holder.
+ * How long to wait before reacquiring a broken lease, in milliseconds. Another server breaks (revokes) the lease when
+ * it has waited too long for the holder.
  */
 const brokenPauseMs = 30_000
 
@@ -19,16 +19,17 @@ interface LocalLeaseDeps {
   /** Whether others can reach this server. */
   readonly isReachable: () => boolean
   /**
-   * Writes this server's record if the stored one is still the last one it saw. Resolves to the revision once local
-   * watchers reach it, or to undefined on a conflict or an unknown outcome.
+   * Writes this server's lease record to etcd if the stored one is still the last one it saw. Resolves to the revision
+   * once local watchers reach it, or to undefined on a conflict or an unknown outcome.
    */
   readonly put: (state: 'held' | 'released') => Promise<number | undefined>
   readonly onHeld: (isHeld: boolean) => void
 }
 
 /**
- * Acquires the read lease under read load, renews it and releases it. While it is valid, reads need no quorum, because
- * all other servers wait for this one before they expose or acknowledge a change.
+ * This server's side of the read lease, which lets one server serve linearizable reads from memory. Acquires the lease
+ * under read load, renews it and releases it. While it is valid, reads need no quorum, because all other servers wait
+ * for this one before they expose or acknowledge a change.
  */
 export class LocalLease {
   readonly #deps: LocalLeaseDeps

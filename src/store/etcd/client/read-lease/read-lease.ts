@@ -18,7 +18,7 @@ interface ReadLeaseDeps {
   readonly peers: ReadPeers
 }
 
-/** The watch feed whose changes the lease withholds. */
+/** The store's watch on etcd, whose changes are withheld from local watchers until the lease holder has them. */
 interface GatedFeed {
   /** The revision that watchers have seen. */
   readonly published: { readonly revision: number }
@@ -28,8 +28,9 @@ interface GatedFeed {
 }
 
 /**
- * A lease that lets one server serve linearizable reads from memory without a quorum. Its record is an internal key.
- * Every server sees the record in order with the changes, and withholds changes that the holder may not have yet.
+ * A lease that lets one server serve linearizable reads from memory without a quorum. It is not an etcd lease: a record
+ * in an etcd key, hidden from the store's users, names the holder. Every server sees the record in order with the
+ * changes, and withholds changes that the holder may not have yet.
  */
 export class ReadLease implements ReadSource {
   readonly #deps: ReadLeaseDeps

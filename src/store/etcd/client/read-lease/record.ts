@@ -1,5 +1,9 @@
 import { isObject, renameKeys } from '../../../../lib/data/plain-data.js'
 
+/*
+ * The stored form of the read lease, which lets one server serve linearizable reads from memory, without a quorum.
+ */
+
 /** Identifies a server process: `instance` is the server, and `runId` is a random ID that changes with each restart. */
 export interface ServerRun {
   readonly instance: string
@@ -16,6 +20,7 @@ export interface LeaseRecord extends ServerRun {
   readonly address: string
 }
 
+/** Encodes a record as JSON. `runId` is stored as `life`, the name that earlier releases read. */
 export const encodeRecord = (record: LeaseRecord): Buffer =>
   Buffer.from(JSON.stringify(renameKeys(record, { runId: 'life' })))
 

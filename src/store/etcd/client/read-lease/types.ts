@@ -1,5 +1,10 @@
 import type { Subscription } from '../../../store.js'
 
+/*
+ * The read lease lets one server serve linearizable reads from memory, without a quorum. The other servers request its
+ * revision for their own reads, and watch that revision so that they expose no change before it does.
+ */
+
 /** The state that a server exposes to its peers for the read lease. Numbers are etcd-wide revisions. */
 export interface ReadSource {
   /**

@@ -4,7 +4,7 @@ import type { LeaseRecord, ServerRun } from './record.js'
 import { nextLeaseStatus, type RemoteLease, type ReadLeaseStatus } from './lease-status.js'
 import type { ReadPeers } from './types.js'
 
-/** Milliseconds that a change waits for the lease holder before the lease is broken. */
+/** Milliseconds that a change waits for the lease holder before this server breaks (revokes) the lease. */
 const holderTimeoutMs = 250
 /** Milliseconds before reconnecting to the holder after its stream breaks. */
 const retryMs = 50
@@ -20,8 +20,9 @@ interface VisibilityGateDeps {
 }
 
 /**
- * Withholds changes on this server until the read lease holder has them too, so nothing is visible or acknowledged here
- * that a read there could miss.
+ * The read lease lets one server serve linearizable reads from memory, without a quorum. This gate withholds changes on
+ * every other server until the holder has them too, so nothing is visible or acknowledged here that a read there could
+ * miss.
  *
  * This is sufficient because the holder serves reads from a state that includes its latest lease record, for at most
  * `leaseMs` after it requested that record. It therefore has every change that precedes the record. A later change

@@ -1,5 +1,9 @@
 import type { EtcdStatus, Revision } from '../../../index.js'
 
+/*
+ * Decides from samples of etcd's status when to compact or defragment its database, so that it stays within its quota.
+ */
+
 /**
  * A database maintenance step. `compact` discards values that were superseded before the revision; `disarm` clears the
  * NOSPACE alarm.

@@ -6,6 +6,10 @@ import { dataFolder, socketName } from '../arguments.js'
 import { findEtcds } from '../etcd-processes.js'
 import { removeMembersFile } from './member-file.js'
 
+/*
+ * Inspects and discards the member data in the directory of a server's etcd process.
+ */
+
 /** Whether an etcd directory holds a member's data. Like etcd, this checks for a write-ahead log. */
 export function hasEtcdData(directory: string): boolean {
   try {

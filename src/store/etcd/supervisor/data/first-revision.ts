@@ -12,6 +12,11 @@ import { hasEtcdData, moveDataAside } from './data-directory.js'
 import { seedDatabase } from './seed-database.js'
 import { startsAtSnapshot } from './wal-recovery.js'
 
+/*
+ * Bootstraps an etcd cluster at a given revision instead of 1, so that Consul indexes do not go backward. The first
+ * member starts on a seeded database: one that has no keys but is already at that revision.
+ */
+
 const snapshotFolder = (directory: string): string => join(dataFolder(directory), 'member', 'snap')
 
 /** Prepares the database of a new member: none, or one that starts at `revision`. Call only while no etcd runs. */

@@ -8,12 +8,12 @@ import type { KnownPeer } from '../types.js'
 export interface KnownMembersOptions {
   readonly directory: string
   readonly self: { readonly name: string; readonly peerUrl: () => string }
-  /** Notified of every change. */
+  /** Routes peer traffic to members whose addresses have changed. Notified of every change to the list. */
   readonly relocation: PeerRelocation
   readonly log: Logger
 }
 
-/** The last known members of the cluster, persisted across restarts. */
+/** The last known members of the etcd cluster, persisted across restarts. */
 export class KnownMembers {
   readonly #options: KnownMembersOptions
   #list: readonly KnownPeer[]

@@ -7,7 +7,7 @@ import { MusterError, errorCode } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import { createOwner, isHeld, parseOwner, release, systemProcesses } from '../../../index.js'
 
-/** An etcd directory locked by this agent, and the tail of its log. */
+/** Locks etcd's directory against other agents with an `owner.json` file, and tails etcd's log while it is locked. */
 export class LockedDirectory {
   readonly #directory: string
   readonly #clock: Clock

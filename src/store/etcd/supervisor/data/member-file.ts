@@ -5,6 +5,11 @@ import { isObject, type Fields } from '../../../../lib/data/plain-data.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
 import type { KnownPeer } from '../types.js'
 
+/*
+ * Reads and writes `members.json`, the agent's copy of the etcd member list, which is available before etcd starts. The
+ * file stores `previousUrls` as `formerUrls`.
+ */
+
 const membersPath = (directory: string): string => join(directory, 'members.json')
 
 /** Reads the persisted member list; empty if the file is missing or unreadable. */

@@ -6,6 +6,10 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 import { dataFolder } from '../arguments.js'
 import { readWalSegment, stateRecord, type EntryPosition, type RaftState, type WalSegment } from './wal-records.js'
 
+/*
+ * Reads etcd's write-ahead log (WAL) from disk, and edits it so that recovery from a lost quorum loses no write.
+ */
+
 /** The etcd versions whose WAL format the tests have appended to. */
 const testedVersions = /^3\.[45]\./
 

@@ -1,5 +1,9 @@
 import { lineText, type EtcdLine } from './log-line.js'
 
+/*
+ * Classifies an exit of the etcd process from its last log lines, to decide whether to restart it.
+ */
+
 /**
  * Why etcd exited. `removed`: its cluster removed it. `permanent`: it would fail the same way until an operator
  * intervenes. `crash`: a restart may help. `damaged`: like `permanent`, but caused by its data. `reason` and `hint` are

@@ -1,6 +1,7 @@
 import type { LogLevel } from '../../../../lib/telemetry/index.js'
 import { tryParseObject } from '../../../../lib/data/plain-data.js'
 
+/** A parsed line of etcd's log. `level` is the level at which the agent copies it to its own log. */
 export interface EtcdLine {
   readonly level: LogLevel
   readonly message: string

@@ -29,12 +29,13 @@ export class EtcdLogParser {
     })
   }
 
+  /** The most recent lines of etcd's current run. */
   get lines(): readonly EtcdLine[] {
     this.#tail.drain()
     return this.#lines
   }
 
-  /** The position of its data at startup. */
+  /** The Raft term and indexes that etcd logged when it started from its data; undefined until it has. */
   get restored(): RestoredPosition | undefined {
     return this.#restored
   }
@@ -54,7 +55,7 @@ export class EtcdLogParser {
     this.#isRemoved = false
   }
 
-  /** Resumes a run that a previous agent started. */
+  /** Recovers the startup Raft position from the log of an etcd that a previous agent started. */
   resume(): void {
     this.#tail.drain()
     const lines = readLog(this.#directory)

@@ -56,6 +56,7 @@ export class LogTail {
     this.#scheduleRead()
   }
 
+  /** Reads all new lines now, then saves the position or truncates the file. */
   drain(): void {
     if (this.#closed) return
     const before = this.#position

@@ -1,6 +1,10 @@
 import net from 'node:net'
 import { bareHost, portOf } from '../../../../lib/http/http-url.js'
 
+/*
+ * Tests whether addresses are available for etcd's peer port by briefly listening on them.
+ */
+
 /**
  * Returns the URLs in `others` that this machine can listen on in addition to `first`, an `ip:port`. Omits duplicates
  * and addresses that are not local or are in use.

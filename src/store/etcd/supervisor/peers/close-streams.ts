@@ -13,8 +13,9 @@ const timeoutMs = { response: 1000, replace: 12_000 }
 const streams = ['msgapp', 'message']
 
 /**
- * Wraps an admin, given as a plain object, so that `remove` does not stall the cluster. etcd halts Raft until its
- * writes to a removed member return, and a write blocks if that member is unreachable and the send buffer is full.
+ * Wraps an etcd admin client (a plain object, since it is spread) so that `remove` first closes the Raft streams to the
+ * member. Otherwise the removal can stall the cluster: etcd halts Raft until its writes to a removed member return, and
+ * a write blocks if that member is unreachable and the send buffer is full.
  */
 export const withStreamClosing = (admin: EtcdAdmin, credentials: Pick<PeerCredentials, 'clientTls'>): EtcdAdmin => ({
   ...admin,

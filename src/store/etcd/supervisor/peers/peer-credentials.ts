@@ -49,9 +49,9 @@ const validAge = { min: 1 / 8, max: 1 / 2 } as const
 const retryMs = 60_000
 
 /**
- * An etcd member's certificate and trusted CAs, stored as files in its directory. Across restarts a member keeps the
- * settings that its cluster knows. Changes required by the keyring are applied step by step, as the other members
- * become ready.
+ * An etcd member's certificate and trusted CAs, stored as files in its directory. Each key in the agent's encryption
+ * keyring yields one CA, so CAs are identified by key ID. Across restarts a member keeps the settings that its cluster
+ * knows. Changes required by the keyring are applied step by step, as the other members become ready.
  */
 export class PeerCredentials {
   readonly #deps: PeerCredentialDeps

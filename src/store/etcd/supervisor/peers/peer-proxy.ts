@@ -8,9 +8,9 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 const dialTimeoutMs = 5000
 
 /**
- * A proxy for etcd's peer traffic while members have addresses other than the ones etcd has stored. It forwards
- * requests for a stored address to the current one, and tunnels encrypted connections unchanged. It listens on loopback
- * and connects only to members, so it exposes nothing new.
+ * The HTTP proxy (etcd's `HTTP_PROXY` and `HTTPS_PROXY`) for its peer traffic while members have addresses other than
+ * the ones etcd has stored. It forwards requests for a stored address to the current one, and tunnels encrypted
+ * connections unchanged. It listens on loopback and connects only to members, so it exposes nothing new.
  */
 export class PeerProxy {
   readonly #server: http.Server
@@ -52,7 +52,7 @@ export class PeerProxy {
     return (this.#server.address() as AddressInfo).port
   }
 
-  /** Replaces the routes from stored to current addresses. */
+  /** Replaces the routing table, which maps each `host:port` that etcd has stored for a member to its current one. */
   route(routes: ReadonlyMap<string, string>): void {
     this.#routes = routes
   }

@@ -17,8 +17,8 @@ export interface RelocationSettings {
 }
 
 /**
- * Restores a quorum after all members moved to new addresses. The stored addresses are outdated, and only a quorum can
- * update them. Each member also listens on its previous address, if the machine still has it, and reaches its peers
+ * Restores a quorum after all etcd members moved to new addresses. The stored addresses are outdated, and only a quorum
+ * can update them. Each member also listens on its previous address, if the machine still has it, and reaches its peers
  * through a proxy that knows their current addresses. Both are needed: Go bypasses proxies for loopback addresses, and
  * machines rarely keep other addresses.
  */
@@ -83,7 +83,7 @@ export class PeerRelocation {
     return { previousUrls, proxyPort: this.#proxy.port }
   }
 
-  /** Reopens the proxy for an adopted etcd. Returns false if its port is in use. */
+  /** Reopens the proxy for an etcd that a previous agent started with one. Returns false if its port is in use. */
   async adopt(proxyPort: number | undefined): Promise<boolean> {
     if (proxyPort === undefined) return true
     try {

@@ -1,6 +1,9 @@
 import { isOlderMinor } from '../version.js'
 
-/** The TLS settings of a member's peer connections. Keys are referenced by ID, which reveals nothing about them. */
+/**
+ * The TLS settings of an etcd member's peer connections. A key is an entry of the agent's encryption keyring, and
+ * yields a CA. Keys are referenced by ID, which reveals nothing about them.
+ */
 export interface PeerSecurity {
   /** Whether its own peer URL is https. With a key, it can connect to https peers either way. */
   readonly encrypted: boolean

@@ -8,15 +8,21 @@ import type { ChildProcess } from './phases.js'
  * Actions of the state machine that supervises the etcd child process. Each asynchronous action results in one event.
  */
 export type ChildAction =
-  /** Checks the executable, locks the directory and finds running etcd processes. Results in `opened` or `failed`. */
+  /**
+   * Checks the executable, locks etcd's directory and finds running etcd processes. Results in `directory-locked` or
+   * `action-failed`.
+   */
   | { readonly do: 'open' }
-  /** Takes over an etcd that a previous agent started. Results in `adopted`, `not-adopted` or `failed`. */
+  /** Takes over an etcd that a previous agent started. Results in `adopted`, `not-adopted` or `action-failed`. */
   | { readonly do: 'adopt'; readonly found: FoundEtcd }
-  /** Stores this member's new address through an etcd that is about to be stopped. Results in `announced`. */
+  /**
+   * Stores this member's new peer URL through a previous agent's etcd, which may still have a quorum, before that
+   * process is stopped. Results in `peer-url-update-finished`.
+   */
   | { readonly do: 'announce'; readonly found: FoundEtcd }
-  /** Results in `launched` and later `exited`, or in `failed`. */
+  /** Spawns etcd. Results in `launched` and later `exited`, or in `action-failed`. */
   | { readonly do: 'launch'; readonly start: EtcdStart }
-  /** For a process that is not our child. Results in `exited`. */
+  /** Polls a process that a previous agent started. Results in `exited`. */
   | { readonly do: 'await-exit'; readonly child: ChildProcess }
   | { readonly do: 'signal'; readonly child: ChildProcess; readonly signal: 'SIGTERM' | 'SIGKILL' }
   | ({ readonly do: 'probe'; readonly probeId: number } & Probe)
@@ -25,28 +31,35 @@ export type ChildAction =
   | { readonly do: 'cancel-timer' }
   /** Releases the directory lock, the log tail and the proxy for servers that have moved. */
   | { readonly do: 'release' }
+  /** Increments the `etcd.restarts` metric. */
   | { readonly do: 'count-restart' }
   | { readonly do: 'report'; readonly report: ChildReport }
-  /** Settles the pending `start` call. */
+  /** Resolves the pending `start` call if `failure` is undefined, and otherwise rejects it. */
   | { readonly do: 'settle-start'; readonly failure: StartFailure | undefined }
   /** Resolves all pending `stop` calls. */
   | { readonly do: 'resolve-stop' }
 
-/** A probe of etcd. Only the result of the latest probe counts. */
+/** A status query to etcd. Only the result of the latest probe counts. */
 export type Probe =
   /** Does it respond to peers or clients? Results in `boot-probed` or `boot-probe-failed`. */
   | { readonly about: 'booting'; readonly child: ChildProcess }
-  /** Is its directory intact, and does it serve clients? Results in `displaced` or `clients-probed`. */
+  /** Is its directory intact, and does it serve clients? Results in `directory-lost` or `clients-probed`. */
   | { readonly about: 'serving' }
-  /** What are the cluster's members, and does it know this member's address? Results in `members-read`. */
+  /**
+   * Lists the members through the client API, and corrects this member's peer URL in the cluster. Results in
+   * `client-api-members-read`.
+   */
   | { readonly about: 'members' }
-  /** Which members does its peer port list? Results in `peers-read`. */
+  /** Lists the members through the peer port, which needs no quorum. Results in `peer-port-members-read`. */
   | { readonly about: 'peers' }
 
 /** A lifecycle event to log. */
 export type ChildReport =
+  /** A previous agent's etcd is being stopped so that a new one can start. */
   | { readonly what: 'replaced'; readonly pid: number }
+  /** etcd exited because its cluster removed it. */
   | { readonly what: 'removed' }
+  /** etcd exited and a restart would not help. */
   | { readonly what: 'given-up'; readonly cause: ExitCause; readonly lines: readonly EtcdLine[] }
   | {
       readonly what: 'crashed'

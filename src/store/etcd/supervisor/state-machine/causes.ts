@@ -3,8 +3,9 @@ import type { ExitDetails } from './events.js'
 import type { ChildState } from './phases.js'
 
 /**
- * Returns why the process exited, and the state used to classify the next exit. etcd repairs writes cut off by a full
- * disk once there is space, so it gets one more start before its data counts as damaged.
+ * Returns why the supervised etcd process exited, and the supervisor's state with `wasDiskFull` updated for the next
+ * exit. etcd repairs writes cut off by a full disk once there is space, so it gets one more start before its data
+ * counts as damaged.
  */
 export function causeOfExit<State extends ChildState>(
   current: State,

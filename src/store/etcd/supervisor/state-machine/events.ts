@@ -4,40 +4,54 @@ import type { EtcdStart } from '../types.js'
 import type { ChildProcess } from './phases.js'
 
 /**
- * Inputs of the state machine that supervises the etcd child process: requests and action results. `at` is monotonic
- * milliseconds; `probeId` is the sequence number of the probe.
+ * Inputs of the state machine that supervises the etcd child process: requests from its owner, and results of the
+ * actions in `actions.ts`. `at` is monotonic milliseconds. `probeId` numbers the probes (status queries to etcd), so
+ * that the result of an outdated one can be ignored.
  */
 export type ChildEvent =
+  /** The agent requests a start; `start` specifies whether to bootstrap, join or use the existing data. */
   | { readonly on: 'start'; readonly start: EtcdStart }
   | { readonly on: 'stop' }
-  /** The executable, lock and log are ready. `found` lists the etcd processes that use the directory. */
+  /** The executable is usable and etcd's directory is locked. `found` lists etcd processes that already use it. */
   | { readonly on: 'opened'; readonly found: readonly FoundEtcd[] }
+  /** The supervisor has taken over the etcd that a previous agent left running. */
   | { readonly on: 'adopted' }
-  /** The running etcd does not match the current configuration. */
+  /** That etcd cannot be taken over, for example because its flags differ from the current configuration. */
   | { readonly on: 'not-adopted' }
-  /** The etcd about to be stopped was given the new address, or could not be. */
+  /** The attempt to store this member's new peer URL through a leftover etcd has finished, successfully or not. */
   | { readonly on: 'announced' }
+  /** A new etcd process was spawned. */
   | { readonly on: 'launched'; readonly child: ChildProcess; readonly at: number }
-  /** `open`, `adopt` or `launch` failed. `hasData` is whether the directory holds a member's data. */
+  /** Locking the directory, adopting or launching failed. `hasData` is whether the directory holds a member's data. */
   | { readonly on: 'failed'; readonly error: unknown; readonly hasData: boolean }
   | ({ readonly on: 'exited'; readonly at: number } & ExitDetails)
+  /** `isUp` is whether the starting etcd responds to peers or clients yet. */
   | { readonly on: 'boot-probed'; readonly probeId: number; readonly isUp: boolean; readonly at: number }
   | { readonly on: 'boot-probe-failed'; readonly probeId: number; readonly error: unknown }
+  /** `servesClients` is whether etcd responded on its client socket. */
   | { readonly on: 'clients-probed'; readonly probeId: number; readonly serves: boolean }
-  /** The locked directory was removed, moved or replaced. */
+  /** etcd's directory was removed, moved or replaced while etcd was running. */
   | { readonly on: 'displaced'; readonly probeId: number }
-  /** `isSettled` is whether the cluster knows this member's address and no other member has moved. */
+  /**
+   * The member list was requested through etcd's client API. `areAddressesCurrent` is whether the cluster has a leader
+   * and no address that it stores is known to be outdated.
+   */
   | { readonly on: 'members-read'; readonly probeId: number; readonly isSettled: boolean }
-  /** `needsProxy` is whether some of the listed members are reachable only through the proxy. */
+  /**
+   * The member list was requested from etcd's peer port, which works without a quorum. `needsProxy` is as for
+   * `proxy-needed`.
+   */
   | { readonly on: 'peers-read'; readonly probeId: number; readonly needsProxy: boolean }
-  /** A member has moved, and etcd was started without the proxy needed to reach it. */
+  /** A member's address has changed, and etcd was started without the agent's proxy that forwards to the new one. */
   | { readonly on: 'proxy-needed' }
-  /** The peer connection settings changed, and etcd must restart now to apply them. */
+  /** The TLS settings for peer connections changed, and etcd must restart now to apply them. */
   | { readonly on: 'change-planned' }
+  /** The timer of the last `start-timer` action has fired. */
   | { readonly on: 'timer' }
 
+/** What is known about an etcd process that has exited. */
 export interface ExitDetails {
-  /** Code and signal are unknown for a process that is not our child. */
+  /** Code and signal are unknown for a process that a previous agent started. */
   readonly code?: number
   readonly signal?: string
   /** The last lines of its log. */

@@ -22,13 +22,16 @@ const handlersByPhase: { readonly [Kind in ChildPhase['kind']]: PhaseHandlers<Ki
 }
 
 /**
- * Returns the transition for an event. Pure: the caller performs the actions and feeds their results back as events.
+ * The transition function of the state machine that supervises the etcd child process: returns the next state and the
+ * actions for an event. An event that the current phase does not handle is ignored. Pure: the caller performs the
+ * actions and feeds their results back as events.
  */
 export function next(state: ChildState, event: ChildEvent): ChildTransition {
-  // The compiler cannot relate the row's phase to the cell's event.
+  // The compiler cannot tell that the handler matches both this phase and this event.
   const handler = handlersByPhase[state.phase.kind][event.on] as
     ((current: ChildState, event: ChildEvent) => ChildTransition) | undefined
   return handler?.(state, event) ?? { state, actions: [] }
 }
 
+/** Whether a `start` request is allowed in this phase. */
 export const mayStart = ({ kind }: ChildPhase): boolean => kind === 'stopped' || kind === 'halted'

@@ -10,17 +10,20 @@ export interface ChildProcess {
 }
 
 /**
- * The phases of the etcd supervisor. A supervised process runs only in `booting`, `up`, `pre-stop` and `terminating`,
- * and may start in `launching`, `relaunching` and `cancelling`. `reportedState` is what callers see meanwhile.
+ * The phases of the state machine that supervises the etcd child process. A supervised process runs only in `booting`,
+ * `up`, `pre-stop` and `terminating`, and may start in `launching`, `relaunching` and `cancelling`. "First start" means
+ * a start that the agent requested, as opposed to an automatic restart. `reportedState` is what callers see meanwhile,
+ * `found` lists etcd processes that a previous agent left running, and `backOffMs` is the delay before the restart
+ * after the next crash.
  */
 export type ChildPhase =
   /** No process runs and no directory is locked. `isDamaged` is retained from the previous run until the next start. */
   | { readonly kind: 'stopped'; readonly isDamaged: boolean }
   /** First start: checking the etcd version, locking the directory and opening the log. */
   | { readonly kind: 'opening'; readonly start: EtcdStart }
-  /** First start: checking whether an etcd left running by a previous agent can be adopted. */
+  /** First start: checking whether an etcd left running by a previous agent can be adopted (taken over). */
   | { readonly kind: 'adopting'; readonly start: EtcdStart; readonly found: FoundEtcd }
-  /** First start: giving the new address to the first etcd found, before stopping it. */
+  /** First start: storing this member's new peer URL through the first etcd found, before stopping that process. */
   | { readonly kind: 'announcing'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
   /** First start: the process is being started. */
   | { readonly kind: 'launching'; readonly start: EtcdStart }
@@ -34,7 +37,7 @@ export type ChildPhase =
       readonly since: number
       readonly backOffMs: number
     }
-  /** A stop was requested; the members are read once more before the process is stopped. */
+  /** A stop was requested; the member list is read and persisted once more before the process is stopped. */
   | { readonly kind: 'pre-stop'; readonly child: ChildProcess }
   /** The process was signaled to exit, and is killed if it takes too long. */
   | {
@@ -47,7 +50,10 @@ export type ChildPhase =
   | { readonly kind: 'backing-off'; readonly reportedState: EtcdState; readonly backOffMs: number }
   /** The process is being restarted. */
   | { readonly kind: 'relaunching'; readonly reportedState: EtcdState; readonly backOffMs: number }
-  /** A stop was requested during a step that cannot be interrupted; waiting for its result. */
+  /**
+   * A stop was requested during an action that cannot be interrupted. `isStarting` is whether a `start` call is pending
+   * and must fail.
+   */
   | {
       readonly kind: 'cancelling'
       readonly reportedState: EtcdState
@@ -72,7 +78,7 @@ export type AfterExit =
 
 export interface ChildState {
   readonly phase: ChildPhase
-  /** The results of earlier probes are ignored. */
+  /** The ID of the latest probe (status query to etcd). The results of earlier probes are ignored. */
   readonly lastProbeId: number
   /** Whether the disk was full when etcd last exited. */
   readonly wasDiskFull: boolean

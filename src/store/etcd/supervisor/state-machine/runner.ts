@@ -7,7 +7,7 @@ import type { ChildEvent, ExitDetails } from './events.js'
 import { next } from './next.js'
 import { initialState, publicState, type ChildProcess, type ChildPhase } from './phases.js'
 
-/** How a process exited. Both fields are unknown for an adopted process. */
+/** How a process exited. Both fields are unknown for a process that a previous agent started. */
 export interface ProcessExit {
   readonly code?: number
   readonly signal?: string
@@ -24,9 +24,11 @@ export interface ChildEffects {
   readonly hasData: boolean
   /** Checks the executable, locks the directory and finds the etcd processes that use it. Rejects with a hint. */
   open(): Promise<readonly FoundEtcd[]>
-  /** Adopts a running etcd if it matches the current configuration, and returns whether it did. May reject. */
+  /**
+   * Takes over a previous agent's etcd if it matches the current configuration, and returns whether it did. May reject.
+   */
   adopt(found: FoundEtcd): Promise<boolean>
-  /** Stores this member's new address through an etcd that is about to be stopped. */
+  /** Stores this member's new peer URL in the cluster through an etcd that is about to be stopped. */
   announceAddress(found: FoundEtcd): Promise<void>
   /** Rejects if nothing was started. */
   launch(start: EtcdStart): Promise<LaunchedProcess>
@@ -40,15 +42,16 @@ export interface ChildEffects {
   isDirectoryIntact(): boolean
   servesClients(): Promise<boolean>
   /**
-   * Reads the members and stores them if `isCurrent` returns true. Returns whether the cluster needs no further
-   * updates.
+   * Reads the members through the client API, persists them if `isCurrent` returns true, and corrects this member's
+   * peer URL. Returns whether the cluster has a leader and no stored address is known to be outdated.
    */
   readMembers(isCurrent: () => boolean): Promise<boolean>
   /**
-   * Like `readMembers`, but uses the peer port, which needs no quorum. Returns whether some members are reachable only
-   * through the proxy.
+   * Reads and persists the members likewise, but through the peer port, which needs no quorum. Returns whether etcd
+   * must restart with the agent's proxy to reach members whose addresses have changed.
    */
   readPeers(isCurrent: () => boolean): Promise<boolean>
+  /** Releases the directory lock, the log tail and the proxy. */
   release(): void
   countRestart(): void
   report(report: ChildReport): void
@@ -61,7 +64,10 @@ interface StartCall {
   readonly reject: (error: unknown) => void
 }
 
-/** Performs the actions that `next` returns and feeds their results back as events, one at a time. */
+/**
+ * Runs the state machine that supervises the etcd child process: performs the actions that `next` returns and feeds
+ * their results back as events, one at a time.
+ */
 export class ChildRunner {
   readonly #effects: ChildEffects
   readonly #clock: Clock
@@ -86,7 +92,7 @@ export class ChildRunner {
     return this.#machine.state.phase
   }
 
-  /** Call only if `mayStart` holds for the phase. Rejects with the error from `ChildEffects.startError`. */
+  /** Call only if `mayStart` holds for the phase. Rejects with the error from `SupervisorEffects.startError`. */
   start(start: EtcdStart): Promise<void> {
     if (this.phase.kind === 'halted') this.dispatch({ on: 'stop' })
     return new Promise((resolve, reject) => {

@@ -16,7 +16,11 @@ import {
   type ChildTransition,
 } from './transition.js'
 
-/** The phases of the first start, from no process to an etcd that responds to peers or clients. */
+/*
+ * Event handlers of the state machine that supervises the etcd child process, one table per phase (see `phases.ts`).
+ * These cover a requested start, from no process to an etcd that responds to peers or clients. `found` lists etcd
+ * processes that a previous agent left running: a single one may be adopted (taken over); otherwise they are stopped.
+ */
 
 export const stopped: PhaseHandlers<'stopped'> = {
   start: (current, { start }) => moveTo(current, { kind: 'opening', start }, { do: 'open' }),
@@ -87,7 +91,7 @@ export const booting: PhaseHandlers<'booting'> = {
   'stop': current => stopProcess(current, current.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
 }
 
-/** A stop was requested during a step; any process that the step yields is stopped. */
+/** A stop was requested during an action; any process that the action finds or starts is stopped. */
 export const cancelling: PhaseHandlers<'cancelling'> = {
   'opened': (current, { found }) => finishCancel(current, found),
   'adopted': current => finishCancel(current, current.phase.found),
@@ -114,7 +118,7 @@ export function stopFoundThenLaunch(
     : moveTo(current, { kind: 'announcing', start, found }, { do: 'cancel-timer' }, { do: 'announce', found: first })
 }
 
-/** Cancels the first start once the step in progress has finished. */
+/** Cancels the start once the action in progress has finished. */
 const cancel = (current: ChildState, found: readonly FoundEtcd[]): ChildTransition =>
   moveTo(current, { kind: 'cancelling', reportedState: 'starting', isStarting: true, found })
 

@@ -13,7 +13,11 @@ import {
 } from './transition.js'
 import { handleExit, relaunchAfterChange } from './up-phases.js'
 
-/** Transitions for a process that was signaled to exit. */
+/**
+ * Event handlers for the `terminating` phase of the state machine that supervises the etcd child process: etcd was sent
+ * SIGTERM, and gets SIGKILL when the timer fires. The phase's `then` specifies what follows the exit, and `found` lists
+ * further etcd processes to stop, which a previous agent left running.
+ */
 export const terminating: PhaseHandlers<'terminating'> = {
   timer: current => stay(current, { do: 'signal', child: current.phase.child, signal: 'SIGKILL' }),
   exited: (current, exit) => afterExit(current, exit),

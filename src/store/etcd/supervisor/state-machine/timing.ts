@@ -1,3 +1,7 @@
+/*
+ * Intervals and timeouts of the state machine that supervises the etcd child process.
+ */
+
 /** Poll intervals: until etcd serves clients, until its cluster knows its current address, and afterward. */
 export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
 

@@ -5,6 +5,10 @@ import type { EtcdState } from '../types.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import { stopTimeoutMs } from './timing.js'
 
+/*
+ * Types and helpers for the transitions of the state machine that supervises the etcd child process.
+ */
+
 /** The result of an event: the next state, and the actions in order. */
 export interface ChildTransition {
   readonly state: ChildState
@@ -63,7 +67,7 @@ export const stopProcess = (
     { do: 'start-timer', ms: stopTimeoutMs },
   )
 
-/** Stops a process that a previous agent started and that was not adopted. */
+/** Stops a process that a previous agent started and that this agent did not take over. */
 export function stopFound(
   current: ChildState,
   { pid, started }: FoundEtcd,
@@ -86,6 +90,7 @@ export const toStopped = (current: ChildState, failure?: StartFailure): ChildTra
     { do: 'resolve-stop' },
   )
 
+/** Moves to `halted`, releases the directory and rejects the pending start call. */
 export const failStart = (current: ChildState, failure: StartFailure): ChildTransition =>
   moveTo(
     current,

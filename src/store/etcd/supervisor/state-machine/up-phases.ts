@@ -13,7 +13,10 @@ import {
   type ChildTransition,
 } from './transition.js'
 
-/** The phases of a started etcd: polling, exit and restart. */
+/*
+ * Event handlers of the state machine that supervises the etcd child process, one table per phase (see `phases.ts`).
+ * These cover a started etcd: polling it with probes (status queries), handling its exit and restarting it.
+ */
 
 export const up: PhaseHandlers<'up'> = {
   'clients-probed': (current, { probeId, serves }) => {
