@@ -108,6 +108,7 @@ const sources: Readonly<Record<string, string>> = {
   'Uncompressed state in a snapshot': 'http/routes/snapshot stateLimit',
   'One value in a snapshot': 'backup/snapshot/records maxBytes.value',
   'One record in a snapshot of Consul': 'backup/snapshot/consul-state maxRecordBytes',
+  "Response to a watch's HTTP handler": 'consumers/watch/handler maxResponseBytes',
   'Run time of a watch handler': 'consumers/watch/handler scriptTimeoutMs',
   "`muster.*` and `SERVICE_*` labels and registrator's variables of a container":
     'agent/sources/docker/declare maxLabels',

@@ -11,6 +11,8 @@ import type { WatchHandler } from './types.js'
 
 /** Bytes of handler output retained for the log. */
 const maxOutputBytes = 4096
+/** Maximum size of an HTTP handler's response, which is only logged. */
+const maxResponseBytes = 16 * 1024 * 1024
 /** After this many milliseconds, the handler's whole process group is killed. */
 const scriptTimeoutMs = 3_600_000
 
@@ -101,7 +103,7 @@ async function requestWithRedirects(
       body: hop.body === '' ? undefined : hop.body,
       tls: { rejectUnauthorized: !tlsSkipVerify },
       connection: { pipelining: 0, maxHeaderSize: 1 << 20 },
-      maxBytes: Infinity,
+      maxBytes: maxResponseBytes,
       signal,
     })
     // undici returns a list for a repeated header.

@@ -189,3 +189,10 @@ void t.test('changes while a watch handler runs are coalesced into one run with 
     ],
   )
 })
+
+void t.test('an HTTP handler fails instead of buffering a response of more than 16 MiB', async t => {
+  const { url } = await listener(t, (_request, response) => {
+    response.end(Buffer.alloc(16 * 1024 * 1024 + 1, 'x'))
+  })
+  await t.rejects(call({ path: url }), { code: 'WATCH_HANDLER', message: /the response is larger than 16777216 bytes/ })
+})
