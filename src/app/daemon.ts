@@ -166,7 +166,7 @@ function propagateSettings(
     views.update(next)
     dns.update(next)
     http.update(next)
-    rpc.server.update(connectionsPerClient(next))
+    rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
   agent.onReload(({ cause }) => {
     declaredAccess.update(agent.declared.access, { isExplicit: cause !== 'file' })

@@ -88,5 +88,5 @@ export interface CatalogWrites {
 
 /** `ofMajority` requires a quorum of servers to respond, instead of relying on the read lease. */
 export interface BarrierOptions {
-  readonly ofMajority?: boolean
+  readonly requireQuorum?: boolean
 }

@@ -169,12 +169,12 @@ export class Catalog extends CatalogState implements CatalogWrites {
   }
 
   /** Calls with the same options in one tick share a barrier. */
-  barrier({ ofMajority = false }: BarrierOptions = {}): Promise<void> {
-    const kind = ofMajority ? 'majority' : 'lease'
+  barrier({ requireQuorum = false }: BarrierOptions = {}): Promise<void> {
+    const kind = requireQuorum ? 'majority' : 'lease'
     return (this.#nextBarrier[kind] ??= Promise.resolve().then(async () => {
       this.#nextBarrier[kind] = undefined
       this.#assertOpen()
-      await this.#waitForRevision(await (this.#store ?? (await this.#opened())).barrier({ ofMajority }))
+      await this.#waitForRevision(await (this.#store ?? (await this.#opened())).barrier({ requireQuorum }))
     }))
   }
 

@@ -56,13 +56,13 @@ export { initializeAutopilot, setAutopilot } from './commands/cluster/autopilot.
 export { putWanServer, removeWanServer } from './commands/cluster/wan-server.js'
 export {
   becomeLeader,
-  expireAliveMarks,
+  expireLivenessMarkers,
   memberAlive,
   memberLeft,
   memberRestarting,
   membersFailed,
   membersSilent,
-  restoreAliveMarks,
+  restoreLivenessMarkers,
   reapMember,
   isServerService,
 } from './commands/cluster/member.js'

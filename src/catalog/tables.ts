@@ -116,11 +116,11 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     guards: new MarkTable('guard', storeKey => storeKey),
     members: new MemberTable(topics),
     /** By node ID. A marker exists until the member's lease lapses. */
-    aliveMarks: new LeaseMarkTable(topics, 'alive', aliveKey),
+    livenessMarkers: new LeaseMarkTable(topics, 'alive', aliveKey),
     /** By node ID. A marker exists until a failed or left member is due to be reaped. */
     reapMarks: new MarkTable('reap', reapKey),
     /** The leader's lease, when the leader is elected through the store. */
-    steward: new LeaseMarkTable(topics, 'steward', () => leaderKey),
+    leaderLease: new LeaseMarkTable(topics, 'steward', () => leaderKey),
     autopilot: new AutopilotTable(topics),
     wanServers: new WanServerTable(topics),
     clusterKey: new ClusterKeyTable(),

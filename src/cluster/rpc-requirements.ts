@@ -7,7 +7,7 @@ import { text } from '../lib/data/field-values.js'
  */
 
 /** For RPCs that any agent may call without an ACL token. They change nothing and reveal no more than `/v1/status`. */
-export const openRpc = {
+export const openToAgents = {
   from: 'agents',
   requires: 'nothing',
   filtersBy: 'nothing secret',
@@ -17,7 +17,7 @@ export const openRpc = {
  * For RPCs that need no ACL token but reject authenticated client agents. They run between servers, some of which
  * cannot yet prove that they belong to the cluster.
  */
-export const openToServers = { ...openRpc, from: 'servers' } as const satisfies RpcRequirements
+export const openToServers = { ...openToAgents, from: 'servers' } as const satisfies RpcRequirements
 
 /** For RPCs between servers that would harm the cluster if anyone else could make them. */
 export const serversOnly = {
@@ -30,7 +30,7 @@ export const serversOnly = {
  * For RPCs that an agent needs to participate and to serve its clients. Requires write permission on the node named by
  * the message's `node` field.
  */
-export const asAgent = {
+export const requiresNodeWrite = {
   from: 'agents',
   requires: { resource: 'node', access: 'write', name: body => text(fieldsOf(body).node) },
   filtersBy: 'nothing secret',

@@ -1,7 +1,7 @@
 import type { Clock } from '../lib/async/clock.js'
 import { hedged } from '../lib/async/hedged.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
-import { openRpc } from './rpc-requirements.js'
+import { openToAgents } from './rpc-requirements.js'
 
 /*
  * The age of a server's data is the time since it was last known to be current; 0 while the server is in contact with a
@@ -25,7 +25,7 @@ export const encodeAge = (age: number): number => Math.min(Math.round(age), Numb
  * @param ageOf returns the milliseconds since the data of a datacenter, '' for the local one, was known to be current
  */
 export function registerAgeHandler(server: RpcServer, ageOf: (datacenter: string) => number): void {
-  server.handle(method, { ...openRpc, wan: true }, body =>
+  server.handle(method, { ...openToAgents, wan: true }, body =>
     Promise.resolve({ age: encodeAge(ageOf(new MessageReader(body, 'an age request').text('datacenter'))) }),
   )
 }

@@ -1,5 +1,5 @@
 import type { CatalogWrites } from '../catalog/index.js'
-import { openRpc } from '../cluster/rpc-requirements.js'
+import { openToAgents } from '../cluster/rpc-requirements.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { RpcServer } from '../cluster/rpc/index.js'
 
@@ -8,7 +8,7 @@ import type { RpcServer } from '../cluster/rpc/index.js'
  * call it to choose a server.
  */
 export function registerServerTimes(server: RpcServer, catalog: Pick<CatalogWrites, 'barrier'>, clock: Clock): void {
-  server.handle('server/times', openRpc, async () => {
+  server.handle('server/times', openToAgents, async () => {
     const startedAt = clock.monotonic()
     await catalog.barrier()
     return { barrier: clock.monotonic() - startedAt }

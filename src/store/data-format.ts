@@ -18,7 +18,7 @@ export const formatMarker = `${JSON.stringify({ format: dataFormat, muster: vers
  * @param subject names the data in errors, e.g. "the data directory /var/lib/muster"
  * @throws MusterError DATA_FORMAT when the format is newer than this version reads, or the marker is damaged
  */
-export function checkFormat(marker: string | undefined, subject: string): boolean {
+export function markerNeedsWriting(marker: string | undefined, subject: string): boolean {
   if (marker === undefined) return true
   const { format, muster } = fieldsOf(tryParseJson(marker))
   if (typeof format !== 'number' || !Number.isInteger(format)) {

@@ -38,7 +38,7 @@ export interface StorageEngine {
    * a lease with attached keys.
    */
   write(
-    finals: ReadonlyMap<string, FinalState>,
+    finalStates: ReadonlyMap<string, FinalState>,
     revision: Revision,
     ttlOf: (lease: LeaseId) => Duration | undefined,
   ): Promise<void>

@@ -15,7 +15,7 @@ export const leaseLost = (id: string): MusterError =>
   new MusterError('STORE_LEASE_LOST', `lease ${id} has ended`, { hint: 'create a new lease and write its keys again' })
 
 /** The caller violated the store's contract; nothing was applied. */
-export const invalid = (message: string): MusterError => new MusterError('STORE_INVALID', message)
+export const invalidRequestError = (message: string): MusterError => new MusterError('STORE_INVALID', message)
 
 /** A watch requested changes older than the retained history, which includes deletions. */
 export const compacted = (after: number, oldest: number): MusterError =>

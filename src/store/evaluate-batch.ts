@@ -1,6 +1,6 @@
 import type { MusterError } from '../lib/errors.js'
 import { leaseLost } from './errors.js'
-import { isWithin } from './key-order.js'
+import { isKeyInRange } from './key-order.js'
 import { compareText } from '../lib/text/text-order.js'
 import {
   revision as asRevision,
@@ -111,7 +111,7 @@ class BatchEvaluator {
     for (const key of this.#before.keysBetween(from, to)) if (!this.finalStates.has(key)) keys.push(key)
     let added = false
     for (const [key, final] of this.finalStates) {
-      if (final === undefined || !isWithin(key, from, to)) continue
+      if (final === undefined || !isKeyInRange(key, from, to)) continue
       keys.push(key)
       added = true
     }

@@ -13,8 +13,8 @@ export const isEncodable = (text: string): boolean => !unpairedSurrogate.test(te
  * Whether a string may be used as a store key: it is not empty, is encodable as UTF-8, and does not start with NUL. The
  * etcd store reserves keys that start with NUL for its own bookkeeping.
  */
-export const isKey = (text: string): boolean => text !== '' && !text.startsWith('\0') && isEncodable(text)
+export const isValidKey = (text: string): boolean => text !== '' && !text.startsWith('\0') && isEncodable(text)
 
 /** Whether a key is in [from, to). An empty `to` is unbounded. */
-export const isWithin = (key: string, from: string, to: string): boolean =>
+export const isKeyInRange = (key: string, from: string, to: string): boolean =>
   compareText(key, from) >= 0 && (to === '' || compareText(key, to) < 0)

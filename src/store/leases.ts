@@ -1,6 +1,6 @@
 import type { Clock, Timer } from '../lib/async/clock.js'
 import type { Duration } from '../lib/time/duration.js'
-import { invalid, leaseLost } from './errors.js'
+import { invalidRequestError, leaseLost } from './errors.js'
 import type { Lease, LeaseId } from './store.js'
 
 /** Milliseconds before retrying a failed deletion of an expired lease's keys, such as on a full disk. */
@@ -40,7 +40,7 @@ export class Leases {
    * @throws MusterError STORE_INVALID unless the TTL is positive
    */
   grant(ttl: Duration): Lease {
-    if (!(ttl > 0)) throw invalid(`a lease's ttl must be above 0, not ${ttl}ms`)
+    if (!(ttl > 0)) throw invalidRequestError(`a lease's ttl must be above 0, not ${ttl}ms`)
     const id = this.#newId() as LeaseId
     this.resume(id, ttl)
     return this.handle(id, ttl)

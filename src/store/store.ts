@@ -126,7 +126,7 @@ export interface Store {
    * Linearizable read barrier: resolves to the latest committed revision once watchers can see it. `requireQuorum`
    * queries an etcd quorum even while a server holds the read lease, which lets that server skip the quorum.
    */
-  barrier(options?: { readonly ofMajority?: boolean }): Promise<Revision>
+  barrier(options?: { readonly requireQuorum?: boolean }): Promise<Revision>
   lease(ttl: Duration): Promise<Lease>
   /**
    * Returns a handle for a lease granted to another process, such as another server. Any process that knows the ID may

@@ -1,29 +1,31 @@
 import type { MusterError } from '../lib/errors.js'
-import { invalid } from './errors.js'
-import { isEncodable, isKey, isWithin } from './key-order.js'
+import { invalidRequestError } from './errors.js'
+import { isEncodable, isValidKey, isKeyInRange } from './key-order.js'
 import type { Condition, Transaction, StoreWrite } from './store.js'
 
 /** Returns the contract violation in a transaction, if any. Independent of the store's contents. */
 export function transactionError({ when, then }: Transaction): MusterError | undefined {
   for (const condition of when) {
     const problem = conditionError(condition)
-    if (problem !== undefined) return invalid(problem)
+    if (problem !== undefined) return invalidRequestError(problem)
   }
   for (const write of then) {
     const problem = writeError(write)
-    if (problem !== undefined) return invalid(problem)
+    if (problem !== undefined) return invalidRequestError(problem)
   }
   return then.length > 1 ? overlapError(then) : undefined
 }
 
 function conditionError(condition: Condition): string | undefined {
   if (condition.test === 'range-unmodified') return keyRangeError(condition)
-  return isKey(condition.key) ? undefined : `a condition names ${JSON.stringify(condition.key)}, which cannot be a key`
+  return isValidKey(condition.key)
+    ? undefined
+    : `a condition names ${JSON.stringify(condition.key)}, which cannot be a key`
 }
 
 function writeError(write: StoreWrite): string | undefined {
   if (write.kind === 'delete-range') return keyRangeError(write)
-  return isKey(write.key)
+  return isValidKey(write.key)
     ? undefined
     : `${JSON.stringify(write.key)} cannot be a key: keys are non-empty UTF-8 text that does not begin with NUL`
 }
@@ -38,19 +40,23 @@ function overlapError(then: readonly StoreWrite[]): MusterError | undefined {
   const ranges: (StoreWrite & { readonly kind: 'delete-range' })[] = []
   for (const write of then) {
     if (write.kind === 'delete-range') {
-      if (ranges.some(({ from, to }) => isWithin(write.from, from, to) || isWithin(from, write.from, write.to))) {
-        return invalid(`one transaction deletes overlapping ranges, the later one from ${JSON.stringify(write.from)}`)
+      if (
+        ranges.some(({ from, to }) => isKeyInRange(write.from, from, to) || isKeyInRange(from, write.from, write.to))
+      ) {
+        return invalidRequestError(
+          `one transaction deletes overlapping ranges, the later one from ${JSON.stringify(write.from)}`,
+        )
       }
       ranges.push(write)
       continue
     }
-    if (seen.has(write.key)) return invalid(`one transaction writes key ${JSON.stringify(write.key)} twice`)
+    if (seen.has(write.key)) return invalidRequestError(`one transaction writes key ${JSON.stringify(write.key)} twice`)
     seen.add(write.key)
   }
   for (const { from, to } of ranges) {
     for (const key of seen)
-      if (isWithin(key, from, to))
-        return invalid(`one transaction writes key ${JSON.stringify(key)} and deletes a range around it`)
+      if (isKeyInRange(key, from, to))
+        return invalidRequestError(`one transaction writes key ${JSON.stringify(key)} and deletes a range around it`)
   }
   return undefined
 }

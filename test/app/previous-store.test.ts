@@ -49,7 +49,7 @@ void t.test('after its import, a store directory is renamed without overwriting 
   const dataDir = temporaryDirectory(t)
   for (const key of ['first', 'second']) {
     await writeStore(dataDir, [key])
-    ;(await inspect(dataDir))?.imported()
+    ;(await inspect(dataDir))?.onImported()
   }
   t.strictSame(fs.readdirSync(dataDir).sort(), ['store.imported', 'store.imported-2'])
 })

@@ -60,71 +60,74 @@ void t.test('ACL denial counts from several agents are merged by token and permi
   t.end()
 })
 
-void t.test('a client agent reports new ACL denials to a server using the denied token, and retries failed reports', async t => {
-  const clock = new FakeClock()
-  const server = serverAt(clock)
-  const calls: string[] = []
-  let isAway = false
-  let slow = 0
-  const reports = new DenialReporter({
-    clock,
-    secretOf: accessor => (accessor === 'forgotten' ? undefined : accessor.replace('accessor of ', '')),
-    pool: {
-      call: async (method, body, options = {}) => {
-        calls.push(options.token ?? 'the agent')
-        if (slow > 0) await pause(clock, slow)
-        if (isAway) throw unreachable('192.0.2.1:8301', false, new Error('refused'))
-        return server.call(method, body, options)
+void t.test(
+  'a client agent reports new ACL denials to a server using the denied token, and retries failed reports',
+  async t => {
+    const clock = new FakeClock()
+    const server = serverAt(clock)
+    const calls: string[] = []
+    let isAway = false
+    let slow = 0
+    const reports = new DenialReporter({
+      clock,
+      secretOf: accessor => (accessor === 'forgotten' ? undefined : accessor.replace('accessor of ', '')),
+      pool: {
+        call: async (method, body, options = {}) => {
+          calls.push(options.token ?? 'the agent')
+          if (slow > 0) await pause(clock, slow)
+          if (isAway) throw unreachable('192.0.2.1:8301', false, new Error('refused'))
+          return server.call(method, body, options)
+        },
       },
-    },
-  })
-  const own = newTracker(clock)
-  own.setListener(reports.add)
-  const known = () =>
-    server.tracker
-      .recent()
-      .get('accessor of app')
-      ?.map(({ permission, count }) => [permission.name, count])
-  own.addWithoutLogging('accessor of app', reads('x'))
-  own.addWithoutLogging('accessor of app', reads('x'))
-  own.addWithoutLogging('forgotten', reads('x'))
-  await clock.advance(100)
-  t.strictSame(known(), [['x', 2]])
-  t.strictSame(calls, ['app'])
-  await clock.advance(60_000)
-  t.equal(calls.length, 1, 'nothing new, no report')
+    })
+    const own = newTracker(clock)
+    own.setListener(reports.add)
+    const known = () =>
+      server.tracker
+        .recent()
+        .get('accessor of app')
+        ?.map(({ permission, count }) => [permission.name, count])
+    own.addWithoutLogging('accessor of app', reads('x'))
+    own.addWithoutLogging('accessor of app', reads('x'))
+    own.addWithoutLogging('forgotten', reads('x'))
+    await clock.advance(100)
+    t.strictSame(known(), [['x', 2]])
+    t.strictSame(calls, ['app'])
+    await clock.advance(60_000)
+    t.equal(calls.length, 1, 'nothing new, no report')
 
-  isAway = true
-  own.addWithoutLogging('accessor of app', reads('y'))
-  await clock.advance(1000)
-  t.strictSame(known(), [['x', 2]])
-  isAway = false
-  own.addWithoutLogging('accessor of app', reads('y'))
-  await clock.advance(10_000)
-  t.strictSame(known(), [
-    ['x', 2],
-    ['y', 2],
-  ])
-
-  own.addWithoutLogging('accessor of app', reads('z'))
-  await clock.advance(99)
-  slow = 1000
-  await clock.advance(500)
-  own.addWithoutLogging('accessor of app', reads('during'))
-  await clock.advance(60_000)
-  slow = 0
-  t.strictSame(known()?.at(-1), ['during', 1], 'what is refused while a report is under way is in the next one')
-
-  const before = calls.length
-  for (let i = 0; i < 600; i++) {
-    own.addWithoutLogging('accessor of app', reads(`flood ${i}`))
+    isAway = true
+    own.addWithoutLogging('accessor of app', reads('y'))
     await clock.advance(1000)
-  }
-  t.ok(calls.length - before < 40, `${calls.length - before} reports in ten minutes of refusals`)
-  reports.close()
-  await clock.advance(60_000)
-  t.equal(clock.pending, 0)
-})
+    t.strictSame(known(), [['x', 2]])
+    isAway = false
+    own.addWithoutLogging('accessor of app', reads('y'))
+    await clock.advance(10_000)
+    t.strictSame(known(), [
+      ['x', 2],
+      ['y', 2],
+    ])
+
+    own.addWithoutLogging('accessor of app', reads('z'))
+    await clock.advance(99)
+    slow = 1000
+    await clock.advance(500)
+    own.addWithoutLogging('accessor of app', reads('during'))
+    await clock.advance(60_000)
+    slow = 0
+    t.strictSame(known()?.at(-1), ['during', 1], 'what is refused while a report is under way is in the next one')
+
+    const before = calls.length
+    for (let i = 0; i < 600; i++) {
+      own.addWithoutLogging('accessor of app', reads(`flood ${i}`))
+      await clock.advance(1000)
+    }
+    t.ok(calls.length - before < 40, `${calls.length - before} reports in ten minutes of refusals`)
+    reports.close()
+    await clock.advance(60_000)
+    t.equal(clock.pending, 0)
+  },
+)
 
 void t.test('a server rejects a malformed report of ACL denials, and caps exaggerated counts and times', async t => {
   const clock = new FakeClock()

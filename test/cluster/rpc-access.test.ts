@@ -75,35 +75,38 @@ const inside: RpcRequirements = {
 }
 const ofServers: RpcRequirements = { from: 'servers', requires: 'server', filtersBy: 'nothing secret' }
 
-void t.test('an RPC is allowed only if its ACL token is valid and has the permission that the method requires', async t => {
-  const { access } = await denying()
-  const denied = { code: 'ACL_DENIED', status: 403 }
-  const cases: readonly (readonly [
-    string,
-    Partial<IncomingCall>,
-    RpcRequirements,
-    { readonly code: string } | undefined,
-  ])[] = [
-    ['with the right', { token: secret }, writesNode, undefined],
-    ['without a token', {}, writesNode, denied],
-    ['with a token that lacks it', { token: ops }, writesNode, denied],
-    ['on another node', { token: secret, body: { node: 'n2' } }, writesNode, denied],
-    ['with an unknown token', { token: 'x' }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
-    ['with one that has expired', { token: expired }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
-    ['the same, where its handler decides', { token: expired }, inside, { code: 'ACL_NOT_FOUND', status: 403 }],
-    ['the same, where servers are asked for', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
-    ['of operators, where servers are asked for', { token: ops }, ofServers, undefined],
-    ['of others there', { token: secret }, ofServers, denied],
-    ['that needs nothing', { token: 'x' }, noRequirements, undefined],
-  ]
-  for (const [name, parts, requirements, expectedError] of cases) {
-    // Before there is a key, servers cannot be distinguished from other callers.
-    const { access: authorizer } = requirements === ofServers ? await withKey() : { access }
-    const run = async () => authorizer.admit(call(parts), requirements)
-    if (expectedError === undefined) await t.resolves(run(), name)
-    else await t.rejects(run(), expectedError, name)
-  }
-})
+void t.test(
+  'an RPC is allowed only if its ACL token is valid and has the permission that the method requires',
+  async t => {
+    const { access } = await denying()
+    const denied = { code: 'ACL_DENIED', status: 403 }
+    const cases: readonly (readonly [
+      string,
+      Partial<IncomingCall>,
+      RpcRequirements,
+      { readonly code: string } | undefined,
+    ])[] = [
+      ['with the right', { token: secret }, writesNode, undefined],
+      ['without a token', {}, writesNode, denied],
+      ['with a token that lacks it', { token: ops }, writesNode, denied],
+      ['on another node', { token: secret, body: { node: 'n2' } }, writesNode, denied],
+      ['with an unknown token', { token: 'x' }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['with one that has expired', { token: expired }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['the same, where its handler decides', { token: expired }, inside, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['the same, where servers are asked for', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['of operators, where servers are asked for', { token: ops }, ofServers, undefined],
+      ['of others there', { token: secret }, ofServers, denied],
+      ['that needs nothing', { token: 'x' }, noRequirements, undefined],
+    ]
+    for (const [name, parts, requirements, expectedError] of cases) {
+      // Before there is a key, servers cannot be distinguished from other callers.
+      const { access: authorizer } = requirements === ofServers ? await withKey() : { access }
+      const run = async () => authorizer.admit(call(parts), requirements)
+      if (expectedError === undefined) await t.resolves(run(), name)
+      else await t.rejects(run(), expectedError, name)
+    }
+  },
+)
 
 async function withKey() {
   const parts = await denying()
@@ -111,25 +114,28 @@ async function withKey() {
   return parts
 }
 
-void t.test('servers authenticate RPCs to each other with a proof that is valid for only one method and body', async t => {
-  const { access, key } = await denying()
-  t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
-  const persisted: string[] = []
-  const other = new ClusterKey('', one => persisted.push(one))
-  let now: string | undefined = 'first'
-  for (const one of [key, other]) one.setSource(() => now)
-  const proof = other.prove('test/call', { node: 'n1' })
-  t.equal(access.isServer(call({ proof })), true)
-  await t.resolves(async () => access.admit(call({ proof }), ofServers))
-  t.equal(access.isServer(call({ proof, body: { node: 'n2' } })), false, 'it holds for one message')
-  t.equal(access.isServer(call({ proof, method: 'test/other' })), false, 'and for one method')
-  t.equal(access.isServer(call()), false)
-  t.equal(access.isServer(call({ proof: new ClusterKey('of others', () => undefined).prove('test/call', 1) })), false)
-  t.notMatch(proof, /first/)
-  now = undefined
-  t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
-  t.strictSame(persisted, ['first'], 'and it is kept')
-})
+void t.test(
+  'servers authenticate RPCs to each other with a proof that is valid for only one method and body',
+  async t => {
+    const { access, key } = await denying()
+    t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
+    const persisted: string[] = []
+    const other = new ClusterKey('', one => persisted.push(one))
+    let now: string | undefined = 'first'
+    for (const one of [key, other]) one.setSource(() => now)
+    const proof = other.prove('test/call', { node: 'n1' })
+    t.equal(access.isServer(call({ proof })), true)
+    await t.resolves(async () => access.admit(call({ proof }), ofServers))
+    t.equal(access.isServer(call({ proof, body: { node: 'n2' } })), false, 'it holds for one message')
+    t.equal(access.isServer(call({ proof, method: 'test/other' })), false, 'and for one method')
+    t.equal(access.isServer(call()), false)
+    t.equal(access.isServer(call({ proof: new ClusterKey('of others', () => undefined).prove('test/call', 1) })), false)
+    t.notMatch(proof, /first/)
+    now = undefined
+    t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
+    t.strictSame(persisted, ['first'], 'and it is kept')
+  },
+)
 
 void t.test('every RPC is allowed when ACLs are disabled', t => {
   const access = new RpcAccess({ aclsEnabled: false, key: new ClusterKey('', () => undefined) })

@@ -65,22 +65,25 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
   )
 }
 
-void t.test('a forwarded blocking query is retried across restarts of all servers, but tries each dead server only once', async t => {
-  for (const [wait, isDown, expected] of [
-    [60_000, true, 'a b a b a'],
-    [3000, true, 'a b'],
-    [3000, false, 'a b a b a'],
-    [10, false, 'a b'],
-  ] as const) {
-    const clock = new FakeClock()
-    const tried: string[] = []
-    const request = async (address: string): Promise<never> => {
-      tried.push(address)
-      await clock.advance(wait)
-      throw unreachable(address, true, new Error('closed'))
+void t.test(
+  'a forwarded blocking query is retried across restarts of all servers, but tries each dead server only once',
+  async t => {
+    for (const [wait, isDown, expected] of [
+      [60_000, true, 'a b a b a'],
+      [3000, true, 'a b'],
+      [3000, false, 'a b a b a'],
+      [10, false, 'a b'],
+    ] as const) {
+      const clock = new FakeClock()
+      const tried: string[] = []
+      const request = async (address: string): Promise<never> => {
+        tried.push(address)
+        await clock.advance(wait)
+        throw unreachable(address, true, new Error('closed'))
+      }
+      const route = upstreams({ request } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
+      await route.request({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
+      t.equal(tried.join(' '), expected)
     }
-    const route = upstreams({ request } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
-    await route.request({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
-    t.equal(tried.join(' '), expected)
-  }
-})
+  },
+)

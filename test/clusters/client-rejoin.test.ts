@@ -4,42 +4,45 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { startSingleServer } from './single-server.js'
 
-t.test('an agent that became a client by joining stays a client after a restart without flags, and can join again', async t => {
-  const { cluster, server } = await startSingleServer(t)
-  const statusOf = async (name: string): Promise<number | undefined> =>
-    (await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')).find(member => member.Name === name)
-      ?.Status
-  const quick = { 'a.json': { performance: { leave_drain_time: '0s' } } }
-  const joinedByApi = await (await cluster.add({ name: 'told', role: 'lone', conf: quick })).start()
-  await joinedByApi.put(`/v1/agent/join/${server.address}`)
-  const configured = await (
-    await cluster.add({ name: 'configured', role: 'lone', conf: quick, flags: [`-join=${server.address}`] })
-  ).start()
-  for (const agent of [joinedByApi, configured]) {
-    await until('it is there', async () => (await statusOf(agent.name)) === 1)
-    await until('as a client agent', async () => (await agent.cli('info')).out.includes('server = false\n'))
-    t.equal(await agent.stop('SIGTERM'), 0, 'it leaves')
-    await until('it has left', async () => (await statusOf(agent.name)) === 3)
-    agent.flags = ['-rejoin']
-    await agent.start()
-    await until('it has come back by itself', async () => (await statusOf(agent.name)) === 1)
-    t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } })
-    await agent.stop('SIGINT')
-    agent.flags = []
-    await agent.start()
-    t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } }, 'without a word it stays what it is')
-    t.equal((await server.cli('join', agent.address)).code, 0, 'joined from the other side')
-    await until('it is there again', async () => (await statusOf(agent.name)) === 1)
-  }
-  // Without known servers, it can only be joined from the other side.
-  await joinedByApi.stop('SIGTERM')
-  await until('it has left', async () => (await statusOf(joinedByApi.name)) === 3)
-  fs.rmSync(path.join(joinedByApi.dataDir, 'known-servers.json'))
-  fs.writeFileSync(path.join(joinedByApi.dataDir, 'role.json'), '{"role":"client","joined":[]}')
-  await joinedByApi.start()
-  t.equal((await server.cli('join', joinedByApi.address)).code, 0)
-  await until('it has been fetched', async () => (await statusOf(joinedByApi.name)) === 1)
-})
+t.test(
+  'an agent that became a client by joining stays a client after a restart without flags, and can join again',
+  async t => {
+    const { cluster, server } = await startSingleServer(t)
+    const statusOf = async (name: string): Promise<number | undefined> =>
+      (await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')).find(member => member.Name === name)
+        ?.Status
+    const quick = { 'a.json': { performance: { leave_drain_time: '0s' } } }
+    const joinedByApi = await (await cluster.add({ name: 'told', role: 'lone', conf: quick })).start()
+    await joinedByApi.put(`/v1/agent/join/${server.address}`)
+    const configured = await (
+      await cluster.add({ name: 'configured', role: 'lone', conf: quick, flags: [`-join=${server.address}`] })
+    ).start()
+    for (const agent of [joinedByApi, configured]) {
+      await until('it is there', async () => (await statusOf(agent.name)) === 1)
+      await until('as a client agent', async () => (await agent.cli('info')).out.includes('server = false\n'))
+      t.equal(await agent.stop('SIGTERM'), 0, 'it leaves')
+      await until('it has left', async () => (await statusOf(agent.name)) === 3)
+      agent.flags = ['-rejoin']
+      await agent.start()
+      await until('it has come back by itself', async () => (await statusOf(agent.name)) === 1)
+      t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } })
+      await agent.stop('SIGINT')
+      agent.flags = []
+      await agent.start()
+      t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } }, 'without a word it stays what it is')
+      t.equal((await server.cli('join', agent.address)).code, 0, 'joined from the other side')
+      await until('it is there again', async () => (await statusOf(agent.name)) === 1)
+    }
+    // Without known servers, it can only be joined from the other side.
+    await joinedByApi.stop('SIGTERM')
+    await until('it has left', async () => (await statusOf(joinedByApi.name)) === 3)
+    fs.rmSync(path.join(joinedByApi.dataDir, 'known-servers.json'))
+    fs.writeFileSync(path.join(joinedByApi.dataDir, 'role.json'), '{"role":"client","joined":[]}')
+    await joinedByApi.start()
+    t.equal((await server.cli('join', joinedByApi.address)).code, 0)
+    await until('it has been fetched', async () => (await statusOf(joinedByApi.name)) === 1)
+  },
+)
 
 t.test('a leave request right after a join marks the agent as left on the server', async t => {
   const { cluster, server } = await startSingleServer(t)

@@ -10,19 +10,22 @@ t.test('the agent that registered a service remains its owner when other agents 
   const [server] = cluster.servers
   if (owner === undefined || other === undefined || server === undefined) throw new Error('no agents')
 
-  await t.test("deregistering a service through another agent reaches the owning agent, and lasts across the owner's restart", async t => {
-    await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
-    await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
-    const removed = await other.cli('services', 'deregister', '-id=web1')
-    t.equal(removed.code, 0, removed.err)
-    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
-    t.notOk('web1' in (await owner.get<object>('/v1/agent/services')))
-    // An agent runs a full sync when it starts.
-    await owner.crash()
-    await owner.start()
-    await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
-    t.strictSame(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
-  })
+  await t.test(
+    "deregistering a service through another agent reaches the owning agent, and lasts across the owner's restart",
+    async t => {
+      await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
+      await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
+      const removed = await other.cli('services', 'deregister', '-id=web1')
+      t.equal(removed.code, 0, removed.err)
+      t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
+      t.notOk('web1' in (await owner.get<object>('/v1/agent/services')))
+      // An agent runs a full sync when it starts.
+      await owner.crash()
+      await owner.start()
+      await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
+      t.strictSame(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
+    },
+  )
 
   await t.test(
     "a catalog write to a live agent's node returns a warning, and the agent reverts and logs it",

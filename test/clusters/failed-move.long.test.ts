@@ -57,27 +57,33 @@ for (const [cause, script, bytes, reason] of [
     t.equal(await valueOn(second, 'large'), 'x')
   })
 
-t.test("a value too large for etcd blocks a single server's LMDB-to-etcd migration until the value is replaced", async t => {
-  const { first, join } = await single(t)
-  await putLarge(first, maxRequestBytes)
-  const second = await join()
-  await untilLogged(second, `has ${maxRequestBytes} bytes`)
-  t.notMatch(first.output, 'restarting to move the catalog')
-  await putLarge(first, 1)
-  t.equal(await valueOn(second, 'small'), 'here')
-})
+t.test(
+  "a value too large for etcd blocks a single server's LMDB-to-etcd migration until the value is replaced",
+  async t => {
+    const { first, join } = await single(t)
+    await putLarge(first, maxRequestBytes)
+    const second = await join()
+    await untilLogged(second, `has ${maxRequestBytes} bytes`)
+    t.notMatch(first.output, 'restarting to move the catalog')
+    await putLarge(first, 1)
+    t.equal(await valueOn(second, 'small'), 'here')
+  },
+)
 
-t.test('a single server whose data fails to import into a new cluster serves that data again with bootstrap_expect 1', async t => {
-  const { first, join } = await single(t)
-  await putLarge(first, maxRequestBytes)
-  await first.stop()
-  first.expect = 2
-  await first.start()
-  const second = await join(2)
-  await untilLogged(first, 'is too large for etcd')
-  await Promise.all([first.crash(), second.stop()])
-  first.expect = 1
-  await first.start()
-  t.equal(await valueOn(first, 'small'), 'here')
-  t.notMatch(fs.readFileSync(path.join(first.dataDir, 'servers.json'), 'utf8'), 'decided')
-})
+t.test(
+  'a single server whose data fails to import into a new cluster serves that data again with bootstrap_expect 1',
+  async t => {
+    const { first, join } = await single(t)
+    await putLarge(first, maxRequestBytes)
+    await first.stop()
+    first.expect = 2
+    await first.start()
+    const second = await join(2)
+    await untilLogged(first, 'is too large for etcd')
+    await Promise.all([first.crash(), second.stop()])
+    first.expect = 1
+    await first.start()
+    t.equal(await valueOn(first, 'small'), 'here')
+    t.notMatch(fs.readFileSync(path.join(first.dataDir, 'servers.json'), 'utf8'), 'decided')
+  },
+)

@@ -68,34 +68,37 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   t.match(await late.cli('join', server.address), { code: 1, err: /it has another encryption key \(09633f1e/ })
 })
 
-t.test('keyring -use is rejected while an agent lacks the new key, and a key rotation applies to all datacenters', async t => {
-  const { one, other } = testKeys
-  const near = await startCluster(t, { servers: 1, conf: encrypted(one) })
-  const [server] = near.servers
-  if (server === undefined) throw new Error('no server')
-  const flags = ['-datacenter=dc2', `-retry-join-wan=${server.address}`, '-retry-interval-wan=1s']
-  const far = await startCluster(t, { servers: 1, prefix: 'far-', flags, conf: encrypted(one) })
-  const isOneWan = (): Promise<unknown> =>
-    until('both datacenters answer through either', async () => {
-      const names = await Promise.all(
-        [server, ...far.servers].flatMap(agent =>
-          ['dc1', 'dc2'].map(async dc => (await agent.api(`/v1/catalog/nodes?dc=${dc}`)).status),
-        ),
-      )
-      return names.every(status => status === 200)
+t.test(
+  'keyring -use is rejected while an agent lacks the new key, and a key rotation applies to all datacenters',
+  async t => {
+    const { one, other } = testKeys
+    const near = await startCluster(t, { servers: 1, conf: encrypted(one) })
+    const [server] = near.servers
+    if (server === undefined) throw new Error('no server')
+    const flags = ['-datacenter=dc2', `-retry-join-wan=${server.address}`, '-retry-interval-wan=1s']
+    const far = await startCluster(t, { servers: 1, prefix: 'far-', flags, conf: encrypted(one) })
+    const isOneWan = (): Promise<unknown> =>
+      until('both datacenters answer through either', async () => {
+        const names = await Promise.all(
+          [server, ...far.servers].flatMap(agent =>
+            ['dc1', 'dc2'].map(async dc => (await agent.api(`/v1/catalog/nodes?dc=${dc}`)).status),
+          ),
+        )
+        return names.every(status => status === 200)
+      })
+    await isOneWan()
+    const keyring = (flag: string) => server.cli('keyring', flag)
+    t.match(await keyring(`-install=${other}`), { code: 0 })
+    const join = [`-retry-join=${server.address}`]
+    await (await near.add({ name: 'late', role: 'client', flags: join, conf: encrypted(one) })).start()
+    await near.waitForMembers({ s1: 'alive', late: 'alive' })
+    t.match(await keyring(`-use=${other}`), { code: 1, err: /late: Requested key is not in the keyring/ })
+    t.match(await keyring('-list-primary'), { out: `WAN:\n  ${one} [2/2]\n` }, 'nothing has changed')
+    for (const flag of [`-install=${other}`, `-use=${other}`, `-remove=${one}`])
+      t.matchStrict(await keyring(flag), { code: 0, err: '' }, flag)
+    t.match(await keyring('-list'), {
+      out: `WAN:\n  ${other} [2/2]\n\ndc1 (LAN):\n  ${other} [2/2]\n\ndc2 (LAN):\n  ${other} [1/1]\n`,
     })
-  await isOneWan()
-  const keyring = (flag: string) => server.cli('keyring', flag)
-  t.match(await keyring(`-install=${other}`), { code: 0 })
-  const join = [`-retry-join=${server.address}`]
-  await (await near.add({ name: 'late', role: 'client', flags: join, conf: encrypted(one) })).start()
-  await near.waitForMembers({ s1: 'alive', late: 'alive' })
-  t.match(await keyring(`-use=${other}`), { code: 1, err: /late: Requested key is not in the keyring/ })
-  t.match(await keyring('-list-primary'), { out: `WAN:\n  ${one} [2/2]\n` }, 'nothing has changed')
-  for (const flag of [`-install=${other}`, `-use=${other}`, `-remove=${one}`])
-    t.matchStrict(await keyring(flag), { code: 0, err: '' }, flag)
-  t.match(await keyring('-list'), {
-    out: `WAN:\n  ${other} [2/2]\n\ndc1 (LAN):\n  ${other} [2/2]\n\ndc2 (LAN):\n  ${other} [1/1]\n`,
-  })
-  await isOneWan()
-})
+    await isOneWan()
+  },
+)

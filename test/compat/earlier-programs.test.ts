@@ -21,21 +21,27 @@ const currentPlan = {
   Diagnostics: [],
 }
 
-t.test('a muster plan report from any release is given both the deprecated and the current field names, in that order', async t => {
-  const both = { ...legacyPlan, ...currentPlan }
-  for (const report of [legacyPlan, currentPlan, both])
-    t.equal(JSON.stringify(fromAnyRelease(report)), JSON.stringify(both))
-})
+t.test(
+  'a muster plan report from any release is given both the deprecated and the current field names, in that order',
+  async t => {
+    const both = { ...legacyPlan, ...currentPlan }
+    for (const report of [legacyPlan, currentPlan, both])
+      t.equal(JSON.stringify(fromAnyRelease(report)), JSON.stringify(both))
+  },
+)
 
-t.test('muster validate -format=json still prints the fields of release 0.1.0, including the nested error position', async t => {
-  const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
-  t.hasStrict(JSON.parse(out), {
-    valid: false,
-    errors: 1,
-    diagnostics: [{ severity: 'error', code: 'unknown-key', at: { file: '<stdin>', line: 1, column: 23 } }],
-    Valid: false,
-  })
-})
+t.test(
+  'muster validate -format=json still prints the fields of release 0.1.0, including the nested error position',
+  async t => {
+    const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
+    t.hasStrict(JSON.parse(out), {
+      valid: false,
+      errors: 1,
+      diagnostics: [{ severity: 'error', code: 'unknown-key', at: { file: '<stdin>', line: 1, column: 23 } }],
+      Valid: false,
+    })
+  },
+)
 
 t.test('an invalid config value that release 0.1.0 ignored is an error only if the agent uses the setting', async t => {
   const cases: readonly (readonly [settings: object, severity: string | undefined])[] = [
@@ -65,9 +71,12 @@ t.test('performance.readers is accepted with a warning', async t => {
   )
 })
 
-t.test('no server acquires the lease for quorum-free reads while a server of version 0.1.0 may still write', async t => {
-  const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
-  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)
-  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'failed')]), false)
-  t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'left')]), true)
-})
+t.test(
+  'no server acquires the lease for quorum-free reads while a server of version 0.1.0 may still write',
+  async t => {
+    const server = (build: string, state = 'alive') => ({ info: { build }, state }) as MemberRecord
+    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0')]), false)
+    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'failed')]), false)
+    t.equal(allRespectReadLease([server('0.2.0'), server('0.1.0', 'left')]), true)
+  },
+)

@@ -7,21 +7,24 @@ import { opened } from '../store/etcd/client/opened.js'
 import { startEtcd } from '../support/etcd.js'
 import { until } from '../support/until.js'
 
-t.test('the catalog in etcd records its format version, and a newer version makes running and starting stores fail', async t => {
-  const { endpoint } = await startEtcd(t)
-  const channel = new EtcdChannel({ endpoints: [endpoint] })
-  t.teardown(() => {
-    channel.close()
-  })
-  const key = Buffer.from('m/\0format')
-  const errors: MusterError[] = []
-  const { store } = opened(t, [endpoint], { onIncompatible: error => errors.push(error) })
-  t.strictSame((await store.load()).entries, [], 'the marker is no entry')
-  t.equal((await channel.call(methods.range, { key }, { timeout: 30_000 })).kvs[0]?.value.toString(), formatMarker)
+t.test(
+  'the catalog in etcd records its format version, and a newer version makes running and starting stores fail',
+  async t => {
+    const { endpoint } = await startEtcd(t)
+    const channel = new EtcdChannel({ endpoints: [endpoint] })
+    t.teardown(() => {
+      channel.close()
+    })
+    const key = Buffer.from('m/\0format')
+    const errors: MusterError[] = []
+    const { store } = opened(t, [endpoint], { onIncompatible: error => errors.push(error) })
+    t.strictSame((await store.load()).entries, [], 'the marker is no entry')
+    t.equal((await channel.call(methods.range, { key }, { timeout: 30_000 })).kvs[0]?.value.toString(), formatMarker)
 
-  const requestPut = { key, value: Buffer.from('{"format":99,"muster":"7.0.0"}') }
-  await channel.call(methods.txn, { compare: [], success: [{ requestPut }] }, { timeout: 30_000 })
-  const message = /^the catalog in etcd has format 99, written by muster 7\.0\.0/
-  t.match(await until('the running store notices', () => errors[0]), { code: 'DATA_FORMAT', message })
-  await t.rejects(opened(t, [endpoint]).store.load(), { code: 'DATA_FORMAT', message })
-})
+    const requestPut = { key, value: Buffer.from('{"format":99,"muster":"7.0.0"}') }
+    await channel.call(methods.txn, { compare: [], success: [{ requestPut }] }, { timeout: 30_000 })
+    const message = /^the catalog in etcd has format 99, written by muster 7\.0\.0/
+    t.match(await until('the running store notices', () => errors[0]), { code: 'DATA_FORMAT', message })
+    await t.rejects(opened(t, [endpoint]).store.load(), { code: 'DATA_FORMAT', message })
+  },
+)

@@ -31,16 +31,19 @@ t.test('every data format up to the current one has a release in the compatibili
 for (const release of releases) {
   const expected = expectedOf(release)
 
-  t.test(`${nameOf(release)}: a server loads all data from this release's data directory, also after a restart`, async t => {
-    const server = await unpacked(t, release, 'server')
-    for (const start of ['first', 'second']) {
-      await server.start(program)
-      t.ok(await untilContains('the catalog is whole', expected.catalog, () => readCatalog(server)), start)
-      t.strictSame(losses(expected.server, await readAgent(server)), [], start)
-      t.strictSame(await server.ports('web.service.consul'), [80], 'the last good content of a broken file')
-      await server.stop('SIGKILL')
-    }
-  })
+  t.test(
+    `${nameOf(release)}: a server loads all data from this release's data directory, also after a restart`,
+    async t => {
+      const server = await unpacked(t, release, 'server')
+      for (const start of ['first', 'second']) {
+        await server.start(program)
+        t.ok(await untilContains('the catalog is whole', expected.catalog, () => readCatalog(server)), start)
+        t.strictSame(losses(expected.server, await readAgent(server)), [], start)
+        t.strictSame(await server.ports('web.service.consul'), [80], 'the last good content of a broken file')
+        await server.stop('SIGKILL')
+      }
+    },
+  )
 
   t.test(`${nameOf(release)}: an agent that became a client by joining is still one after an upgrade`, async t => {
     const client = await unpacked(t, release, 'client')
@@ -62,21 +65,27 @@ for (const release of releases) {
   })
 }
 
-t.test('a data directory records its format version, and a directory with a newer format is rejected unmodified', async t => {
-  const server = await unpacked(t, releases[0], 'server')
-  const data = path.join(server.directory, 'data')
-  const marker = path.join(data, 'format.json')
-  const contents = () => execFileSync('tar', ['-c', '--sort=name', '.'], { cwd: data, maxBuffer: 2 ** 26 })
-  for (const [text, message] of [
-    ['{"format":99,"muster":"7.0.0"}', /exited with 1: .*data directory data has format 99, written by muster 7\.0\.0/],
-    ['{"form', /exited with 1: .*data directory data has a damaged format marker/],
-  ] as const) {
-    fs.writeFileSync(marker, text)
-    const before = contents()
-    await t.rejects(server.start(program), message)
-    t.ok(contents().equals(before))
-  }
-  fs.rmSync(marker)
-  await server.start(program)
-  t.hasStrict(JSON.parse(fs.readFileSync(marker, 'utf8')), { format: dataFormat })
-})
+t.test(
+  'a data directory records its format version, and a directory with a newer format is rejected unmodified',
+  async t => {
+    const server = await unpacked(t, releases[0], 'server')
+    const data = path.join(server.directory, 'data')
+    const marker = path.join(data, 'format.json')
+    const contents = () => execFileSync('tar', ['-c', '--sort=name', '.'], { cwd: data, maxBuffer: 2 ** 26 })
+    for (const [text, message] of [
+      [
+        '{"format":99,"muster":"7.0.0"}',
+        /exited with 1: .*data directory data has format 99, written by muster 7\.0\.0/,
+      ],
+      ['{"form', /exited with 1: .*data directory data has a damaged format marker/],
+    ] as const) {
+      fs.writeFileSync(marker, text)
+      const before = contents()
+      await t.rejects(server.start(program), message)
+      t.ok(contents().equals(before))
+    }
+    fs.rmSync(marker)
+    await server.start(program)
+    t.hasStrict(JSON.parse(fs.readFileSync(marker, 'utf8')), { format: dataFormat })
+  },
+)

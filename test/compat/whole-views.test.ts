@@ -43,47 +43,53 @@ async function legacyServer(t: Test) {
   return { address: `127.0.0.1:${server.ports.lan}`, rpc, add }
 }
 
-t.test('a client agent of release 0.1.0 is sent its whole cached catalog view, with all fields, after each change', async t => {
-  const { address, rpc, add } = await legacyServer(t)
-  const messages: WholeView[] = []
-  const end = new AbortController()
-  const receive = (message: unknown) => messages.push(message as WholeView)
-  const stream = rpc.stream(address, 'view/stream', { stream: 's' }, receive, end.signal)
-  t.strictSame(await until('the greeting', () => messages[0]), { hello: 's' })
-  await rpc.call(address, 'view/want', { stream: 's', add: [{ kind: 'service', name: 'web', index: 0 }] })
-  const [service] = (await until('the view', () => messages[1])).services
-  t.hasStrict(service, { node: 'n1', id: 'web', address: '', port: 80, weights: { passing: 1, warning: 1 } })
-  t.strictSame(service?.tags, [])
-  await add('n2', 'critical')
-  const { nodes, checks } = await until('the change', () => messages[2])
-  t.strictSame(
-    [nodes.map(({ node }) => node), checks.map(({ status }) => status)],
-    [
-      ['n1', 'n2'],
-      ['passing', 'critical'],
-    ],
-  )
-  end.abort()
-  await t.rejects(stream)
-})
+t.test(
+  'a client agent of release 0.1.0 is sent its whole cached catalog view, with all fields, after each change',
+  async t => {
+    const { address, rpc, add } = await legacyServer(t)
+    const messages: WholeView[] = []
+    const end = new AbortController()
+    const receive = (message: unknown) => messages.push(message as WholeView)
+    const stream = rpc.stream(address, 'view/stream', { stream: 's' }, receive, end.signal)
+    t.strictSame(await until('the greeting', () => messages[0]), { hello: 's' })
+    await rpc.call(address, 'view/want', { stream: 's', add: [{ kind: 'service', name: 'web', index: 0 }] })
+    const [service] = (await until('the view', () => messages[1])).services
+    t.hasStrict(service, { node: 'n1', id: 'web', address: '', port: 80, weights: { passing: 1, warning: 1 } })
+    t.strictSame(service?.tags, [])
+    await add('n2', 'critical')
+    const { nodes, checks } = await until('the change', () => messages[2])
+    t.strictSame(
+      [nodes.map(({ node }) => node), checks.map(({ status }) => status)],
+      [
+        ['n1', 'n2'],
+        ['passing', 'critical'],
+      ],
+    )
+    end.abort()
+    await t.rejects(stream)
+  },
+)
 
-t.test('a client agent caches catalog views from a 0.1.0 server, and fails fast on view kinds that the server lacks', async t => {
-  const { address, rpc, add } = await legacyServer(t)
-  const views = openViews({
-    rpc: withWholeViews(rpc),
-    servers: { addresses: () => [address] },
-    clock,
-    log: new RecordingLog(),
-  })
-  const seen = await Catalog.open({ store: views.store, clock })
-  t.teardown(() => {
-    seen.close()
-    views.close()
-  })
-  const exact = () => views.exact('instances', 'web', '', '').ready
-  t.strictSame(await Promise.all([exact(), views.ready('service', 'web')]), [false, true])
-  t.equal(await views.ready('node', 'n1'), true, 'a view that is added to the open stream')
-  t.equal(await views.exact('nodes', '', '', '').ready, false)
-  await add('n1', 'critical')
-  t.ok(await until('the change arrives', () => seen.health.instances('web')[0]?.checks[0]?.status === 'critical'))
-})
+t.test(
+  'a client agent caches catalog views from a 0.1.0 server, and fails fast on view kinds that the server lacks',
+  async t => {
+    const { address, rpc, add } = await legacyServer(t)
+    const views = openViews({
+      rpc: withWholeViews(rpc),
+      servers: { addresses: () => [address] },
+      clock,
+      log: new RecordingLog(),
+    })
+    const seen = await Catalog.open({ store: views.store, clock })
+    t.teardown(() => {
+      seen.close()
+      views.close()
+    })
+    const exact = () => views.exact('instances', 'web', '', '').ready
+    t.strictSame(await Promise.all([exact(), views.ready('service', 'web')]), [false, true])
+    t.equal(await views.ready('node', 'n1'), true, 'a view that is added to the open stream')
+    t.equal(await views.exact('nodes', '', '', '').ready, false)
+    await add('n1', 'critical')
+    t.ok(await until('the change arrives', () => seen.health.instances('web')[0]?.checks[0]?.status === 'critical'))
+  },
+)

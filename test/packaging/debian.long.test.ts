@@ -132,22 +132,26 @@ t.test('the Debian package installs a working systemd service', async t => {
 
   await t.test('script checks and muster template work under systemd', t => commands(t, machine))
 
-  await t.test('the systemd unit reads /etc/default/muster, and can write to the example paths in the config reference', t =>
-    examplePaths(t, machine),
+  await t.test(
+    'the systemd unit reads /etc/default/muster, and can write to the example paths in the config reference',
+    t => examplePaths(t, machine),
   )
 
   await t.test('systemd stops restarting an agent that cannot start, and the systemd journal explains why', t =>
     failingStart(t, machine),
   )
 
-  await t.test('the packaged agent listens on a configured IP address that the host gets only after the agent has started', async t => {
-    machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
-    await machine.get('systemctl restart muster && muster ready -wait=60s')
-    await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))
-    await machine.get('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0')
-    t.ok(await until('DNS answers there', () => machine.get('dig +short @172.17.0.1 -p 8600 web3.service.consul')))
-    await machine.get('ip link delete docker0 && rm /etc/muster/docker.json5')
-  })
+  await t.test(
+    'the packaged agent listens on a configured IP address that the host gets only after the agent has started',
+    async t => {
+      machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
+      await machine.get('systemctl restart muster && muster ready -wait=60s')
+      await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))
+      await machine.get('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0')
+      t.ok(await until('DNS answers there', () => machine.get('dig +short @172.17.0.1 -p 8600 web3.service.consul')))
+      await machine.get('ip link delete docker0 && rm /etc/muster/docker.json5')
+    },
+  )
 
   await t.test('the systemd unit allows port 53, restarts a hung agent and treats a stop as success', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')

@@ -73,99 +73,108 @@ t.test("the container image's entry point reaps orphaned processes", async t => 
   await until('no zombie is left', async () => (await agent.exec('test', '-e', `/proc/${orphan}`)).code === 1, 30_000)
 })
 
-t.test("the Kubernetes manifest's preStop hooks stop agents in restart mode, so they do not leave the cluster", async t => {
-  const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
-  const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
-  const lookup = async (): Promise<string> =>
-    (await run('nsenter', [`--net=${network}`, 'dig', '+short', '@127.0.0.1', '-p8600', 'web.service.consul'])).out
-  await until('the server runs', async () => (await members()).includes('alive'))
-  const network = `/proc/${await server.firstProcess()}/ns/net`
+t.test(
+  "the Kubernetes manifest's preStop hooks stop agents in restart mode, so they do not leave the cluster",
+  async t => {
+    const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
+    const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
+    const lookup = async (): Promise<string> =>
+      (await run('nsenter', [`--net=${network}`, 'dig', '+short', '@127.0.0.1', '-p8600', 'web.service.consul'])).out
+    await until('the server runs', async () => (await members()).includes('alive'))
+    const network = `/proc/${await server.firstProcess()}/ns/net`
 
-  const [{ args = [], lifecycle }] = controllerOf('DaemonSet').spec.template.spec.containers
-  const preStop = lifecycle?.preStop.exec.command ?? []
-  const mounts = { '/etc/muster': createVolume(t), '/var/lib/muster': createVolume(t) }
-  const settings = { bind_addr: '127.0.0.2', retry_join: ['127.0.0.1'], service: { name: 'web', port: 80 } }
-  fs.writeFileSync(path.join(mounts['/etc/muster'], 'agent.json'), JSON.stringify(settings))
-  const flags = args.map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
-  const startPod = () => startContainer(t, image, [...image.Entrypoint, ...flags], { network, mounts })
+    const [{ args = [], lifecycle }] = controllerOf('DaemonSet').spec.template.spec.containers
+    const preStop = lifecycle?.preStop.exec.command ?? []
+    const mounts = { '/etc/muster': createVolume(t), '/var/lib/muster': createVolume(t) }
+    const settings = { bind_addr: '127.0.0.2', retry_join: ['127.0.0.1'], service: { name: 'web', port: 80 } }
+    fs.writeFileSync(path.join(mounts['/etc/muster'], 'agent.json'), JSON.stringify(settings))
+    const flags = args.map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
+    const startPod = () => startContainer(t, image, [...image.Entrypoint, ...flags], { network, mounts })
 
-  await t.test('the preStop hook retains the services of a client agent until its next pod runs', async t => {
-    const pod = startPod()
-    await until('the service is in DNS', lookup)
-    await pod.exec(...preStop)
-    t.match(await members(), /^client: restarting/m)
-    t.equal(await lookup(), '127.0.0.2\n')
-    t.equal(await pod.exitCode(), 1)
-  })
+    await t.test('the preStop hook retains the services of a client agent until its next pod runs', async t => {
+      const pod = startPod()
+      await until('the service is in DNS', lookup)
+      await pod.exec(...preStop)
+      t.match(await members(), /^client: restarting/m)
+      t.equal(await lookup(), '127.0.0.2\n')
+      t.equal(await pod.exitCode(), 1)
+    })
 
-  await t.test('the preStop hook stops an agent that is still loading, and retains its services', async t => {
-    const pod = startPod()
-    await pod.exec(...preStop)
-    t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
-    t.equal(await lookup(), '127.0.0.2\n')
-  })
+    await t.test('the preStop hook stops an agent that is still loading, and retains its services', async t => {
+      const pod = startPod()
+      await pod.exec(...preStop)
+      t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
+      t.equal(await lookup(), '127.0.0.2\n')
+    })
 
-  await t.test('after the preStop hook, a node leaves if no new pod starts within the grace period', async t => {
-    await until('the grace is over', async () => !/^client .* alive /m.test(await members()))
-    t.match(await members(), /^client .* left /m)
-    t.equal(await lookup(), '')
-  })
+    await t.test('after the preStop hook, a node leaves if no new pod starts within the grace period', async t => {
+      await until('the grace is over', async () => !/^client .* alive /m.test(await members()))
+      t.match(await members(), /^client .* left /m)
+      t.equal(await lookup(), '')
+    })
 
-  await t.test('the Kubernetes preStop hook stops a server in restart mode', async t => {
-    const [container] = controllerOf('StatefulSet').spec.template.spec.containers
-    await server.exec(...(container.lifecycle?.preStop.exec.command ?? []))
-    t.equal(await server.exitCode(), 1)
-    t.match(server.output(), /stopping for a restart/)
-  })
-})
+    await t.test('the Kubernetes preStop hook stops a server in restart mode', async t => {
+      const [container] = controllerOf('StatefulSet').spec.template.spec.containers
+      await server.exec(...(container.lifecycle?.preStop.exec.command ?? []))
+      t.equal(await server.exitCode(), 1)
+      t.match(server.output(), /stopping for a restart/)
+    })
+  },
+)
 
 t.test('agents can be upgraded from the container image of 0.2.0 to the current image', async t => {
   const previous = await unpackImage(t, await imageOf('b2e9330c'))
 
-  await t.test("the current container image opens a single server's volume from 0.2.0, despite stale locks held by PID 1", async t => {
-    const options = { mounts: { '/var/lib/muster': createVolume(t) } }
-    const flags = ['-pid-file=/var/lib/muster/pid']
-    const before = startAgent(t, previous, flags, options)
-    await untilReady(before)
-    await before.exec('muster', 'kv', 'put', 'color', 'red')
-    await before.kill('SIGKILL')
-    await before.exitCode()
-    const after = startAgent(t, image, flags, options)
-    await untilReady(after)
-    t.equal((await after.exec('muster', 'kv', 'get', 'color')).out, 'red\n')
-  })
+  await t.test(
+    "the current container image opens a single server's volume from 0.2.0, despite stale locks held by PID 1",
+    async t => {
+      const options = { mounts: { '/var/lib/muster': createVolume(t) } }
+      const flags = ['-pid-file=/var/lib/muster/pid']
+      const before = startAgent(t, previous, flags, options)
+      await untilReady(before)
+      await before.exec('muster', 'kv', 'put', 'color', 'red')
+      await before.kill('SIGKILL')
+      await before.exitCode()
+      const after = startAgent(t, image, flags, options)
+      await untilReady(after)
+      t.equal((await after.exec('muster', 'kv', 'get', 'color')).out, 'red\n')
+    },
+  )
 
-  await t.test("a cluster's servers are upgraded to the current container image one at a time, from etcd 3.4 to 3.5", async t => {
-    const network = await Network.open(3, { isolated: true })
-    t.teardown(() => network.close())
-    const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']
-    const servers = network.hosts.map(({ name: namespace }, i) => {
-      const name = `s${i + 1}`
-      const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
-      const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
-      return { name, start, agent: start(previous) }
-    })
-    const untilHealthy = ({ exec }: Container) =>
-      until('all three servers are healthy', async () =>
-        /^Failure Tolerance: +1$/m.test((await exec('muster', 'operator', 'autopilot', 'state')).out),
-      )
-    for (const server of servers) {
-      await untilHealthy(server.agent)
-      t.match((await server.agent.exec('muster', 'info')).out, /etcd_version = 3\.4\./)
-      t.equal((await server.agent.exec('muster', 'kv', 'put', `before/${server.name}`, 'x')).code, 0)
-      // One server gets no chance to release its locks.
-      await server.agent.kill(server.name === 's2' ? 'SIGKILL' : 'SIGTERM')
-      await server.agent.exitCode()
-      server.agent = server.start(image)
-      await untilReady(server.agent)
-      t.equal((await server.agent.exec('muster', 'kv', 'put', `after/${server.name}`, 'x')).code, 0)
-    }
-    for (const { agent } of servers) {
-      await untilHealthy(agent)
-      t.match((await agent.exec('muster', 'info')).out, /etcd_version = 3\.5\./)
-      t.equal((await agent.exec('muster', 'kv', 'get', '-recurse')).out.match(/:x$/gm)?.length, 6)
-    }
-  })
+  await t.test(
+    "a cluster's servers are upgraded to the current container image one at a time, from etcd 3.4 to 3.5",
+    async t => {
+      const network = await Network.open(3, { isolated: true })
+      t.teardown(() => network.close())
+      const flags = ['-server', '-bootstrap-expect=3', '-retry-join=10.0.0.1', '-retry-interval=1s']
+      const servers = network.hosts.map(({ name: namespace }, i) => {
+        const name = `s${i + 1}`
+        const options = { network: `/run/netns/${namespace}`, mounts: { '/var/lib/muster': createVolume(t) } }
+        const start = (from: Image) => startAgent(t, from, [...flags, `-node=${name}`], options)
+        return { name, start, agent: start(previous) }
+      })
+      const untilHealthy = ({ exec }: Container) =>
+        until('all three servers are healthy', async () =>
+          /^Failure Tolerance: +1$/m.test((await exec('muster', 'operator', 'autopilot', 'state')).out),
+        )
+      for (const server of servers) {
+        await untilHealthy(server.agent)
+        t.match((await server.agent.exec('muster', 'info')).out, /etcd_version = 3\.4\./)
+        t.equal((await server.agent.exec('muster', 'kv', 'put', `before/${server.name}`, 'x')).code, 0)
+        // One server gets no chance to release its locks.
+        await server.agent.kill(server.name === 's2' ? 'SIGKILL' : 'SIGTERM')
+        await server.agent.exitCode()
+        server.agent = server.start(image)
+        await untilReady(server.agent)
+        t.equal((await server.agent.exec('muster', 'kv', 'put', `after/${server.name}`, 'x')).code, 0)
+      }
+      for (const { agent } of servers) {
+        await untilHealthy(agent)
+        t.match((await agent.exec('muster', 'info')).out, /etcd_version = 3\.5\./)
+        t.equal((await agent.exec('muster', 'kv', 'get', '-recurse')).out.match(/:x$/gm)?.length, 6)
+      }
+    },
+  )
 })
 
 t.test('the arm64 image runs an agent under QEMU', { skip: withoutArm64('-linux-arm64-image.tar.gz') }, async t => {

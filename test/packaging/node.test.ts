@@ -10,27 +10,41 @@ import {
 
 const build = (options?: FakeBuild): string => fakeNodeBuild(t, options)
 
-void t.test("packaging accepts a Node.js build by its directory or executable, and detects the build's platform", async t => {
-  const folder = build()
-  const executable = path.join(folder, 'bin/node')
-  const expected = { platform: `linux-${other}`, version: '22.1.0', executable, license: path.join(folder, 'LICENSE') }
-  t.strictSame(selectNodes([folder]), [expected])
-  t.strictSame(selectNodes([executable]), [expected])
-})
+void t.test(
+  "packaging accepts a Node.js build by its directory or executable, and detects the build's platform",
+  async t => {
+    const folder = build()
+    const executable = path.join(folder, 'bin/node')
+    const expected = {
+      platform: `linux-${other}`,
+      version: '22.1.0',
+      executable,
+      license: path.join(folder, 'LICENSE'),
+    }
+    t.strictSame(selectNodes([folder]), [expected])
+    t.strictSame(selectNodes([executable]), [expected])
+  },
+)
 
-void t.test('packaging rejects a Node.js build that is too old, needs extra libraries, lacks a license or is missing', async t => {
-  const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [[build({ libraries: ['libnode.so.115', 'libc.so.6', 'libuv.so.1'] })], /it needs libnode\.so\.115, libuv\.so\.1:/],
-    [[build({ text: 'node.js/v20.9.0' })], /is Node\.js 20\.9\.0, and muster needs 20\.19\.0/],
-    [[build({ text: '' })], /is not Node\.js/],
-    [[build({ license: false })], /the license of .* is not at/],
-    [['package.json'], /is not a Linux executable/],
-    [['docs'], /docs\/bin\/node does not exist/],
-    [[build(), build()], /names 2 builds/],
-    [[], new RegExp(`no Node.js for linux-${other}: .* --node PATH`)],
-  ]
-  for (const [locations, message] of cases) t.throws(() => selectNodes(locations, [`linux-${other}`]), message)
-})
+void t.test(
+  'packaging rejects a Node.js build that is too old, needs extra libraries, lacks a license or is missing',
+  async t => {
+    const cases: readonly (readonly [readonly string[], RegExp])[] = [
+      [
+        [build({ libraries: ['libnode.so.115', 'libc.so.6', 'libuv.so.1'] })],
+        /it needs libnode\.so\.115, libuv\.so\.1:/,
+      ],
+      [[build({ text: 'node.js/v20.9.0' })], /is Node\.js 20\.9\.0, and muster needs 20\.19\.0/],
+      [[build({ text: '' })], /is not Node\.js/],
+      [[build({ license: false })], /the license of .* is not at/],
+      [['package.json'], /is not a Linux executable/],
+      [['docs'], /docs\/bin\/node does not exist/],
+      [[build(), build()], /names 2 builds/],
+      [[], new RegExp(`no Node.js for linux-${other}: .* --node PATH`)],
+    ]
+    for (const [locations, message] of cases) t.throws(() => selectNodes(locations, [`linux-${other}`]), message)
+  },
+)
 
 void t.test('packaging warns about a Node.js version from the day after its end of life', async t => {
   for (const [version, lastDay] of [

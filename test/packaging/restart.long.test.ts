@@ -104,9 +104,12 @@ t.test('a packaged client agent handles restarts, stops, upgrades and downgrades
   const session = await startApplication(machine)
   const status = (): Promise<string> => machine.get(`muster members -http-addr=${server}:8500 | grep ^client`)
 
-  await t.test("a client agent's services stay in DNS during an upgrade from a release without restart by SIGUSR2", async t => {
-    await assertNoGap(t, machine, session, install('current'))
-  })
+  await t.test(
+    "a client agent's services stay in DNS during an upgrade from a release without restart by SIGUSR2",
+    async t => {
+      await assertNoGap(t, machine, session, install('current'))
+    },
+  )
 
   for (const script of [
     'systemctl restart muster',
@@ -150,11 +153,14 @@ t.test('the Debian package upgrades a server from a release that does not suppor
   const machine = await bootWithPreviousRelease(t, settings)
   await machine.get('muster ready -wait=60s && muster kv put greeting hello')
 
-  await t.test('a package upgrade uses SIGTERM to gracefully stop a server that does not support restart by SIGUSR2', async t => {
-    const log = await restartWith(machine, install('current'))
-    t.match(log, /signal=SIGTERM[^]*agent: stopped/)
-    t.match(await restartWith(machine, install('current')), /stopping for a restart/, 'the next upgrade uses SIGUSR2')
-  })
+  await t.test(
+    'a package upgrade uses SIGTERM to gracefully stop a server that does not support restart by SIGUSR2',
+    async t => {
+      const log = await restartWith(machine, install('current'))
+      t.match(log, /signal=SIGTERM[^]*agent: stopped/)
+      t.match(await restartWith(machine, install('current')), /stopping for a restart/, 'the next upgrade uses SIGUSR2')
+    },
+  )
 
   await t.test('an upgrade does not make a server with leave_on_terminate leave', async t => {
     machine.write('/etc/muster/leave.hcl', 'leave_on_terminate = true')

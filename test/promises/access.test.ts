@@ -27,35 +27,38 @@ async function forceFullSync(agent: AgentProcess, token: string): Promise<void> 
   await until('the node was compared', () => compared() > before)
 }
 
-t.test('with default-deny ACLs the agent logs the rules that its tokens lack, and muster acl bootstrap grants them', async t => {
-  const agent = await startAgent(t, { conf: { 'acl.json': denying, 'web.json': web }, flags: ['-log-level=debug'] })
-  const listing = await agent.api('/v1/agent/services')
-  t.equal(listing.status, 200)
-  t.match(listing.headers.get('x-muster-hint'), 'service_prefix "" { policy = "read" }')
-  t.match(denials(agent.output()).join('\n'), /service \\?"web\\?" \{ policy = \\?"write/, 'the log names the rule')
-  t.equal((await dig(agent, 'web.service.consul')).status, 'NXDOMAIN')
+t.test(
+  'with default-deny ACLs the agent logs the rules that its tokens lack, and muster acl bootstrap grants them',
+  async t => {
+    const agent = await startAgent(t, { conf: { 'acl.json': denying, 'web.json': web }, flags: ['-log-level=debug'] })
+    const listing = await agent.api('/v1/agent/services')
+    t.equal(listing.status, 200)
+    t.match(listing.headers.get('x-muster-hint'), 'service_prefix "" { policy = "read" }')
+    t.match(denials(agent.output()).join('\n'), /service \\?"web\\?" \{ policy = \\?"write/, 'the log names the rule')
+    t.equal((await dig(agent, 'web.service.consul')).status, 'NXDOMAIN')
 
-  const { code, out } = await muster(['acl', 'bootstrap', '-format=json'], { agent })
-  t.equal(code, 0)
-  const { SecretID: token } = JSON.parse(out) as { readonly SecretID: string }
-  const logOffset = agent.output().length
-  await forceFullSync(agent, token)
-  t.equal((await dig(agent, 'web.service.consul')).answer.length, 1, 'the service is there, and DNS may show it')
-  await agent.api('/v1/agent/service/register', {
-    method: 'PUT',
-    headers: { 'X-Consul-Token': token },
-    body: JSON.stringify({ Name: 'api', Port: 81 }),
-  })
-  await forceFullSync(agent, token)
-  t.strictSame(denials(agent.output().slice(logOffset)), [])
-  t.notMatch(agent.output(), 'corrected an entry', 'nobody had changed what was refused')
+    const { code, out } = await muster(['acl', 'bootstrap', '-format=json'], { agent })
+    t.equal(code, 0)
+    const { SecretID: token } = JSON.parse(out) as { readonly SecretID: string }
+    const logOffset = agent.output().length
+    await forceFullSync(agent, token)
+    t.equal((await dig(agent, 'web.service.consul')).answer.length, 1, 'the service is there, and DNS may show it')
+    await agent.api('/v1/agent/service/register', {
+      method: 'PUT',
+      headers: { 'X-Consul-Token': token },
+      body: JSON.stringify({ Name: 'api', Port: 81 }),
+    })
+    await forceFullSync(agent, token)
+    t.strictSame(denials(agent.output().slice(logOffset)), [])
+    t.notMatch(agent.output(), 'corrected an entry', 'nobody had changed what was refused')
 
-  await agent.stop()
-  const again = await agent.restart()
-  await forceFullSync(again, token)
-  t.equal((await dig(again, 'web.service.consul')).answer.length, 1)
-  t.strictSame(denials(again.output()), [], 'its tokens are there after a restart')
-})
+    await agent.stop()
+    const again = await agent.restart()
+    await forceFullSync(again, token)
+    t.equal((await dig(again, 'web.service.consul')).answer.length, 1)
+    t.strictSame(denials(again.output()), [], 'its tokens are there after a restart')
+  },
+)
 
 t.test('watches, exec jobs and services from files are authorized with their configured tokens', async t => {
   const management = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'

@@ -31,23 +31,26 @@ t.test('a check that flaps below failures_before_critical does not change its Mo
   t.equal((await check())?.ModifyIndex, settled.ModifyIndex)
 })
 
-t.test('check output that changes on every run does not raise the catalog index, but the agent API shows the latest', async t => {
-  const agent = await startAgent(t, {
-    flags: ['-enable-local-script-checks'],
-    conf: { 'web.json': { service: { name: 'web', port: 80, check: { args: ['date', '+%s.%N'], interval: '1s' } } } },
-  })
-  const index = async (): Promise<string | null> =>
-    (await agent.api('/v1/health/service/web?passing')).headers.get('x-consul-index')
-  const output = async (): Promise<string> =>
-    ((await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>)['service:web']?.Output
-    ?? ''
-  const first = await until('the first output is there', async () => await output())
-  await until(
-    'the catalog has it',
-    async () => ((await (await agent.api('/v1/health/service/web?passing')).json()) as unknown[]).length === 1,
-  )
-  const before = await index()
-  const seen = new Set([first])
-  await until('the output has changed several times', async () => seen.add(await output()).size >= 6)
-  t.equal(await index(), before)
-})
+t.test(
+  'check output that changes on every run does not raise the catalog index, but the agent API shows the latest',
+  async t => {
+    const agent = await startAgent(t, {
+      flags: ['-enable-local-script-checks'],
+      conf: { 'web.json': { service: { name: 'web', port: 80, check: { args: ['date', '+%s.%N'], interval: '1s' } } } },
+    })
+    const index = async (): Promise<string | null> =>
+      (await agent.api('/v1/health/service/web?passing')).headers.get('x-consul-index')
+    const output = async (): Promise<string> =>
+      ((await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>)['service:web']
+        ?.Output ?? ''
+    const first = await until('the first output is there', async () => await output())
+    await until(
+      'the catalog has it',
+      async () => ((await (await agent.api('/v1/health/service/web?passing')).json()) as unknown[]).length === 1,
+    )
+    const before = await index()
+    const seen = new Set([first])
+    await until('the output has changed several times', async () => seen.add(await output()).size >= 6)
+    t.equal(await index(), before)
+  },
+)

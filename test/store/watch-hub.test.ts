@@ -40,82 +40,91 @@ const summarize = (batches: readonly ChangeBatch[]): string[] =>
     changes.map(change => (change.kind === 'put' ? `+${change.entry.key}` : `-${change.key}`)),
   )
 
-void t.test('a watch from a past revision replays the history, or gets one combined diff if the history is too short', t => {
-  for (const limits of [
-    { changes: 3, bytes: 1e6, deletions: 100 },
-    { changes: 100, bytes: 2, deletions: 100 },
-  ]) {
-    const { hub, put, remove, differences } = hubOver(limits)
-    put('a')
-    put('b')
-    remove('a')
-    put('b')
-    put('c')
-    const late: ChangeBatch[] = []
+void t.test(
+  'a watch from a past revision replays the history, or gets one combined diff if the history is too short',
+  t => {
+    for (const limits of [
+      { changes: 3, bytes: 1e6, deletions: 100 },
+      { changes: 100, bytes: 2, deletions: 100 },
+    ]) {
+      const { hub, put, remove, differences } = hubOver(limits)
+      put('a')
+      put('b')
+      remove('a')
+      put('b')
+      put('c')
+      const late: ChangeBatch[] = []
+      hub
+        .add(revision(4), batch => {
+          late.push(batch)
+        })
+        .catchUp()
+      t.strictSame(summarize(late), ['+b', '+c'])
+      t.equal(differences(), 0)
+      const later: ChangeBatch[] = []
+      const watcher = hub.add(revision(2), batch => {
+        later.push(batch)
+      })
+      t.equal(watcher.behind, true)
+      watcher.catchUp()
+      watcher.catchUp()
+      t.strictSame(summarize(later), ['-a', '+b', '+c'])
+      t.equal(later.length, 1)
+      t.equal(differences(), 1)
+      put('d')
+      t.strictSame(summarize(later).at(-1), '+d')
+    }
+    t.end()
+  },
+)
+
+void t.test(
+  'a watch from a revision whose later deletions were compacted is rejected, unless the store was empty then',
+  t => {
+    const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 2 })
+    for (const key of ['a', 'b', 'c']) put(key)
+    for (const key of ['a', 'b', 'c']) remove(key)
+    put('d')
+    t.throws(() => hub.add(revision(3), () => undefined), {
+      code: 'STORE_COMPACTED',
+      message: /after revision 3 .* after 5/,
+    })
+    const known: ChangeBatch[] = []
     hub
-      .add(revision(4), batch => {
-        late.push(batch)
+      .add(revision(5), batch => {
+        known.push(batch)
       })
       .catchUp()
-    t.strictSame(summarize(late), ['+b', '+c'])
-    t.equal(differences(), 0)
-    const later: ChangeBatch[] = []
-    const watcher = hub.add(revision(2), batch => {
-      later.push(batch)
-    })
-    t.equal(watcher.behind, true)
-    watcher.catchUp()
-    watcher.catchUp()
-    t.strictSame(summarize(later), ['-a', '+b', '+c'])
-    t.equal(later.length, 1)
-    t.equal(differences(), 1)
-    put('d')
-    t.strictSame(summarize(later).at(-1), '+d')
-  }
-  t.end()
-})
+    t.strictSame(summarize(known), ['-b', '-c', '+d'])
+    const whole: ChangeBatch[] = []
+    hub
+      .add(revision(1), batch => {
+        whole.push(batch)
+      })
+      .catchUp()
+    t.strictSame(summarize(whole).at(-1), '+d')
+    t.end()
+  },
+)
 
-void t.test('a watch from a revision whose later deletions were compacted is rejected, unless the store was empty then', t => {
-  const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 2 })
-  for (const key of ['a', 'b', 'c']) put(key)
-  for (const key of ['a', 'b', 'c']) remove(key)
-  put('d')
-  t.throws(() => hub.add(revision(3), () => undefined), {
-    code: 'STORE_COMPACTED',
-    message: /after revision 3 .* after 5/,
-  })
-  const known: ChangeBatch[] = []
-  hub
-    .add(revision(5), batch => {
-      known.push(batch)
-    })
-    .catchUp()
-  t.strictSame(summarize(known), ['-b', '-c', '+d'])
-  const whole: ChangeBatch[] = []
-  hub
-    .add(revision(1), batch => {
-      whole.push(batch)
-    })
-    .catchUp()
-  t.strictSame(summarize(whole).at(-1), '+d')
-  t.end()
-})
-
-void t.test('a key that was deleted and put again is not reported as deleted to a watch from an earlier revision', t => {
-  const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 10 })
-  put('a')
-  remove('a')
-  put('a')
-  put('b')
-  const batches: ChangeBatch[] = []
-  hub
-    .add(revision(2), batch => {
-      batches.push(batch)
-    })
-    .catchUp()
-  t.strictSame(summarize(batches), ['+a', '+b'])
-  t.end()
-})
+void t.test(
+  'a key that was deleted and put again is not reported as deleted to a watch from an earlier revision',
+  t => {
+    const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 10 })
+    put('a')
+    remove('a')
+    put('a')
+    put('b')
+    const batches: ChangeBatch[] = []
+    hub
+      .add(revision(2), batch => {
+        batches.push(batch)
+      })
+      .catchUp()
+    t.strictSame(summarize(batches), ['+a', '+b'])
+    t.end()
+  },
+)
 
 void t.test('a watcher that throws does not prevent delivery to other watchers', async t => {
   const { hub, put } = hubOver({ changes: 10, bytes: 1e6, deletions: 10 })

@@ -14,7 +14,11 @@ const { observe } = (await importTool('tools/test/report.mjs')) as {
 
 /** The runner's result for a test file with this code. */
 async function resultOf(t: Test, code: string): Promise<Result | undefined> {
-  const [command, args] = withoutNodeOptions(process.execPath, ['--input-type=module', '-e', `import t from 'tap'\n${code}`])
+  const [command, args] = withoutNodeOptions(process.execPath, [
+    '--input-type=module',
+    '-e',
+    `import t from 'tap'\n${code}`,
+  ])
   const spawn = new Spawn({ command, args, silent: true, stdio: ['ignore', 'pipe', 'pipe'] })
   const finish = observe(spawn, { names: ['file'] })
   await new Promise<void>(resolve => {
@@ -26,16 +30,19 @@ async function resultOf(t: Test, code: string): Promise<Result | undefined> {
   return result
 }
 
-void t.test('the test runner counts only leaf tests, and reports the title, diff and location of a failure', async t => {
-  const result = await resultOf(
-    t,
-    `t.test('outer', async t => {
+void t.test(
+  'the test runner counts only leaf tests, and reports the title, diff and location of a failure',
+  async t => {
+    const result = await resultOf(
+      t,
+      `t.test('outer', async t => {
       t.test('passes', async t => { t.pass(); t.pass() })
       t.test('compares', async t => { t.equal(1, 2) })
     })`,
-  )
-  t.match(result, { passed: 1, failed: 1, errors: [/^outer > compares > [^]*lineNumber: 4[^]*-2\n +\+1/] })
-})
+    )
+    t.match(result, { passed: 1, failed: 1, errors: [/^outer > compares > [^]*lineNumber: 4[^]*-2\n +\+1/] })
+  },
+)
 
 void t.test('a carriage return in a TAP comment does not hide a test failure', async t => {
   const result = await resultOf(t, String.raw`t.test('fails', async t => { t.comment('a\rb'); t.fail() })`)

@@ -1,13 +1,13 @@
 import type { Catalog } from '../../catalog/index.js'
 import {
-  catalogDirectory,
+  catalogServerStore,
   createWan,
   decorateMembership,
   memberCounts,
   type ClusterMembership,
   type Membership,
   type Wan,
-  type WanDirectory,
+  type WanServerStore,
 } from '../../cluster/index.js'
 import type { RoleDeps } from '../roles/role.js'
 import { openAutoJoin } from './auto-join.js'
@@ -18,10 +18,10 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
   const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const { cluster } = settings
   const { addresses, autoJoin } = openAutoJoin(deps, 'wan')
-  const directory: WanDirectory = catalogDirectory(catalog, cluster.reconnectTimeoutWan)
+  const directory: WanServerStore = catalogServerStore(catalog, cluster.reconnectTimeoutWan)
   const wan = createWan({
     self: () => selfServer(settings, nodeId, rpc.server),
-    directory,
+    serverStore: directory,
     catalog,
     lanServers: () =>
       membership()

@@ -5,7 +5,7 @@ import { openPersistence, type Persistence } from '../../agent/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { assertWritable, ensureFolder } from '../../lib/fs/folder.js'
-import { checkFormat, formatMarker } from '../../store/data-format.js'
+import { markerNeedsWriting, formatMarker } from '../../store/data-format.js'
 import { removeTemporaries, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { uploadSuffix } from '../../http/index.js'
@@ -36,7 +36,7 @@ export const storeFolder = 'store'
 const formatFile = 'format.json'
 
 const checkDataDirFormat = (dataDir: string): boolean =>
-  checkFormat(readSmallFile(path.join(dataDir, formatFile)), `the data directory ${dataDir}`)
+  markerNeedsWriting(readSmallFile(path.join(dataDir, formatFile)), `the data directory ${dataDir}`)
 
 /** Stores the format marker of a locked data directory. A full disk does not stop the agent: the next start retries. */
 export function markFormat(dataDir: string, log: Logger): void {

@@ -86,7 +86,7 @@ export class PreviousStore {
   }
 
   /** Renames the directory to `store.imported`. */
-  imported(): void {
+  onImported(): void {
     if (!fs.existsSync(this.#directory)) return
     removeFileSync(moveMarker(this.#deps.settings.dataDir))
     moveAsideSync(this.#directory, `${this.#directory}.imported`)

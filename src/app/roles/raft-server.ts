@@ -75,7 +75,7 @@ function startFailover(deps: RoleDeps, formation: OpenedFormation, process: Etcd
   const failover = new EtcdFailover({
     self: nodeId,
     formation,
-    process,
+    etcdProcess: process,
     rpc: rpc.client,
     clock,
     log: log.child('cluster'),
@@ -88,7 +88,7 @@ function startFailover(deps: RoleDeps, formation: OpenedFormation, process: Etcd
 
 function registerRaftMetrics({ metrics, settings }: RoleDeps, formation: OpenedFormation): void {
   metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
-    Number(formation.leader.self),
+    Number(formation.leader.isSelf),
   )
   metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => formation.size ?? Number.NaN)
   const { quotaBytes } = settings.etcd
@@ -129,14 +129,14 @@ function openRaftMembership(
     self: selfServer(settings, nodeId, rpc.server),
     dataDir: settings.dataDir,
     expect: settings.bootstrapExpect,
-    process,
+    etcdProcess: process,
     openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
     startJoin: cluster.startJoin,
     retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
     onJoinExhausted: onFatal,
     onBootstrapFailed,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
-    token: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
+    aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     server: rpc.server,
     client: rpc.client,
     anyAgent: rpc.anyAgent,
@@ -145,7 +145,7 @@ function openRaftMembership(
     configuration: catalogConfiguration(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
-    ...(deps.previousStore && { previous: deps.previousStore }),
+    ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
   })
   return formation
 }

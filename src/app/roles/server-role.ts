@@ -5,7 +5,7 @@ import {
   encodeServerReadiness,
   registerAgeHandler,
   registerDenialHandlers,
-  asAgent,
+  requiresNodeWrite,
   ClusterMembership,
   type RpcTokenResolver,
   createCoordinateBatch,
@@ -17,7 +17,7 @@ import {
   ViewHub,
   Keyrings,
   memberMethods,
-  openRpc,
+  openToAgents,
   type LeaderTask,
   type Formation,
   type Membership,
@@ -309,7 +309,7 @@ function registerHandlers(
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.readiness, { ...openRpc, anyServer: true }, () =>
+  server.handle(memberMethods.readiness, { ...openToAgents, anyServer: true }, () =>
     readiness.readiness().then(encodeServerReadiness),
   )
   registerServerTimes(server, catalog, clock)
@@ -324,7 +324,7 @@ function registerHandlers(
   })
   if (autoEncrypt.allowTls && raft !== undefined)
     registerCertificateHandler(server, {
-      requires: asAgent.requires,
+      requires: requiresNodeWrite.requires,
       key: () => raft.keys[0],
       datacenter,
       now: () => clock.now(),

@@ -44,7 +44,7 @@ export function readinessSourceFrom(
 
 /** Starts polling whether a quorum responds. */
 export function openQuorum({ clock, closers }: RoleDeps, catalog: Catalog): QuorumMonitor {
-  const quorum = new QuorumMonitor({ probe: () => catalog.barrier({ ofMajority: true }), clock })
+  const quorum = new QuorumMonitor({ probe: () => catalog.barrier({ requireQuorum: true }), clock })
   quorum.start()
   closers.add('questions to the majority', () => {
     quorum.close()

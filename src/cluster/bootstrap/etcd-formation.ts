@@ -15,7 +15,7 @@ import { jobEffects } from './state-machine/jobs.js'
 import { stepEffects } from './state-machine/steps.js'
 
 /** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
-const leavingPhases: ReadonlySet<string> = new Set(['departing', 'leaving', 'left', 'closing', 'closed'])
+const leavingPhases: ReadonlySet<string> = new Set(['leaving-raft', 'leaving', 'left', 'closing', 'closed'])
 
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
 export type OpenedFormation = Formation & { readonly started: Promise<void> }
@@ -39,7 +39,7 @@ export class EtcdFormation implements OpenedFormation {
     }))
     const { context } = deps
     this.#registerHandlers(options)
-    options.process.onState(state => {
+    options.etcdProcess.onState(state => {
       if (state === 'removed' || state === 'running') context.member.expectChange()
     })
     const store = new MemberStore(context.openStore, context.log)
@@ -73,7 +73,7 @@ export class EtcdFormation implements OpenedFormation {
   get operator(): ClusterOperator {
     return this.#deps.raft
   }
-  get leader(): { readonly address: string; readonly self: boolean } {
+  get leader(): { readonly address: string; readonly isSelf: boolean } {
     return this.#deps.context.member.leader
   }
   get size(): number | undefined {
@@ -89,7 +89,7 @@ export class EtcdFormation implements OpenedFormation {
     return this.#deps.context.member.peers()
   }
   join(addresses: readonly string[]): Promise<number> {
-    return this.#deps.group.join(addresses)
+    return this.#deps.serverGroup.join(addresses)
   }
   remove(nodeId: string): Promise<boolean> {
     return this.#deps.raft.remove(nodeId)
@@ -122,16 +122,16 @@ export class EtcdFormation implements OpenedFormation {
   async #start(): Promise<void> {
     // Let the caller register its handlers first.
     await Promise.resolve()
-    const joined = this.#deps.group.joinAtStart()
+    const joined = this.#deps.serverGroup.joinAtStart()
     joined.catch(() => undefined)
-    void this.#deps.group.rejoinWhile(() => this.leader.address === '' && !this.isLeaving)
+    void this.#deps.serverGroup.rejoinWhile(() => this.leader.address === '' && !this.isLeaving)
     await this.#pendingCalls.start.promise
     await joined
   }
 
-  #registerHandlers({ process: { admin }, client: rpc, log }: FormationOptions): void {
-    const { group, context, search, raft } = this.#deps
-    registerServerHandlers(group, {
+  #registerHandlers({ etcdProcess: { admin }, client: rpc, log }: FormationOptions): void {
+    const { serverGroup, context, search, raft } = this.#deps
+    registerServerHandlers(serverGroup, {
       context,
       admission: new Admission({ admin, knownServers: context.knownServers, rpc, log }),
       operator: raft,
@@ -143,9 +143,9 @@ export class EtcdFormation implements OpenedFormation {
       reportConflict: error => {
         search.reportConflict(error)
       },
-      joinToken: () => {
+      joinAttemptId: () => {
         const { state } = this.#runner
-        return state.phase === 'joining' ? state.token : undefined
+        return state.phase === 'joining' ? state.attemptId : undefined
       },
       position: () => {
         const { state } = this.#runner

@@ -35,8 +35,8 @@ class RaftLeaderTasks {
     this.#running = true
     try {
       await this.#autopilot.tick(member.leadingSince)
-      if (member.leader.self) await this.#learners.tick(member.members)
-      if (member.leader.self) await this.#security.tick()
+      if (member.leader.isSelf) await this.#learners.tick(member.members)
+      if (member.leader.isSelf) await this.#security.tick()
     } finally {
       this.#running = false
     }
@@ -45,7 +45,7 @@ class RaftLeaderTasks {
 
 /** The components that the formation state machine acts on. */
 export interface FormationDeps {
-  readonly group: ServerGroup
+  readonly serverGroup: ServerGroup
   readonly context: MemberContext
   readonly search: ClusterSearch
   readonly raft: RaftOperator
@@ -64,9 +64,9 @@ const callTimeoutMs = 2000
  * @throws MusterError CLUSTER_RECORD
  */
 export function createFormationDeps(options: FormationOptions, onPoll: () => void): FormationDeps {
-  const { process, clock } = options
+  const { etcdProcess, clock } = options
   const updatePeerAddresses = (): void => {
-    for (const info of group.knownServers.others()) process.relocate(info.id, raftAddress(info))
+    for (const info of group.knownServers.others()) etcdProcess.relocate(info.id, raftAddress(info))
   }
   const group: ServerGroup = new ServerGroup(
     options,
@@ -74,19 +74,19 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
       cluster: voterClusterOf(group.record.data),
       expect: options.expect,
       hasCatalog: hasCatalogToImport(options),
-      catalog: options.previous?.summary ?? { records: 0, revision: 0 },
+      catalog: options.singleServerCatalog?.summary ?? { records: 0, revision: 0 },
     }),
     updatePeerAddresses,
   )
   const member = new LocalEtcdMember({
-    admin: process.admin,
+    admin: etcdProcess.admin,
     clock,
     knownServer: id => group.knownServers.get(id),
     onPoll,
   })
   const context = createMemberContext(options, group, member)
   return {
-    group,
+    serverGroup: group,
     context,
     search: new ClusterSearch(context, options.expect),
     updatePeerAddresses,
@@ -101,8 +101,8 @@ const createMemberContext = (
 ): MemberContext => ({
   self: options.self,
   files: group.files,
-  process: options.process,
-  admin: options.process.admin,
+  etcdProcess: options.etcdProcess,
+  admin: options.etcdProcess.admin,
   member,
   knownServers: group.knownServers,
   record: group.record,
@@ -110,16 +110,16 @@ const createMemberContext = (
   clock: options.clock,
   log: options.log,
   signal: group.signal,
-  token: options.token ?? (() => ''),
-  newToken: options.newToken ?? randomUUID,
+  aclToken: options.aclToken ?? (() => ''),
+  newId: options.newId ?? randomUUID,
   openStore: async () =>
     options.openStore({
-      endpoints: [options.process.endpoint],
+      endpoints: [options.etcdProcess.endpoint],
       setWritePauser: pauser => {
-        options.process.setWritePauser(pauser)
+        options.etcdProcess.setWritePauser(pauser)
       },
     }),
-  previous: options.previous,
+  singleServerCatalog: options.singleServerCatalog,
   onBootstrapFailed: options.onBootstrapFailed,
 })
 
@@ -128,7 +128,7 @@ function createRaftOperations(
   options: FormationOptions,
   context: MemberContext,
 ): Pick<FormationDeps, 'raft' | 'leaderTasks'> {
-  const { configuration, holdTimeout, etcdResponds = address => options.process.isPeerReachable(address) } = options
+  const { configuration, holdTimeout, etcdResponds = address => options.etcdProcess.isPeerReachable(address) } = options
   const { self, admin, member, knownServers, rpc, clock, log } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(context) : readServerRaftStatus(await callStatusRpc(context, id))

@@ -8,7 +8,7 @@ import { pause } from '../../lib/async/pause.js'
 import type { KnownLanServers } from './discovery/known-servers.js'
 import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
-import type { PreviousCatalog } from './options.js'
+import type { SingleServerCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 
 /** What a server needs to bootstrap, join or recover an etcd cluster ("cluster formation"). */
@@ -17,7 +17,7 @@ export interface MemberContext {
   readonly self: ServerInfo
   readonly files: FormationFiles
   /** The local etcd process. */
-  readonly process: EtcdProcess
+  readonly etcdProcess: EtcdProcess
   readonly admin: EtcdAdmin
   /** The cached Raft state of the local etcd. */
   readonly member: LocalEtcdMember
@@ -30,18 +30,21 @@ export interface MemberContext {
   /** Aborted when the server leaves or stops. */
   readonly signal: AbortSignal
   /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
-  readonly token: () => string
+  readonly aclToken: () => string
   /** Returns a unique ID for a bootstrap candidacy or a join attempt. */
-  readonly newToken: () => string
+  readonly newId: () => string
   readonly openStore: () => Promise<Store>
   /** The catalog from this server's time as a single server without etcd, if any. */
-  readonly previous: PreviousCatalog | undefined
+  readonly singleServerCatalog: SingleServerCatalog | undefined
   readonly onBootstrapFailed: ((error: unknown) => void) | undefined
 }
 
 /** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */
-export const hasCatalogToImport = ({ previous }: { readonly previous?: PreviousCatalog | undefined }): boolean =>
-  (previous?.summary.records ?? 0) > 0
+export const hasCatalogToImport = ({
+  singleServerCatalog,
+}: {
+  readonly singleServerCatalog?: SingleServerCatalog | undefined
+}): boolean => (singleServerCatalog?.summary.records ?? 0) > 0
 
 /** Polls the local etcd until `condition` is true. Returns false on abort or after `ms`. */
 export async function pollUntil(
@@ -61,10 +64,10 @@ export async function pollUntil(
 
 /** Stops the local etcd, if it is running, and moves its data aside. */
 export async function stopAndDiscardData({
-  process,
+  etcdProcess,
   member,
-}: Pick<MemberContext, 'process' | 'member'>): Promise<void> {
+}: Pick<MemberContext, 'etcdProcess' | 'member'>): Promise<void> {
   member.stop()
-  await process.stop()
-  if (process.hasData) process.discard()
+  await etcdProcess.stop()
+  if (etcdProcess.hasData) etcdProcess.discard()
 }

@@ -35,7 +35,7 @@ export interface MemberRpcDeps {
   /** Whether this server may cast a bootstrap vote. */
   readonly mayVote: () => boolean
   /** The ID of this server's join attempt in progress, if any. */
-  readonly joinToken: () => string | undefined
+  readonly joinAttemptId: () => string | undefined
   /** This server's Raft position during `raft/peers.json` recovery. */
   readonly position: () => RaftPosition | undefined
 }
@@ -51,7 +51,7 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
   const { context, bootstrapState, updateBootstrapState, mayVote, reportConflict, cluster, position } = deps
   group.handle(methods.requestVote, openToServers, async body => {
     const { from, hasCatalog, token, etcd } = readVoteRequest(body)
-    const version = await context.process.programVersion()
+    const version = await context.etcdProcess.programVersion()
     const clusterId = cluster()
     if (clusterId !== undefined) return { cluster: clusterId }
     if (!mayVote()) return encodeVoteResponse({ granted: false, to: '' })
@@ -83,30 +83,31 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
   })
 }
 
-function registerJoinHandlers(group: ServerGroup, { context, admission, cluster, joinToken }: MemberRpcDeps): void {
+function registerJoinHandlers(group: ServerGroup, { context, admission, cluster, joinAttemptId }: MemberRpcDeps): void {
   group.handle(methods.joinRaft, joinRequirements, async (body, caller) => {
     const request = new MessageReader(body, 'a join request')
     const clusterId = cluster()
     if (clusterId === undefined) return { wait: `server ${context.self.name} is not part of the cluster yet` }
     const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, context.self)
-    const token = request.text('token')
-    if (!caller.isServer() && !(await admission.isKnown(server, token))) checkMayJoin(await caller.authorize(), server)
+    const attemptId = request.text('token')
+    if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
+      checkMayJoin(await caller.authorize(), server)
     const conflict = versionConflict(
       { name: `server ${server.name}`, version: request.optionalText('etcd') },
-      { name: 'the cluster', version: await context.process.clusterVersion() },
+      { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
     )
     if (conflict !== undefined) throw conflict
     context.knownServers.add(server)
     context.member.expectChange()
-    return admission.admit({ server, peerUrl: request.text('peerUrl'), token }, clusterId)
+    return admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
   })
   group.handle(methods.joinStatus, openToServers, body =>
-    Promise.resolve({ entering: joinToken() === new MessageReader(body, 'a join status query').text('token') }),
+    Promise.resolve({ entering: joinAttemptId() === new MessageReader(body, 'a join status query').text('token') }),
   )
   group.handle(methods.updateAddress, serversOnly, async body => {
     const request = new MessageReader(body, 'a change of address')
-    requireLeader(context)
+    assertClusterHasLeader(context)
     const members = await context.admin.members(true)
     const member = members.find(({ name }) => name === request.text('id'))
     if (member === undefined) throw unknownPeer(`id "${request.text('id')}"`)
@@ -142,7 +143,7 @@ export const checkMayJoin = (caller: Caller, { name }: ServerInfo): void => {
 function registerMemberHandlers(group: ServerGroup, { context, operator, cluster }: MemberRpcDeps): void {
   group.handle(methods.status, openToServers, async () => localServerStatus(context))
   group.handle(methods.members, openToServers, async () => {
-    requireLeader(context)
+    assertClusterHasLeader(context)
     const members = await context.admin.members(true)
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
@@ -157,9 +158,9 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, cluster
     return {}
   })
   group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
-  group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.process.security)))
+  group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.etcdProcess.security)))
   group.handle(methods.setSecurity, serversOnly, async body => {
-    await context.process.secure(readSecurity(body))
+    await context.etcdProcess.secure(readSecurity(body))
     context.member.expectChange()
     return {}
   })
@@ -185,7 +186,7 @@ export async function localServerStatus({
 }
 
 /** @throws MusterError STORE_NO_LEADER unless the cluster has a leader, which may be another server */
-function requireLeader({ member }: MemberContext): void {
+function assertClusterHasLeader({ member }: MemberContext): void {
   if (member.leader.address === '') throw new MusterError('STORE_NO_LEADER', 'No cluster leader')
 }
 

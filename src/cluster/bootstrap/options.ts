@@ -11,14 +11,14 @@ import type { FormationFiles } from './files.js'
 import type { RetryJoin } from '../join.js'
 
 /** The catalog that a server has from its time as a single server, when it ran without etcd. */
-export interface PreviousCatalog {
+export interface SingleServerCatalog {
   readonly summary: CatalogSummary
   read(): Promise<Snapshot>
   /**
    * Called after the import so that the source can be moved aside. Called again after a crash, when the source may
    * already be gone.
    */
-  imported(): void
+  onImported(): void
 }
 
 /** Options for cluster formation: how a server bootstraps, joins and leaves its datacenter's etcd cluster. */
@@ -29,7 +29,7 @@ export interface FormationOptions {
   readonly files?: FormationFiles
   /** Number of servers that must know each other before they bootstrap a cluster. With 0, this server only joins. */
   readonly expect: number
-  readonly process: EtcdProcess
+  readonly etcdProcess: EtcdProcess
   /** Opens the store over a connection to etcd. */
   readonly openStore: (connection: EtcdConnection) => Store | Promise<Store>
   /** Addresses to join once. The start fails if none responds. */
@@ -40,7 +40,7 @@ export interface FormationOptions {
   /** Whether a server that left contacts its previously known servers when it restarts. */
   readonly rejoinAfterLeave: boolean
   /** The ACL token for joining a cluster that does not know this server, or ''. */
-  readonly token?: () => string
+  readonly aclToken?: () => string
   readonly server: Pick<RpcServer, 'handle'>
   readonly client: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
@@ -52,7 +52,7 @@ export interface FormationOptions {
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
   /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
-  readonly previous?: PreviousCatalog
+  readonly singleServerCatalog?: SingleServerCatalog
   /** Called after each failed attempt to bootstrap, once its etcd has stopped and its data is gone. */
   readonly onBootstrapFailed?: (error: unknown) => void
   /** Whether the etcd at a Raft address (`ip:port`) responds. Defaults to a network probe. */
@@ -60,7 +60,7 @@ export interface FormationOptions {
   /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
   /** Returns a unique ID for a bootstrap candidacy or a join attempt. Defaults to a random UUID. */
-  readonly newToken?: () => string
+  readonly newId?: () => string
   /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
 }

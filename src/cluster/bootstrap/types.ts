@@ -38,7 +38,7 @@ export interface Formation {
    * The leader's Raft address (`ip:port`, or '' if there is none) and whether it is this server. Cached, so it never
    * blocks.
    */
-  readonly leader: { readonly address: string; readonly self: boolean }
+  readonly leader: { readonly address: string; readonly isSelf: boolean }
   /** Raft addresses of the voters as last seen. */
   peers(): readonly string[]
   /**

@@ -1,7 +1,7 @@
 import type { Clock } from '../../lib/async/clock.js'
 import type { ServerPool } from './server-pool.js'
 import { MessageReader, type RpcServer } from '../rpc/index.js'
-import { openRpc } from '../rpc-requirements.js'
+import { openToAgents } from '../rpc-requirements.js'
 import { viewMethods } from './views/view-messages.js'
 
 /*
@@ -13,7 +13,7 @@ const maxDatacenters = 1024
 
 /** Registers the RPC that lists the other datacenters whose catalogs client agents can query. */
 export function registerDatacenters(server: RpcServer, others: () => Promise<readonly string[]>): void {
-  server.handle(viewMethods.datacenters, openRpc, async () => ({
+  server.handle(viewMethods.datacenters, openToAgents, async () => ({
     datacenters: (await others()).slice(0, maxDatacenters),
   }))
 }

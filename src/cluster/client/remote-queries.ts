@@ -62,7 +62,7 @@ const maxCached = 256
  * In ms. If its cached result is at most `recent` old, a lookup waits only `wait` for a server before it uses that
  * result. By the time a result is older, an outage has been detected and lookups do not wait at all.
  */
-const cachedAfterMs = { wait: 1000, recent: 60_000 }
+const fallbackMs = { wait: 1000, recent: 60_000 }
 
 interface ClientQueriesDeps {
   readonly pool: Pick<ServerPool, 'call' | 'isDown'>
@@ -111,8 +111,8 @@ export function remoteQueries(deps: ClientQueriesDeps): {
         if (last === undefined) throw error
         return last
       })
-      if (age() > cachedAfterMs.recent) return (await fetching).result
-      return ((await waitAtMost(clock, cachedAfterMs.wait, fetching)) ?? cached() ?? (await fetching)).result
+      if (age() > fallbackMs.recent) return (await fetching).result
+      return ((await waitAtMost(clock, fallbackMs.wait, fetching)) ?? cached() ?? (await fetching)).result
     },
   }
 }

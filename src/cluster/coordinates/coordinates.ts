@@ -7,7 +7,7 @@ import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcClient, RpcServer } from '../rpc/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
-import { openRpc } from '../rpc-requirements.js'
+import { openToAgents } from '../rpc-requirements.js'
 import type { Member } from '../types.js'
 import { Neighbors } from './neighbors.js'
 import { CoordinateEstimator } from './estimator.js'
@@ -102,7 +102,7 @@ class CoordinateTracker implements Coordinates {
       },
     })
     // No permission is needed: anyone who can reach this agent can already measure the round trip.
-    server.handle(pingMethod, { ...openRpc, bodyLimit: 1024 }, () => Promise.resolve(this.local ?? null))
+    server.handle(pingMethod, { ...openToAgents, bodyLimit: 1024 }, () => Promise.resolve(this.local ?? null))
   }
 
   get local(): Coordinate | undefined {

@@ -29,7 +29,7 @@ import { membershipStats } from './membership-stats.js'
 import { LocalHeartbeat } from './leases/local-heartbeat.js'
 import { forgetAfter, reconcileTask } from './reconcile-task.js'
 import { RefutedLeaves } from './refuted-leaves.js'
-import { renewAtLeader } from './leases/renewals.js'
+import { renewAtLeader } from './session-renewals.js'
 import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 
@@ -266,7 +266,7 @@ export class ClusterMembership implements Membership {
       self,
       leave: id => this.#removeMember(id),
       restart: (id, plan) => this.#restart(id, plan),
-      hello: formation === undefined,
+      handlesHello: formation === undefined,
       log,
     })
   }

@@ -48,11 +48,11 @@ export const singleServerElection = (self: () => ServerInfo): Election => ({
  */
 export function raftElection(formation: Formation, catalog: CatalogReads, self: () => ServerInfo): Election {
   const effectiveLeader = (): ServerInfo | undefined => {
-    const { address, self: isLeader } = formation.leader
+    const { address, isSelf: isLeader } = formation.leader
     if (address === '') return undefined
     if (isLeader) return self()
     const raftLeader = formation.servers().find(server => raftAddress(server) === address)
-    const isAlive = ({ id }: { readonly id: string }): boolean => catalog.aliveMarks.get(id) !== undefined
+    const isAlive = ({ id }: { readonly id: string }): boolean => catalog.livenessMarkers.get(id) !== undefined
     if (!catalog.loaded || (raftLeader !== undefined && isAlive(raftLeader))) return raftLeader
     return (
       formation
@@ -77,7 +77,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
 }
 
 /** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per TTL. */
-const term = milliseconds(6000)
+const leaderTtl = milliseconds(6000)
 
 export interface LeaseElectionDeps {
   readonly self: () => ServerInfo
@@ -126,7 +126,7 @@ export class LeaseElection implements Election {
     await this.#running
     if (this.#lease === undefined) return
     try {
-      await this.#deps.catalog.revoke(this.#lease, term)
+      await this.#deps.catalog.revoke(this.#lease, leaderTtl)
     } catch (error) {
       this.#deps.log.debug('failed to revoke the leader lease', { error: errorMessage(error) })
     }
@@ -134,7 +134,7 @@ export class LeaseElection implements Election {
 
   #holder(): ServerInfo | undefined {
     const { catalog, self } = this.#deps
-    const id = catalog.steward.get()?.holder
+    const id = catalog.leaderLease.get()?.holder
     if (id === undefined) return undefined
     if (id === self().id) return self()
     const info = catalog.members.get(id)?.info
@@ -144,43 +144,44 @@ export class LeaseElection implements Election {
   async #run(): Promise<void> {
     const { catalog, clock, log } = this.#deps
     const { signal } = this.#closed
-    const pacer = new PollPacer(clock, term / 6)
+    const pacer = new PollPacer(clock, leaderTtl / 6)
     while (!signal.aborted) {
       // Waits return immediately on a closed catalog, and a lost election may not be visible yet.
-      await pacer.next(String(catalog.steward.topics.ends().index), signal)
+      await pacer.next(String(catalog.leaderLease.topics.ends().index), signal)
       if (this.#closed.signal.aborted) return
-      const at = catalog.steward.topics.ends().index
+      const at = catalog.leaderLease.topics.ends().index
       try {
         await (this.#lease === undefined ? this.#campaign() : this.#renew(this.#lease))
       } catch (error) {
         log.debug('failed to take part in the leader election', { error: errorMessage(error) })
-        await pause(clock, term / 6, signal)
+        await pause(clock, leaderTtl / 6, signal)
       }
       // The leader renews its lease in time. Others wait until there is no leader.
-      if (this.#lease !== undefined) await pause(clock, term / 3, signal)
-      else if (catalog.steward.get() !== undefined) await catalog.wait(catalog.steward.topics.ends(), at, term, signal)
+      if (this.#lease !== undefined) await pause(clock, leaderTtl / 3, signal)
+      else if (catalog.leaderLease.get() !== undefined)
+        await catalog.wait(catalog.leaderLease.topics.ends(), at, leaderTtl, signal)
     }
   }
 
   async #campaign(): Promise<void> {
     const { catalog, clock, self } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
-    if (catalog.steward.get() !== undefined) return
+    if (catalog.leaderLease.get() !== undefined) return
     const requestedAt = clock.monotonic()
-    const lease = await catalog.lease(term)
-    const { result } = await catalog.execute(becomeLeader({ lease, ttl: term, holder: self().id }))
+    const lease = await catalog.lease(leaderTtl)
+    const { result } = await catalog.execute(becomeLeader({ lease, ttl: leaderTtl, holder: self().id }))
     if (!result) {
-      await catalog.revoke(lease, term)
+      await catalog.revoke(lease, leaderTtl)
       return
     }
     this.#lease = lease
-    this.#expiresAt = requestedAt + term
+    this.#expiresAt = requestedAt + leaderTtl
   }
 
   async #renew(lease: LeaseId): Promise<void> {
     const { catalog, clock } = this.#deps
     const requestedAt = clock.monotonic()
-    if (await catalog.keepAlive(lease, term)) this.#expiresAt = requestedAt + term
+    if (await catalog.keepAlive(lease, leaderTtl)) this.#expiresAt = requestedAt + leaderTtl
     else this.#lease = undefined
   }
 }

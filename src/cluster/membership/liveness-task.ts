@@ -82,7 +82,7 @@ class Liveness {
   async run(): Promise<void> {
     const { catalog, clock, respondingSince } = this.#deps
     const signal = this.#signal
-    const topic = catalog.aliveMarks.topics.ends()
+    const topic = catalog.livenessMarkers.topics.ends()
     const ready = respondingSince() + markerTtl(leaseTtl(catalog.members.count))
     await pause(clock, Math.max(0, ready - clock.monotonic()), signal)
     let scanned = { index: topic.index, at: -Infinity }
@@ -123,7 +123,7 @@ class Liveness {
     const { catalog, countsAsAlive, clock } = this.#deps
     const lapsed = this.#lapsed
       .flatMap(id =>
-        catalog.aliveMarks.get(id) !== undefined || countsAsAlive(id) ? [] : (catalog.members.get(id) ?? []),
+        catalog.livenessMarkers.get(id) !== undefined || countsAsAlive(id) ? [] : (catalog.members.get(id) ?? []),
       )
       .filter(({ state }) => state === 'alive' || state === 'leaving')
     this.#lapsed = lapsed.map(({ info }) => info.id)

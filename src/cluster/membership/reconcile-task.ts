@@ -113,7 +113,7 @@ async function reconcileMember(
 ): Promise<void> {
   switch (state) {
     case 'alive': {
-      if (catalog.aliveMarks.get(info.id) === undefined && !countsAsAlive(info.id)) return
+      if (catalog.livenessMarkers.get(info.id) === undefined && !countsAsAlive(info.id)) return
       const service = consulService(info)
       const alive = memberAlive({
         info,

@@ -3,13 +3,13 @@ import type { Catalog } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
-import { serversOnly, asAgent, openRpc } from '../rpc-requirements.js'
+import { serversOnly, requiresNodeWrite, openToAgents } from '../rpc-requirements.js'
 import { encodeHelloResponse, methods, maxServers, readHello } from '../server-messages.js'
 import type { Member, Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import { heartbeatInterval } from './leases/lease-ttl.js'
 import { readForceLeave, readHeartbeat, readId, readRestart } from './membership-messages.js'
-import { notLeaderError } from './leases/renewals.js'
+import { notLeaderError } from './session-renewals.js'
 import { memberMethods, type HeartbeatResponse, type MemberListResponse } from './types.js'
 
 export interface MembershipRpcDeps {
@@ -26,7 +26,7 @@ export interface MembershipRpcDeps {
   readonly leave: (id: string) => Promise<void>
   readonly restart: (id: string, plan: RestartPlan) => Promise<void>
   /** Whether to handle the `join/hello` handshake here. With Raft, the bootstrap code handles it. */
-  readonly hello: boolean
+  readonly handlesHello: boolean
   readonly log: Logger
 }
 
@@ -75,7 +75,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
       membersRevision: revision(),
     }
   })
-  server.handle(memberMethods.list, asAgent, (): Promise<MemberListResponse> => {
+  server.handle(memberMethods.list, requiresNodeWrite, (): Promise<MemberListResponse> => {
     assertNotLeft()
     return Promise.resolve({ revision: revision(), members: members() })
   })
@@ -101,7 +101,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
 }
 
 function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
-  const { membership, catalog, isTaskLeader, self, hello } = deps
+  const { membership, catalog, isTaskLeader, self, handlesHello } = deps
   server.handle(memberMethods.forceLeave, operatorAccess, async body => {
     const { name, prune } = readForceLeave(body)
     await membership.forceLeave(name, prune, '')
@@ -113,14 +113,14 @@ function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): voi
     catalog.sessionRenewed(id)
     return Promise.resolve({})
   })
-  if (hello) registerHelloHandler(server, { membership, self })
+  if (handlesHello) registerHelloHandler(server, { membership, self })
 }
 
 function registerHelloHandler(
   server: RpcServer,
   { membership, self }: Pick<MembershipRpcDeps, 'membership' | 'self'>,
 ): void {
-  server.handle(methods.hello, openRpc, body => {
+  server.handle(methods.hello, openToAgents, body => {
     readHello(body)
     const response = encodeHelloResponse({
       self: self(),

@@ -4,7 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { RequestBatcher } from './request-batcher.js'
 import { laneOf, Pools, type RequestKind, type PoolsDeps } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './undici-handler.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
@@ -202,7 +202,7 @@ class PooledRpcClient implements RpcClient {
           ? undefined
           : this.#clock.after(timeout, () => {
               this.#pools.reportTimeout(address)
-              stop(unreachable(address, inFlight?.started === true, new Error(`no answer within ${timeout} ms`)))
+              stop(unreachable(address, inFlight?.hasConnection === true, new Error(`no answer within ${timeout} ms`)))
             })
       if (signal?.aborted === true) {
         onAbort()
@@ -215,8 +215,8 @@ class PooledRpcClient implements RpcClient {
             resolve(response)
           })
         },
-        (error, wasSent) => {
-          stop(isTooLarge(error) ? error : unreachable(address, wasSent, error))
+        (error, mayHaveBeenSent) => {
+          stop(isTooLarge(error) ? error : unreachable(address, mayHaveBeenSent, error))
         },
         request.reserve,
       )
@@ -239,7 +239,7 @@ const isTooLarge = (error: Error): boolean => error instanceof MusterError && er
 
 class ResponseCollector implements ResponseListener {
   readonly #done: (response: BufferedResponse) => void
-  readonly #failed: (error: Error, sent: boolean) => void
+  readonly #failed: (error: Error, mayHaveBeenSent: boolean) => void
   readonly #reserve: InternalRequest['reserve']
   readonly #chunks: Buffer[] = []
   #size = 0
@@ -248,7 +248,7 @@ class ResponseCollector implements ResponseListener {
 
   constructor(
     done: (response: BufferedResponse) => void,
-    failed: (error: Error, sent: boolean) => void,
+    failed: (error: Error, mayHaveBeenSent: boolean) => void,
     reserve: InternalRequest['reserve'],
   ) {
     this.#reserve = reserve
@@ -282,7 +282,7 @@ class ResponseCollector implements ResponseListener {
     return at < 0 ? undefined : this.#headers[at + 1]
   }
 
-  failed(error: Error, sent: boolean): void {
-    this.#failed(error, sent)
+  failed(error: Error, mayHaveBeenSent: boolean): void {
+    this.#failed(error, mayHaveBeenSent)
   }
 }

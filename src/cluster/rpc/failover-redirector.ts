@@ -22,7 +22,7 @@ export class FailoverRedirector {
   /**
    * For a forwarded API request: runs `serve`, or responds that nothing was done and another server should be tried.
    */
-  request(response: ServerResponse, isWrite: boolean, serve: () => void): void {
+  serveOrRedirect(response: ServerResponse, isWrite: boolean, serve: () => void): void {
     const decide = (isDiverted: boolean): void => {
       if (isDiverted) redirectElsewhere(response)
       else if (!response.destroyed) {
@@ -39,7 +39,7 @@ export class FailoverRedirector {
    * For an RPC: rejects it during a failover. A stream that is let through is closed when a failover starts.
    * @throws MusterError CLUSTER_UNREACHABLE, on which a caller tries its next server
    */
-  async call(response: ServerResponse, isStream: boolean): Promise<void> {
+  async admitRpc(response: ServerResponse, isStream: boolean): Promise<void> {
     if (await this.#failover.check())
       throw new MusterError('CLUSTER_UNREACHABLE', "this server's etcd is down or has no leader", { status: 503 })
     if (isStream) this.#track(response)

@@ -5,7 +5,7 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { removedKeyGraceMs } from './peer-acceptor.js'
 import { headers, pingPath, protocolRange } from './protocol.js'
-import { UndiciHandler, type ResponseListener, type InFlightRequest } from './request-handler.js'
+import { UndiciHandler, type ResponseListener, type InFlightRequest } from './undici-handler.js'
 import { secureConnector, type RpcSecurity } from './secure-connector.js'
 
 /**
@@ -54,7 +54,7 @@ interface PeerConnections {
   lastUsedAt: number
   /** Long requests in flight, excluding `continuous` ones, and when the newest was sent. */
   waiting: number
-  waitingSince: number
+  newestLongRequestAt: number
   pinging: boolean
   /** Blocking queries and continuous requests in flight. They change nothing, so they can be repeated elsewhere. */
   readonly longPolls: Set<UndiciHandler>
@@ -122,7 +122,7 @@ export class Pools {
         throw new MusterError('CLUSTER_BUSY', `${peer.inFlight} requests to ${address} are already in flight`)
       peer.lastUsedAt = this.#clock.monotonic()
       const waits = kind === 'long' || kind === 'waiting'
-      if (waits) peer.waitingSince = peer.lastUsedAt
+      if (waits) peer.newestLongRequestAt = peer.lastUsedAt
       if (peer.inFlight === 0) peer.lastContactAt = peer.lastUsedAt
       const actualLane = laneFor(peer, lane)
       const connections = this.#connections(Pool, peer, address, actualLane)
@@ -220,7 +220,7 @@ export class Pools {
       lastContactAt: 0,
       lastUsedAt: 0,
       waiting: 0,
-      waitingSince: 0,
+      newestLongRequestAt: 0,
       pinging: false,
       longPolls: new Set(),
     }
@@ -245,7 +245,7 @@ export class Pools {
   #checkPeers(): void {
     const now = this.#clock.monotonic()
     for (const [address, peer] of this.#peers) {
-      const allowedMs = peer.waiting > 0 ? allowedSilence(now - peer.waitingSince) : silenceMs.max
+      const allowedMs = peer.waiting > 0 ? allowedSilence(now - peer.newestLongRequestAt) : silenceMs.max
       if (peer.inFlight > 0 && !peer.pinging && now - peer.lastContactAt >= allowedMs) void this.#ping(address, peer)
       if (peer.inFlight === 0 && now - peer.lastUsedAt >= timingMs.forget) this.drop(address)
     }

@@ -3,7 +3,7 @@ import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './undici-handler.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
@@ -44,8 +44,8 @@ export function proxy(
         settle(outcome === 'ended')
         return
       }
-      const untouched = body === undefined ? request.method === 'GET' || error?.sent === false : !body.touched
-      if (!response.headersSent && untouched) {
+      const isSafeToRetry = body === undefined ? request.method === 'GET' || error?.sent === false : !body.wasRead
+      if (!response.headersSent && isSafeToRetry) {
         settle(false)
         return
       }
@@ -89,7 +89,7 @@ class ReplayableBody {
   readonly #request: IncomingMessage
   readonly #buffered: Buffer[] = []
   #size = 0
-  touched = false
+  wasRead = false
 
   constructor(request: IncomingMessage) {
     this.#request = request
@@ -101,7 +101,7 @@ class ReplayableBody {
   }
 
   async *read(): AsyncIterable<Buffer> {
-    this.touched = true
+    this.wasRead = true
     startedBodies.set(this.#request, this)
     yield* this.#buffered
     if (this.#request.readableEnded) return

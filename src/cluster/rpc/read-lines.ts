@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import type { PoolRequest, Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './undici-handler.js'
 import { decodeError, headers } from './protocol.js'
 import { unreachable } from './unreachable.js'
 
@@ -108,8 +108,8 @@ class LineReader implements ResponseListener {
     else this.#finish(this.#error)
   }
 
-  failed(error: Error, sent: boolean): void {
-    this.#finish(unreachable(this.#address, sent, error))
+  failed(error: Error, mayHaveBeenSent: boolean): void {
+    this.#finish(unreachable(this.#address, mayHaveBeenSent, error))
   }
 
   #parseLine(line: string): void {

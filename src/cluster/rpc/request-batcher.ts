@@ -7,7 +7,7 @@ import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { batchedHeaders } from './forwarded-headers.js'
 import { encodeBatch, maxBatchSize, PartReader } from './batch-format.js'
 import type { Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './request-handler.js'
+import type { ResponseListener, InFlightRequest } from './undici-handler.js'
 import { batchPaths, headers, protocolRange } from './protocol.js'
 import { respondConnectionLost } from './proxy.js'
 import type { BatchedRequest, ProxyOptions, CompleteResponse } from './types.js'
@@ -128,8 +128,8 @@ class InFlightBatch implements ResponseListener {
   readonly #address: string
   /** Indexed by position in the request; undefined once settled. */
   readonly #entries: (BatchEntry | undefined)[]
-  readonly #parts = new PartReader((at, response) => {
-    this.#onResponse(at, response)
+  readonly #parts = new PartReader((position, response) => {
+    this.#onResponse(position, response)
   })
   readonly #onUnbatchable: (targetOrAddress: string) => void
   #status = 0
@@ -186,8 +186,8 @@ class InFlightBatch implements ResponseListener {
     }
   }
 
-  failed(_error: Error, sent: boolean): void {
-    this.#settleRest(entry => (sent ? this.#handleUnknownOutcome(entry, 'unreachable') : 'unreachable'))
+  failed(_error: Error, mayHaveBeenSent: boolean): void {
+    this.#settleRest(entry => (mayHaveBeenSent ? this.#handleUnknownOutcome(entry, 'unreachable') : 'unreachable'))
   }
 
   /** Handles a request that may have run: a read is repeated, and the client of a write gets an error. */
@@ -198,11 +198,11 @@ class InFlightBatch implements ResponseListener {
   }
 
   /** @param response undefined if the other agent requires the request to be resent separately */
-  #onResponse(at: number, response: CompleteResponse | undefined): void {
-    const entry = this.#entries[at]
+  #onResponse(position: number, response: CompleteResponse | undefined): void {
+    const entry = this.#entries[position]
     if (entry === undefined)
       throw new MusterError('CLUSTER_MESSAGE', 'the batch response has an entry that matches no request')
-    this.#entries[at] = undefined
+    this.#entries[position] = undefined
     const outcome =
       response === undefined
         ? 'unbatched'

@@ -15,12 +15,12 @@ const bodyLimit = 1024 * 1024
 /** Larger responses to reads gain little from batching and would delay the others. */
 const maxBatchedResponseBytes = 16 * 1024
 
-const failure = Buffer.from('internal error; the request may or may not have been applied')
+const unknownOutcomeBody = Buffer.from('internal error; the request may or may not have been applied')
 /** The response to a write whose handler threw. */
 const unknownOutcome: CompleteResponse = {
   status: 500,
-  headers: ['Content-Length', String(failure.length)],
-  bytes: failure,
+  headers: ['Content-Length', String(unknownOutcomeBody.length)],
+  bytes: unknownOutcomeBody,
 }
 
 /**
@@ -38,18 +38,18 @@ export async function serveBatch(
   const batch = decodeBatch(await readJson(request, bodyLimit), isRead ? ['GET'] : ['PUT', 'DELETE'])
   const writer = new BatchWriter(response, batch.length)
   const source = { port, address: request.socket.remoteAddress, response }
-  const serve = async (one: BatchedRequest, at: number): Promise<void> => {
+  const serve = async (batched: BatchedRequest, position: number): Promise<void> => {
     let completed: CompleteResponse | undefined
     try {
-      const result = handler(one, source)
+      const result = handler(batched, source)
       completed = result instanceof Promise ? await result : result
     } catch {
       // The error recurs when a read is resent separately, and is reported then. A write must not run twice.
       completed = isRead ? undefined : unknownOutcome
     }
-    writer.add(at, isRead && (completed?.bytes.length ?? 0) > maxBatchedResponseBytes ? undefined : completed)
+    writer.add(position, isRead && (completed?.bytes.length ?? 0) > maxBatchedResponseBytes ? undefined : completed)
   }
-  for (const [at, one] of batch.entries()) void serve(one, at)
+  for (const [position, batched] of batch.entries()) void serve(batched, position)
 }
 
 /** Coalesces responses into as few writes as possible without delaying any. */
@@ -66,8 +66,8 @@ class BatchWriter {
   }
 
   /** @param response undefined makes the sender resend the request at this position on its own */
-  add(at: number, response: CompleteResponse | undefined): void {
-    this.#ready.set(at, response)
+  add(position: number, response: CompleteResponse | undefined): void {
+    this.#ready.set(position, response)
     this.#pending--
     if (this.#pending === 0) this.#write()
     else if (!this.#isScheduled) {

@@ -132,7 +132,7 @@ class ClusterPort implements RpcServer {
     this.#redirector = new FailoverRedirector(failover)
   }
 
-  update(connectionsPerClient: number): void {
+  setConnectionLimit(connectionsPerClient: number): void {
     this.#perClient = connectionsPerClient
   }
 
@@ -305,7 +305,7 @@ class ClusterPort implements RpcServer {
         })
     }
     if (this.#redirector === undefined || isOwn) serve()
-    else this.#redirector.request(response, isWrite, serve)
+    else this.#redirector.serveOrRedirect(response, isWrite, serve)
   }
 
   async #call(portName: RpcPort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -322,7 +322,8 @@ class ClusterPort implements RpcServer {
         if (!response.writableFinished) aborted.abort()
       })
       const body = await readJson(request, method.requirements.bodyLimit ?? defaultBodyLimit)
-      if (method.requirements.anyServer === true) await this.#redirector?.call(response, method.stream !== undefined)
+      if (method.requirements.anyServer === true)
+        await this.#redirector?.admitRpc(response, method.stream !== undefined)
       const call = {
         method: name,
         body,

@@ -147,7 +147,7 @@ export interface RpcServer {
    */
   retire(): Promise<void>
   /** Updates the connection limit per address and port; 0 means unlimited. Existing connections stay open. */
-  update(connectionsPerClient: number): void
+  setConnectionLimit(connectionsPerClient: number): void
   /**
    * Starts listening.
    * @throws MusterError CLUSTER_LISTEN with the port, the address and a hint

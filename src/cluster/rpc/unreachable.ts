@@ -4,22 +4,24 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
  * The error for an RPC without a response. Its cause is CLUSTER_NOT_SENT if the RPC had no effect, or CLUSTER_NO_ANSWER
  * if the outcome is unknown because the request may have been sent.
  */
-export function unreachable(address: string, sent: boolean, reason: unknown): MusterError {
+export function unreachable(address: string, mayHaveBeenSent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined
-  const hungUp = sent && errorCode(reason) === 'UND_ERR_SOCKET'
+  const hungUp = mayHaveBeenSent && errorCode(reason) === 'UND_ERR_SOCKET'
   const detail = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
   return new MusterError(
     'CLUSTER_UNREACHABLE',
-    sent ? `${address} did not answer: ${detail}` : `cannot reach ${address}: ${detail}`,
+    mayHaveBeenSent ? `${address} did not answer: ${detail}` : `cannot reach ${address}: ${detail}`,
     {
       hint:
         known?.hint
         ?? (hungUp
           ? 'the outcome is unknown; if this recurs, that agent is rejecting this one: check its log, and note that both need the same "encrypt"'
-          : sent
+          : mayHaveBeenSent
             ? 'the outcome is unknown'
             : 'check that an agent is running there and that its cluster port is reachable'),
-      cause: new MusterError(sent ? 'CLUSTER_NO_ANSWER' : 'CLUSTER_NOT_SENT', errorMessage(reason), { cause: reason }),
+      cause: new MusterError(mayHaveBeenSent ? 'CLUSTER_NO_ANSWER' : 'CLUSTER_NOT_SENT', errorMessage(reason), {
+        cause: reason,
+      }),
     },
   )
 }

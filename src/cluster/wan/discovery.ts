@@ -3,25 +3,25 @@ import type { Coordinate } from '../../model/catalog/coordinate.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { RpcCaller } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
-import type { DirectorySync } from './directory-sync.js'
+import type { ServerStoreSync } from './server-store-sync.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
 import { infoOf } from './routes.js'
 import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { WanOptions } from './types.js'
-import { helloLimit, methods, readSelf, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
+import { helloLimit, methods, readSender, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
 
 interface WanDiscoveryDeps {
   readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
   /** The in-memory list of WAN servers. */
   readonly known: KnownServers
   /** Persists the servers of other datacenters in this datacenter's store. */
-  readonly directory: DirectorySync
+  readonly storeSync: ServerStoreSync
   readonly pings: Pings
   /** Tries the `retry_join_wan` addresses again. Called when no known server of a datacenter responds. */
   readonly rejoin: () => void
   /** The ACL token sent to other datacenters. */
-  readonly token: () => string
+  readonly aclToken: () => string
   /** This server's network coordinate. */
   readonly coordinate: () => Coordinate
   /** Whether a server's datacenter name differs from this server's. */
@@ -40,15 +40,15 @@ interface WanDiscoveryDeps {
  */
 export class WanDiscovery {
   readonly #deps: WanDiscoveryDeps
-  readonly #untrusted: UntrustedServerLog
+  readonly #untrustedLog: UntrustedServerLog
   /** Lowercase names of the datacenters whose server lists may have changed. */
-  readonly #outdated = new Set<string>()
+  readonly #outdatedDatacenters = new Set<string>()
 
   /** Registers the RPC handlers. */
   constructor(deps: WanDiscoveryDeps) {
     const { clock, log, server } = deps.options
     this.#deps = deps
-    this.#untrusted = new UntrustedServerLog(log, clock)
+    this.#untrustedLog = new UntrustedServerLog(log, clock)
     server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
       this.#handleHello(body, await resolveWanCaller(caller)),
     )
@@ -60,25 +60,25 @@ export class WanDiscovery {
 
   /** Exchanges server lists with these datacenters, and with those whose lists may have changed. */
   exchange(datacenters: readonly string[]): void {
-    for (const name of datacenters) this.#outdated.add(name.toLowerCase())
-    for (const name of this.#outdated) void this.#exchangeWith(name)
-    this.#outdated.clear()
+    for (const name of datacenters) this.#outdatedDatacenters.add(name.toLowerCase())
+    for (const name of this.#outdatedDatacenters) void this.#exchangeWith(name)
+    this.#outdatedDatacenters.clear()
   }
 
   async #exchangeWith(datacenter: string): Promise<void> {
     const liveServers = this.#deps.known
       .of(datacenter)
       .filter(({ status, misses }) => status === 'alive' && misses === 0)
-    const one = liveServers[Math.floor(this.#deps.options.random() * liveServers.length)]
-    if (one === undefined) {
+    const target = liveServers[Math.floor(this.#deps.options.random() * liveServers.length)]
+    if (target === undefined) {
       this.#deps.rejoin()
       return
     }
     try {
-      await this.handshake(wanAddress(one.info))
+      await this.handshake(wanAddress(target.info))
     } catch (error) {
       this.#deps.options.log.debug('failed to exchange server lists with another datacenter', {
-        server: wanName(one.info),
+        server: wanName(target.info),
         error: errorMessage(error),
       })
     }
@@ -87,14 +87,16 @@ export class WanDiscovery {
   /** Exchanges lists of known servers with one address. */
   async handshake(address: string): Promise<void> {
     const response = readWanHello(
-      await this.#deps.options.client.call(address, methods.hello, this.#hello(), { token: this.#deps.token() }),
+      await this.#deps.options.client.call(address, methods.hello, this.#buildHello(), {
+        token: this.#deps.aclToken(),
+      }),
     )
     this.#assertNoNameClash(response.self)
-    this.learnFromSelf(response.self)
-    this.#learnFromPeer(response.servers)
+    this.applyFirstHandInfo(response.self)
+    this.#applySecondHandInfo(response.servers)
   }
 
-  #hello(): WanHello {
+  #buildHello(): WanHello {
     const others = this.#deps.known
       .all()
       .filter(({ status }) => status !== 'left')
@@ -104,17 +106,18 @@ export class WanDiscovery {
 
   /** Responds with the known servers. An untrusted caller gets only those that its token may read. */
   #handleHello(body: unknown, caller: Caller | undefined): WanHello {
-    const { self, servers } = readWanHello(body)
-    this.#assertListening()
-    this.#assertNoNameClash(self)
-    const response = this.#hello()
+    const { self: sender, servers } = readWanHello(body)
+    this.#assertNotLeaving()
+    this.#assertNoNameClash(sender)
+    const response = this.#buildHello()
     if (isTrusted(caller)) {
-      this.learnFromSelf(self)
-      this.#learnFromPeer(servers)
+      this.applyFirstHandInfo(sender)
+      this.#applySecondHandInfo(servers)
       return response
     }
-    this.#verify(self)
-    if (!this.#deps.known.of(self.datacenter).some(({ status }) => status === 'alive')) this.#untrusted.warn(self)
+    this.#scheduleVerification(sender)
+    if (!this.#deps.known.of(sender.datacenter).some(({ status }) => status === 'alive'))
+      this.#untrustedLog.warn(sender)
     const canRead = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
     return { ...response, servers: response.servers.filter(canRead) }
   }
@@ -124,12 +127,12 @@ export class WanDiscovery {
    * the primary datacenter. If the ping timed out, the caller would mark this server as failed and stop using it.
    */
   #handlePing(body: unknown, caller: RpcCaller): WanPong {
-    this.#assertListening()
-    const self = readSelf(body)
+    this.#assertNotLeaving()
+    const sender = readSender(body)
     resolveWanCaller(caller)
       .then(resolved => {
-        if (isTrusted(resolved)) this.learnFromSelf(self)
-        else this.#verify(self)
+        if (isTrusted(resolved)) this.applyFirstHandInfo(sender)
+        else this.#scheduleVerification(sender)
       })
       .catch((error: unknown) => {
         this.#deps.options.log.error('failed to handle a WAN ping', { error: errorMessage(error) })
@@ -138,7 +141,7 @@ export class WanDiscovery {
   }
 
   async #handleLeave(body: unknown, caller: Caller | undefined): Promise<void> {
-    const known = this.#deps.known.get(readSelf(body).id)
+    const known = this.#deps.known.get(readSender(body).id)
     if (known === undefined || known.status === 'left') return
     if (isTrusted(caller)) this.markLeft(known)
     // Verify an untrusted notice by ping: a leaving server responds with CLUSTER_LEAVING, which marks it as left.
@@ -147,9 +150,9 @@ export class WanDiscovery {
   }
 
   markLeft(server: KnownServer): void {
-    const { directory, known, options } = this.#deps
+    const { storeSync, known, options } = this.#deps
     known.mark(server, 'left', options.clock.monotonic())
-    directory.drop(server.info)
+    storeSync.drop(server.info)
     options.log.info('WAN server left', { server: wanName(server.info) })
   }
 
@@ -157,16 +160,16 @@ export class WanDiscovery {
    * Handles an untrusted caller's claim to be a live server: schedules a ping to its known address and a list exchange
    * with its datacenter, where those are known. Never contacts the address in the claim.
    */
-  #verify(claimed: ServerInfo): void {
+  #scheduleVerification(claimed: ServerInfo): void {
     const { isForeign, known, pings } = this.#deps
     const server = known.get(claimed.id)
     if (server?.status === 'alive') return
     if (server !== undefined) pings.pingSoon(server)
     if (isForeign(claimed) && known.of(claimed.datacenter).length > 0)
-      this.#outdated.add(claimed.datacenter.toLowerCase())
+      this.#outdatedDatacenters.add(claimed.datacenter.toLowerCase())
   }
 
-  #assertListening(): void {
+  #assertNotLeaving(): void {
     if (this.#deps.isLeaving()) throw new MusterError('CLUSTER_LEAVING', 'this server is leaving', { status: 503 })
   }
 
@@ -190,7 +193,7 @@ export class WanDiscovery {
   }
 
   /** Adds or updates another server from its own description of itself, which overrides second-hand reports. */
-  learnFromSelf(info: ServerInfo): void {
+  applyFirstHandInfo(info: ServerInfo): void {
     const { clock, log, self } = this.#deps.options
     if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
     if (!this.#deps.isForeign(info) && !this.#isLocal(info.id)) return
@@ -201,17 +204,17 @@ export class WanDiscovery {
         server: wanName(info),
         address: wanAddress(info),
       })
-      this.#deps.directory.persist(info)
+      this.#deps.storeSync.persist(info)
     }
   }
 
   /** Applies another server's list of servers. Skips those of this datacenter, which come from the LAN member list. */
-  #learnFromPeer(servers: readonly ServerInfo[]): void {
+  #applySecondHandInfo(servers: readonly ServerInfo[]): void {
     const now = this.#deps.options.clock.monotonic()
     for (const info of servers) {
       if (info.ports.wan <= 0 || !this.#deps.isForeign(info)) continue
       const result = this.#deps.known.learn(info, 'other', now)
-      if (result === 'new' || result === 'changed') this.#deps.directory.persist(info)
+      if (result === 'new' || result === 'changed') this.#deps.storeSync.persist(info)
     }
   }
 }

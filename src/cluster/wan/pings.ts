@@ -16,9 +16,9 @@ export interface PingsDeps {
   readonly estimator: CoordinateEstimator
   readonly client: RpcClient
   /** The ACL token sent with each ping. */
-  readonly token: () => string
+  readonly aclToken: () => string
   /** Called with the pinged server's description of itself. */
-  readonly onSelfReport: (info: ServerInfo) => void
+  readonly onFirstHandInfo: (info: ServerInfo) => void
   /** Called when a server responds that it is leaving. */
   readonly onLeft: (server: KnownServer) => void
   readonly clock: Clock
@@ -87,7 +87,7 @@ export class Pings {
   }
 
   async #ping(server: KnownServer): Promise<void> {
-    const { client, clock, onSelfReport, known, onLeft, log, estimator, self, token } = this.#deps
+    const { client, clock, onFirstHandInfo, known, onLeft, log, estimator, self, aclToken } = this.#deps
     const { info } = server
     const startedAt = clock.monotonic()
     const warm = server.lastContactAt !== undefined && startedAt - server.lastContactAt < warmConnectionMs
@@ -96,11 +96,11 @@ export class Pings {
         wanAddress(info),
         methods.ping,
         { self: self() },
-        { timeout: timingMs.timeout, signal: this.#closed.signal, token: token() },
+        { timeout: timingMs.timeout, signal: this.#closed.signal, token: aclToken() },
       )
       const now = clock.monotonic()
       const { self: responder, coordinate } = readPong(response)
-      onSelfReport(responder)
+      onFirstHandInfo(responder)
       if (responder.id !== info.id) throw new Error(`the address now belongs to ${wanName(responder)}`)
       server.coordinate = coordinate ?? server.coordinate
       if (warm && coordinate !== undefined) estimator.observe(info.id, (now - startedAt) / 1000, coordinate)

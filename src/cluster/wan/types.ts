@@ -12,7 +12,7 @@ import type { RequestRoute, RpcClient, RpcServer } from '../rpc/index.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 
 /** The stored list of other datacenters' servers. All servers of this datacenter share it, and it survives restarts. */
-export interface WanDirectory {
+export interface WanServerStore {
   servers(): readonly ServerInfo[]
   /** Calls `listener` after each change, until closed. */
   watch(listener: () => void): { close(): void }
@@ -33,7 +33,7 @@ export interface WanOptions {
   /** The ACL token sent to servers of other datacenters if ACLs are enabled; '' for none. */
   readonly token?: () => string
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
-  readonly directory: WanDirectory
+  readonly serverStore: WanServerStore
   /** `start_join_wan` is tried once and logged; `retry_join_wan` is retried until an address responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]

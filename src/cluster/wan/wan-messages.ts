@@ -36,18 +36,18 @@ export interface WanPong {
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readWanHello(value: unknown): WanHello {
   const hello = new MessageReader(value, 'a WAN handshake')
-  return { self: readSelf(value), servers: hello.list('servers', maxServers, readServer) }
+  return { self: readSender(value), servers: hello.list('servers', maxServers, readServer) }
 }
 
 /**
  * Parses the sender of a message.
  * @throws MusterError CLUSTER_MESSAGE
  */
-export const readSelf = (value: unknown): ServerInfo =>
+export const readSender = (value: unknown): ServerInfo =>
   readServer((value as { readonly self?: unknown } | null | undefined)?.self)
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export const readPong = (value: unknown): WanPong => ({
-  self: readSelf(value),
+  self: readSender(value),
   coordinate: readCoordinate((value as { readonly coordinate?: unknown }).coordinate),
 })

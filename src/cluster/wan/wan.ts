@@ -5,7 +5,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
 import { CoordinateEstimator, median } from '../coordinates/estimator.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
-import { DirectorySync } from './directory-sync.js'
+import { ServerStoreSync } from './server-store-sync.js'
 import { WanDiscovery } from './discovery.js'
 import { WanJoiner } from './wan-joiner.js'
 import { KnownServers, wanAddress, wanName, type KnownServer } from './known-servers.js'
@@ -36,7 +36,7 @@ class WanNode implements Wan {
   readonly #estimator: CoordinateEstimator
   readonly #pings: Pings
   /** Persists the servers of other datacenters in this datacenter's store. */
-  readonly #directory: DirectorySync
+  readonly #storeSync: ServerStoreSync
   readonly #discovery: WanDiscovery
   readonly #joiner: WanJoiner
   readonly #routes: Routes
@@ -46,30 +46,30 @@ class WanNode implements Wan {
   #leaving = false
 
   constructor(options: WanOptions) {
-    const { catalog, client, clock, directory, log, random, reconnectTimeout, server } = options
+    const { catalog, client, clock, serverStore, log, random, reconnectTimeout, server } = options
     const known = this.#known
     this.#options = options
     this.#estimator = new CoordinateEstimator(random)
     this.#pings = this.#createPings()
-    this.#directory = new DirectorySync({
-      directory,
+    this.#storeSync = new ServerStoreSync({
+      store: serverStore,
       known,
       clock,
       random,
       log,
       isForeign: info => this.#isForeign(info),
-      confirm: one => this.#confirm(one),
+      respondsToPing: one => this.#respondsToPing(one),
       renewEvery: reconnectTimeout / 4,
     })
     this.#discovery = new WanDiscovery({
       options,
       known,
-      directory: this.#directory,
+      storeSync: this.#storeSync,
       pings: this.#pings,
       rejoin: () => {
         this.#joiner.rejoin()
       },
-      token: () => this.#token,
+      aclToken: () => this.#aclToken,
       coordinate: () => this.localCoordinate,
       isForeign: info => this.#isForeign(info),
       isLeaving: () => this.#leaving,
@@ -102,12 +102,12 @@ class WanNode implements Wan {
       known: this.#known,
       estimator: this.#estimator,
       client,
-      token: () => this.#token,
+      aclToken: () => this.#aclToken,
       clock,
       random,
       log,
-      onSelfReport: info => {
-        this.#discovery.learnFromSelf(info)
+      onFirstHandInfo: info => {
+        this.#discovery.applyFirstHandInfo(info)
       },
       onLeft: one => {
         this.#discovery.markLeft(one)
@@ -115,7 +115,7 @@ class WanNode implements Wan {
     })
   }
 
-  get #token(): string {
+  get #aclToken(): string {
     return this.#options.token?.() ?? ''
   }
 
@@ -125,7 +125,7 @@ class WanNode implements Wan {
 
   start(): void {
     if (this.#options.self().ports.wan === 0) return
-    this.#directory.start()
+    this.#storeSync.start()
     this.#maintain()
     this.#pings.start()
     this.#joiner.start()
@@ -193,7 +193,7 @@ class WanNode implements Wan {
     // A live server would refute this with its next ping, so do nothing.
     if (found.status === 'alive') return Promise.resolve(true)
     this.#known.mark(found, 'left', this.#options.clock.monotonic())
-    this.#directory.drop(found.info)
+    this.#storeSync.drop(found.info)
     if (prune) this.#forget(found)
     return Promise.resolve(true)
   }
@@ -214,7 +214,7 @@ class WanNode implements Wan {
               wanAddress(info),
               methods.leave,
               { self: self() },
-              { timeout: timingMs.leave, token: this.#token },
+              { timeout: timingMs.leave, token: this.#aclToken },
             )
           } catch (error) {
             log.debug('failed to notify a WAN server of the leave', {
@@ -224,12 +224,12 @@ class WanNode implements Wan {
           }
         }),
     )
-    this.#directory.close()
+    this.#storeSync.close()
   }
 
   close(): void {
     this.#joiner.close()
-    this.#directory.close()
+    this.#storeSync.close()
     this.#routes.close()
     this.#timer?.cancel()
     void this.#pings.close()
@@ -240,7 +240,7 @@ class WanNode implements Wan {
   }
 
   /** Pings a server and returns whether it responded. */
-  async #confirm(server: KnownServer): Promise<boolean> {
+  async #respondsToPing(server: KnownServer): Promise<boolean> {
     const before = this.#options.clock.monotonic()
     await this.#pings.pingNow(server)
     return server.lastContactAt !== undefined && server.lastContactAt >= before
@@ -287,7 +287,7 @@ class WanNode implements Wan {
       )
         this.#forget(known)
     }
-    this.#directory.renew()
+    this.#storeSync.renew()
     const isDue = now - this.#exchangedAt >= timingMs.exchange
     if (isDue) this.#exchangedAt = now
     this.#discovery.exchange(isDue ? this.datacenters().slice(1) : [])
@@ -298,7 +298,7 @@ class WanNode implements Wan {
   #forget(known: KnownServer): void {
     this.#known.forget(known.info.id)
     this.#estimator.forget(known.info.id)
-    this.#directory.drop(known.info)
+    this.#storeSync.drop(known.info)
   }
 }
 

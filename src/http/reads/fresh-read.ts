@@ -27,7 +27,7 @@ export async function freshRead(
     path: request.path,
     age: lastContact(),
   })
-  if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
+  if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
   const { members, headers: extraHeaders = [] } = await build()
   const queryMeta = {
     Index: catalog.revision,

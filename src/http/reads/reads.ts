@@ -110,7 +110,7 @@ export class HttpReads {
       age: lastContact(),
     })
     if (options.consistency !== 'stale' && !alwaysCurrent)
-      await catalog.barrier?.({ ofMajority: options.consistency === 'consistent' })
+      await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     const blocks = options.index > 0 && read.topic.index <= options.index
     if (blocks) await this.#block(request, read, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
@@ -147,7 +147,7 @@ export class HttpReads {
     const view = { path: request.path, age: lastContact() }
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
     if (options.consistency !== 'stale' && !alwaysCurrent)
-      await catalog.barrier?.({ ofMajority: options.consistency === 'consistent' })
+      await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     if (options.index > 0 && topic.index <= options.index)
       await this.#block(request, { topic, varyBy: [], build: () => build(request.caller) }, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller

@@ -72,7 +72,7 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     path: request.path,
     age: lastContact(),
   })
-  if (consistency !== 'stale') await catalog.barrier({ ofMajority: consistency === 'consistent' })
+  if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
   const outcome = answerFrom(catalog, ops, authorize, limit)
   const knownLeader = membership.leader() !== ''
   const queryMeta = {

@@ -5,8 +5,8 @@ import type { Duration } from '../../lib/time/duration.js'
 import type { FinalState } from '../evaluate-batch.js'
 import type { StorageEngine } from '../embedded.js'
 import { compareText } from '../../lib/text/text-order.js'
-import { causeOfRejection, displaced, displacedCode, isIoError, writeFailed } from './errors.js'
-import { displacementReason, probeFileGrowth, type DataFileIdentity } from './file.js'
+import { causeOfRejection, fileMovedError, fileMovedCode, isIoError, writeFailed } from './errors.js'
+import { fileMovedReason, probeFileGrowth, type DataFileIdentity } from './file.js'
 import { claimKey, damagedRecord, ownerKey, type Database } from './format.js'
 import {
   decodeRecord,
@@ -17,7 +17,7 @@ import {
   recordModified,
   revisionKey,
 } from './record.js'
-import { locked, parseOwner, release, type Owner } from './owner.js'
+import { lockedError, parseOwner, releaseOwner, type Owner } from './owner.js'
 import type { StoreEntry, LeaseId, Revision } from '../store.js'
 
 /**
@@ -46,7 +46,7 @@ class LmdbEngine implements StorageEngine {
   readonly name = 'lmdb'
   readonly #deps: LmdbEngineDeps
   /** The key that exists while this process owns the database. Every write is conditional on it. */
-  readonly #claim: Buffer
+  readonly #claimKey: Buffer
   /** A permanent failure that blocks all further writes. */
   #failure: MusterError | undefined
   /** The error last passed to `report`; undefined once the recovery was reported. */
@@ -57,15 +57,15 @@ class LmdbEngine implements StorageEngine {
 
   constructor(deps: LmdbEngineDeps) {
     this.#deps = deps
-    this.#claim = claimKey(deps.owner.token)
+    this.#claimKey = claimKey(deps.owner.token)
     this.#scheduleCheck()
   }
 
   writeError(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
     const { directory, identity } = this.#deps
-    const reason = displacementReason(identity)
-    return reason === undefined ? undefined : displaced(directory, reason)
+    const reason = fileMovedReason(identity)
+    return reason === undefined ? undefined : fileMovedError(directory, reason)
   }
 
   entries(modifiedAfter: number): StoreEntry[] {
@@ -105,7 +105,7 @@ class LmdbEngine implements StorageEngine {
     let isOwned: boolean
     try {
       // A batch is one LMDB transaction. The callback must not throw, or the preceding writes would be committed.
-      const written = database.ifVersion(this.#claim, IF_EXISTS, () => {
+      const written = database.ifVersion(this.#claimKey, IF_EXISTS, () => {
         for (const { databaseKey, record } of writes) {
           if (record === undefined) void database.remove(databaseKey)
           else void database.put(databaseKey, record)
@@ -131,14 +131,14 @@ class LmdbEngine implements StorageEngine {
     this.#timer?.cancel()
     try {
       database.transactionSync(() => {
-        if (database.removeSync(this.#claim)) database.removeSync(ownerKey)
+        if (database.removeSync(this.#claimKey)) database.removeSync(ownerKey)
       })
     } catch {
       // Ignore a full disk: the record then names a dead process, which counts as unlocked.
     }
     await database.close()
     onClosed()
-    release(owner)
+    releaseOwner(owner)
   }
 
   /** Returns the error for a failed write of about `bytes` bytes, and records whether the failure is permanent. */
@@ -163,7 +163,7 @@ class LmdbEngine implements StorageEngine {
    */
   #ownershipLost(): MusterError {
     const { database, directory, owner } = this.#deps
-    this.#failure = locked(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
+    this.#failure = lockedError(directory, parseOwner(database.get(ownerKey)?.toString() ?? '') ?? owner)
     return this.#failure
   }
 
@@ -183,7 +183,7 @@ class LmdbEngine implements StorageEngine {
     this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {
       const failure = this.writeError()
       if (failure !== undefined) this.#reportFailure(failure)
-      else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === displacedCode)) {
+      else if (this.#reported !== undefined && (!this.#isFailing || this.#reported.code === fileMovedCode)) {
         this.#reported = undefined
         this.#deps.report(undefined)
       }

@@ -66,9 +66,9 @@ export const corrupt = (directory: string, reason: string, cause?: unknown, extr
   })
 
 /** The open files are not the ones in the store's directory, so writes would be lost on the next start. */
-export const displacedCode = 'STORE_DISPLACED'
-export const displaced = (directory: string, reason: string): MusterError =>
-  new MusterError(displacedCode, `the store in ${directory} is rejecting writes: ${reason}, so writes would be lost`, {
+export const fileMovedCode = 'STORE_DISPLACED'
+export const fileMovedError = (directory: string, reason: string): MusterError =>
+  new MusterError(fileMovedCode, `the store in ${directory} is rejecting writes: ${reason}, so writes would be lost`, {
     hint: `put the directory back, or restart the agent to continue with the current contents of ${directory}`,
   })
 

@@ -87,7 +87,7 @@ export function dataFileIdentity(directory: string): DataFileIdentity {
 }
 
 /** Returns why the open data file is not the one in the directory, or undefined if it is. */
-export function displacementReason({ path, dev, ino }: DataFileIdentity): string | undefined {
+export function fileMovedReason({ path, dev, ino }: DataFileIdentity): string | undefined {
   try {
     const stat = statSync(path, { throwIfNoEntry: false })
     if (stat === undefined) return 'its data.mdb was removed or moved away'

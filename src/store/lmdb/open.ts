@@ -36,7 +36,15 @@ import {
 } from './format.js'
 import { decodeRecord, entryRange } from './record.js'
 import { findDamage, markClosed } from './scan.js'
-import { createOwner, isHeld, locked, parseOwner, release, systemProcesses, type Owner } from './owner.js'
+import {
+  createOwner,
+  isOwnerAlive,
+  lockedError,
+  parseOwner,
+  releaseOwner,
+  systemProcesses,
+  type Owner,
+} from './owner.js'
 import type { LeaseId, Store } from '../store.js'
 
 /** Initial map size. It reserves only address space; the map grows automatically, and this makes growth rare. */
@@ -76,7 +84,7 @@ export async function openLmdbStore(options: LmdbOptions): Promise<Store> {
     if (ownership.needsMigration) migrateFormat1(database, directory)
     return new EmbeddedStore(readAll(database, options, owner, restoreInheritance), options)
   } catch (error) {
-    if (owner !== undefined) release(owner)
+    if (owner !== undefined) releaseOwner(owner)
     await database?.close()
     restoreInheritance?.()
     throw openFailed(directory, error)
@@ -144,18 +152,18 @@ function takeOwnership(
     database.transactionSync(() => {
       needsMigration = hasPreviousFormat(database, directory)
       const holder = parseOwner(database.get(ownerKey)?.toString() ?? '')
-      if (holder !== undefined && isHeld(holder, systemProcesses)) throw locked(directory, holder)
+      if (holder !== undefined && isOwnerAlive(holder, systemProcesses)) throw lockedError(directory, holder)
       putOwner(database, owner)
     })
   } catch (error) {
-    release(owner)
+    releaseOwner(owner)
     throw error
   }
   return { owner, needsMigration }
 }
 
 /** Validates every record, and returns the engine with the keys and leases that it holds. */
-function readAll(database: Database, options: LmdbOptions, owner: Owner, closed: () => void): OpenedEngine {
+function readAll(database: Database, options: LmdbOptions, owner: Owner, onClosed: () => void): OpenedEngine {
   const { directory, report = () => undefined, clock = systemClock } = options
   const currentRevision = revisionOf(database, directory)
   const keys: StoredKey[] = []
@@ -178,7 +186,7 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, closed:
     identity: dataFileIdentity(directory),
     owner,
     onClosed: () => {
-      closed()
+      onClosed()
       markClosed(directory)
     },
     report,

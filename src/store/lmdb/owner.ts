@@ -59,12 +59,12 @@ export function createOwner(processes: ProcessTable): Owner {
   return { pid: processes.pid, token, ...(boot !== undefined && { boot }), ...(started !== undefined && { started }) }
 }
 
-export function release(owner: Owner): void {
+export function releaseOwner(owner: Owner): void {
   localTokens.delete(owner.token)
 }
 
 /** Whether the process that wrote an owner record is still running. */
-export function isHeld(owner: Owner, processes: ProcessTable): boolean {
+export function isOwnerAlive(owner: Owner, processes: ProcessTable): boolean {
   if (localTokens.has(owner.token)) return true
   if (owner.pid === processes.pid) return false
   const boot = processes.boot()
@@ -90,7 +90,7 @@ export function parseOwner(text: string): Owner | undefined {
 }
 
 /** Another agent is using the directory. */
-export const locked = (directory: string, owner: Owner): MusterError =>
+export const lockedError = (directory: string, owner: Owner): MusterError =>
   new MusterError('STORE_LOCKED', `the store in ${directory} is in use by process ${owner.pid}`, {
     hint: `stop that agent (pid ${owner.pid}) first, or give this one its own -data-dir`,
   })

@@ -44,39 +44,42 @@ const register = (served: Served, node: string, more: object = {}): Promise<unkn
 const agentNode = { Check: { CheckID: 'serfHealth', Name: 'Serf Health Status', Status: 'passing' } }
 const names = (catalog: Catalog): readonly string[] => [...catalog.nodes.all()].map(({ node }) => node).sort()
 
-void t.test('mirroring Consul copies its nodes and keys, replicates their changes and leaves local data alone', async t => {
-  const [source, target] = await Promise.all([serve(t), serve(t)])
-  await register(source, 'agent-1', { ...agentNode, Service: { Service: 'web', Port: 80, Tags: ['a'] } })
-  await register(source, 'ext', {
-    Service: { Service: 'db' },
-    Check: { Name: 'up', Status: 'warning', ServiceID: 'db' },
-  })
-  await register(source, 'ours')
-  await register(target, 'ours', { Address: '192.0.2.77' })
-  await source.put('/v1/kv/app/a?flags=18446744073709551615', 'one')
-  await target.put('/v1/kv/own', 'kept')
-  mirror(t, source, target)
-  const { catalog } = target
-  await until('all is copied', () => catalog.kv.get('app/a') !== undefined && names(catalog).length === 3)
-  t.match(catalog.kv.get('app/a'), { flags: 2n ** 64n - 1n, value: Buffer.from('one') })
-  t.match(JSON.parse((await target.get('/v1/health/service/db')).body), [
-    {
-      Node: { Node: 'ext', Origin: `http://127.0.0.1:${source.port}` },
-      Checks: [{ CheckID: 'up', Status: 'warning' }],
-    },
-  ])
-  t.equal(catalog.nodes.find('ours')?.address, '192.0.2.77', 'what is registered here stays')
+void t.test(
+  'mirroring Consul copies its nodes and keys, replicates their changes and leaves local data alone',
+  async t => {
+    const [source, target] = await Promise.all([serve(t), serve(t)])
+    await register(source, 'agent-1', { ...agentNode, Service: { Service: 'web', Port: 80, Tags: ['a'] } })
+    await register(source, 'ext', {
+      Service: { Service: 'db' },
+      Check: { Name: 'up', Status: 'warning', ServiceID: 'db' },
+    })
+    await register(source, 'ours')
+    await register(target, 'ours', { Address: '192.0.2.77' })
+    await source.put('/v1/kv/app/a?flags=18446744073709551615', 'one')
+    await target.put('/v1/kv/own', 'kept')
+    mirror(t, source, target)
+    const { catalog } = target
+    await until('all is copied', () => catalog.kv.get('app/a') !== undefined && names(catalog).length === 3)
+    t.match(catalog.kv.get('app/a'), { flags: 2n ** 64n - 1n, value: Buffer.from('one') })
+    t.match(JSON.parse((await target.get('/v1/health/service/db')).body), [
+      {
+        Node: { Node: 'ext', Origin: `http://127.0.0.1:${source.port}` },
+        Checks: [{ CheckID: 'up', Status: 'warning' }],
+      },
+    ])
+    t.equal(catalog.nodes.find('ours')?.address, '192.0.2.77', 'what is registered here stays')
 
-  await source.put('/v1/kv/app/a', 'two')
-  await until('a change of a key', () => catalog.kv.get('app/a')?.value.toString() === 'two')
-  await source.put('/v1/catalog/deregister', { Node: 'agent-1', ServiceID: 'web' })
-  await until('a service that goes', () => catalog.services.get('agent-1', 'web') === undefined)
-  await source.put('/v1/catalog/deregister', { Node: 'ext' })
-  await until('a node that goes', () => names(catalog).join() === 'agent-1,ours')
-  await source.get('/v1/kv/app/a', { method: 'DELETE' })
-  await until('a key that goes', () => catalog.kv.get('app/a') === undefined)
-  t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'keys that never were there are not deleted')
-})
+    await source.put('/v1/kv/app/a', 'two')
+    await until('a change of a key', () => catalog.kv.get('app/a')?.value.toString() === 'two')
+    await source.put('/v1/catalog/deregister', { Node: 'agent-1', ServiceID: 'web' })
+    await until('a service that goes', () => catalog.services.get('agent-1', 'web') === undefined)
+    await source.put('/v1/catalog/deregister', { Node: 'ext' })
+    await until('a node that goes', () => names(catalog).join() === 'agent-1,ours')
+    await source.get('/v1/kv/app/a', { method: 'DELETE' })
+    await until('a key that goes', () => catalog.kv.get('app/a') === undefined)
+    t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'keys that never were there are not deleted')
+  },
+)
 
 void t.test('writes and locks on keys and nodes that are mirrored from Consul are rejected with 409', async t => {
   const [source, target] = await Promise.all([serve(t), serve(t)])
@@ -115,48 +118,54 @@ void t.test('writes and locks on keys and nodes that are mirrored from Consul ar
   t.equal((await target.get('/v1/kv/app/a?raw')).body, 'one')
 })
 
-void t.test('a joining agent takes over its node mirrored from Consul, and external nodes remain when mirroring stops', async t => {
-  const [source, target] = await Promise.all([serve(t), serve(t)])
-  const { catalog } = target
-  for (const node of ['agent-1', 'agent-2']) await register(source, node, agentNode)
-  await register(source, 'ext', { Service: { Service: 'db' } })
-  await source.put('/v1/kv/a', 'one')
-  const { end } = mirror(t, source, target)
-  await until('all is copied', () => names(catalog).length === 3 && catalog.kv.get('a') !== undefined)
-  const info = {
-    ...{ id: '30c22b5c-7395-8093-6d45-d975ab1a970c', name: 'agent-1', datacenter: 'dc1', address: '192.0.2.50' },
-    ...{ wanAddress: '192.0.2.50', ports: { raft: 0, lan: 1, wan: 0 }, build: '1', server: false },
-  }
-  await catalog.execute(memberAlive({ info, tags: {}, countsAsAlive: () => true }))
-  t.match(catalog.nodes.find('agent-1'), { address: '192.0.2.50', id: info.id })
-  // Whatever changes there afterwards is copied in the same round as the node would be.
-  await register(source, 'agent-3', agentNode)
-  await until('the next round', () => names(catalog).includes('agent-3'))
-  t.equal(catalog.nodes.find('agent-1')?.address, '192.0.2.50')
+void t.test(
+  'a joining agent takes over its node mirrored from Consul, and external nodes remain when mirroring stops',
+  async t => {
+    const [source, target] = await Promise.all([serve(t), serve(t)])
+    const { catalog } = target
+    for (const node of ['agent-1', 'agent-2']) await register(source, node, agentNode)
+    await register(source, 'ext', { Service: { Service: 'db' } })
+    await source.put('/v1/kv/a', 'one')
+    const { end } = mirror(t, source, target)
+    await until('all is copied', () => names(catalog).length === 3 && catalog.kv.get('a') !== undefined)
+    const info = {
+      ...{ id: '30c22b5c-7395-8093-6d45-d975ab1a970c', name: 'agent-1', datacenter: 'dc1', address: '192.0.2.50' },
+      ...{ wanAddress: '192.0.2.50', ports: { raft: 0, lan: 1, wan: 0 }, build: '1', server: false },
+    }
+    await catalog.execute(memberAlive({ info, tags: {}, countsAsAlive: () => true }))
+    t.match(catalog.nodes.find('agent-1'), { address: '192.0.2.50', id: info.id })
+    // Whatever changes there afterwards is copied in the same round as the node would be.
+    await register(source, 'agent-3', agentNode)
+    await until('the next round', () => names(catalog).includes('agent-3'))
+    t.equal(catalog.nodes.find('agent-1')?.address, '192.0.2.50')
 
-  await end()
-  await stopMirroring(catalog)
-  t.strictSame(names(catalog), ['agent-1', 'ext'])
-  t.equal(catalog.nodes.find('ext')?.origin, undefined)
-  t.equal((await target.put('/v1/kv/a', 'two')).body, 'true')
-  t.match(await register(target, 'ext'), { status: 200 })
-})
+    await end()
+    await stopMirroring(catalog)
+    t.strictSame(names(catalog), ['agent-1', 'ext'])
+    t.equal(catalog.nodes.find('ext')?.origin, undefined)
+    t.equal((await target.put('/v1/kv/a', 'two')).body, 'true')
+    t.match(await register(target, 'ext'), { status: 200 })
+  },
+)
 
-void t.test('keys mirrored from one Consul cluster are not deleted when mirroring switches to a cluster without them', async t => {
-  const [first, second, target] = await Promise.all([serve(t), serve(t), serve(t)])
-  const { catalog } = target
-  for (const source of [first, second]) await register(source, 'ext')
-  await first.put('/v1/kv/of-first', 'one')
-  const { end } = mirror(t, first, target)
-  await until('the first is copied', () => catalog.kv.get('of-first') !== undefined && names(catalog).length === 1)
-  await end()
-  await stopMirroring(catalog)
-  await second.put('/v1/kv/of-second', 'two')
-  const { events } = mirror(t, second, target)
-  await until('the second is copied', () => events.includes('copied keys below ""'))
-  t.equal(catalog.kv.get('of-first')?.value.toString(), 'one')
-  t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
-})
+void t.test(
+  'keys mirrored from one Consul cluster are not deleted when mirroring switches to a cluster without them',
+  async t => {
+    const [first, second, target] = await Promise.all([serve(t), serve(t), serve(t)])
+    const { catalog } = target
+    for (const source of [first, second]) await register(source, 'ext')
+    await first.put('/v1/kv/of-first', 'one')
+    const { end } = mirror(t, first, target)
+    await until('the first is copied', () => catalog.kv.get('of-first') !== undefined && names(catalog).length === 1)
+    await end()
+    await stopMirroring(catalog)
+    await second.put('/v1/kv/of-second', 'two')
+    const { events } = mirror(t, second, target)
+    await until('the second is copied', () => events.includes('copied keys below ""'))
+    t.equal(catalog.kv.get('of-first')?.value.toString(), 'one')
+    t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
+  },
+)
 
 void t.test('nodes mirrored from Consul remain while Consul is unreachable or lists no nodes', async t => {
   const [source, target, empty] = await Promise.all([serve(t), serve(t), serve(t)])
@@ -171,39 +180,45 @@ void t.test('nodes mirrored from Consul remain while Consul is unreachable or li
   t.strictSame(names(target.catalog), ['ext'])
 })
 
-void t.test('mirroring Consul retains objects that the ACL token can no longer read, but removes deleted objects', async t => {
-  const [source, target] = await Promise.all([serveAcl(t), serve(t)])
-  const { catalog } = target
-  const register = (Node: string, Service: string): Promise<unknown> =>
-    source.ok('PUT', '/v1/catalog/register', { Node, Address: '192.0.2.1', Service: { Service } })
-  for (const node of ['ext-1', 'far-1', 'far-2']) await register(node, 'web')
-  for (const service of ['db', 'api']) await register('ext-1', service)
-  for (const key of ['app/a', 'app/b', 'far/a', 'far/b']) await source.ok('PUT', `/v1/kv/${key}`, 'x')
-  const policy = (Rules: string, ID = ''): Promise<{ ID: string }> =>
-    source.ok('PUT', `/v1/acl/policy${ID === '' ? '' : `/${ID}`}`, { ID, Name: 'mirror', Rules })
-  const rules = (prefix: string): string =>
-    ['key', 'node', 'service'].map(kind => `${kind}_prefix "${prefix}" { policy = "read" }`).join('\n')
-  const { ID } = await policy(rules(''))
-  const token = await source.ok<{ SecretID: string }>('PUT', '/v1/acl/token', { Policies: [{ ID }] })
-  const { events } = mirror(t, source, target, [''], token.SecretID)
-  await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
+void t.test(
+  'mirroring Consul retains objects that the ACL token can no longer read, but removes deleted objects',
+  async t => {
+    const [source, target] = await Promise.all([serveAcl(t), serve(t)])
+    const { catalog } = target
+    const register = (Node: string, Service: string): Promise<unknown> =>
+      source.ok('PUT', '/v1/catalog/register', { Node, Address: '192.0.2.1', Service: { Service } })
+    for (const node of ['ext-1', 'far-1', 'far-2']) await register(node, 'web')
+    for (const service of ['db', 'api']) await register('ext-1', service)
+    for (const key of ['app/a', 'app/b', 'far/a', 'far/b']) await source.ok('PUT', `/v1/kv/${key}`, 'x')
+    const policy = (Rules: string, ID = ''): Promise<{ ID: string }> =>
+      source.ok('PUT', `/v1/acl/policy${ID === '' ? '' : `/${ID}`}`, { ID, Name: 'mirror', Rules })
+    const rules = (prefix: string): string =>
+      ['key', 'node', 'service'].map(kind => `${kind}_prefix "${prefix}" { policy = "read" }`).join('\n')
+    const { ID } = await policy(rules(''))
+    const token = await source.ok<{ SecretID: string }>('PUT', '/v1/acl/token', { Policies: [{ ID }] })
+    const { events } = mirror(t, source, target, [''], token.SecretID)
+    await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
 
-  await policy(`${rules('ap')}\nnode_prefix "ext" { policy = "read" }`, ID)
-  for (const key of ['app/b', 'far/b']) await source.ok('DELETE', `/v1/kv/${key}`)
-  for (const gone of [{ Node: 'far-2' }, { Node: 'ext-1', ServiceID: 'db' }])
-    await source.ok('PUT', '/v1/catalog/deregister', gone)
-  await until('keys are followed', () => catalog.kv.get('far/b') === undefined && catalog.kv.get('app/b') === undefined)
-  await until('nodes are followed', () => catalog.nodes.find('far-2') === undefined)
-  await until('services are followed', () => catalog.services.get('ext-1', 'db') === undefined)
-  t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
-  t.strictSame(names(catalog), ['ext-1', 'far-1'])
-  t.strictSame([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
-  await until('that is told', () => events.includes('hidden keys below "": far/a'))
-  await until('that is told', () => events.includes('hidden nodes: web on ext-1,far-1'))
+    await policy(`${rules('ap')}\nnode_prefix "ext" { policy = "read" }`, ID)
+    for (const key of ['app/b', 'far/b']) await source.ok('DELETE', `/v1/kv/${key}`)
+    for (const gone of [{ Node: 'far-2' }, { Node: 'ext-1', ServiceID: 'db' }])
+      await source.ok('PUT', '/v1/catalog/deregister', gone)
+    await until(
+      'keys are followed',
+      () => catalog.kv.get('far/b') === undefined && catalog.kv.get('app/b') === undefined,
+    )
+    await until('nodes are followed', () => catalog.nodes.find('far-2') === undefined)
+    await until('services are followed', () => catalog.services.get('ext-1', 'db') === undefined)
+    t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
+    t.strictSame(names(catalog), ['ext-1', 'far-1'])
+    t.strictSame([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
+    await until('that is told', () => events.includes('hidden keys below "": far/a'))
+    await until('that is told', () => events.includes('hidden nodes: web on ext-1,far-1'))
 
-  // A question that waits was asked with the rights of before.
-  await policy(rules(''), ID)
-  await source.ok('PUT', '/v1/kv/far/c', 'x')
-  await until('all may be read again', () => catalog.kv.get('far/c') !== undefined)
-  t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a', 'far/c'])
-})
+    // A question that waits was asked with the rights of before.
+    await policy(rules(''), ID)
+    await source.ok('PUT', '/v1/kv/far/c', 'x')
+    await until('all may be read again', () => catalog.kv.get('far/c') !== undefined)
+    t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a', 'far/c'])
+  },
+)

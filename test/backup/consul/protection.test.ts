@@ -112,7 +112,10 @@ const equalPairs: Readonly<Record<string, (t: Test) => readonly [Promise<ServedA
   'both clusters deny by default': t => [cluster(t), cluster(t)],
   'both clusters have a public catalog': t => [cluster(t, catalogRules), cluster(t, catalogRules)],
   'all data in the source is public': t => [cluster(t, '', allowByDefault), serve(t)],
-  'both clusters deny the same keys': t => [cluster(t, denySecrets, allowByDefault), cluster(t, denySecrets, allowByDefault)],
+  'both clusters deny the same keys': t => [
+    cluster(t, denySecrets, allowByDefault),
+    cluster(t, denySecrets, allowByDefault),
+  ],
 }
 
 for (const [why, open] of Object.entries(equalPairs))
@@ -126,45 +129,54 @@ for (const [why, open] of Object.entries(equalPairs))
     t.equal(problem(), undefined)
   })
 
-t.test('an import from Consul uses the imported anonymous token to check whether protected data would become public', async t => {
-  const [denying, allowing] = await Promise.all([filled(cluster(t)), filled(cluster(t, denySecrets, allowByDefault))])
-  const rules = ['key', 'node', 'service'].map(kind => `${kind}_prefix "" { policy = "deny" }`).join('\n')
-  const target = await cluster(t, rules, allowByDefault)
-  t.match(await importInto(target, denying), { code: 1, err: /keys \(db\/password\).*nothing was written/ })
-  const fresh = await cluster(t, '', allowByDefault)
-  t.match(await importInto(fresh, allowing), { code: 0 })
-  t.equal((await fresh.get('/v1/kv/db/password')).status, 403)
-})
+t.test(
+  'an import from Consul uses the imported anonymous token to check whether protected data would become public',
+  async t => {
+    const [denying, allowing] = await Promise.all([filled(cluster(t)), filled(cluster(t, denySecrets, allowByDefault))])
+    const rules = ['key', 'node', 'service'].map(kind => `${kind}_prefix "" { policy = "deny" }`).join('\n')
+    const target = await cluster(t, rules, allowByDefault)
+    t.match(await importInto(target, denying), { code: 1, err: /keys \(db\/password\).*nothing was written/ })
+    const fresh = await cluster(t, '', allowByDefault)
+    t.match(await importInto(fresh, allowing), { code: 0 })
+    t.equal((await fresh.get('/v1/kv/db/password')).status, 403)
+  },
+)
 
-t.test('protected Consul data is not mirrored before ACLs are bootstrapped, or if the default token can read it', async t => {
-  const [source, target] = await Promise.all([filled(cluster(t)), serveAcl(t, denyByDefault, false)])
-  const { reports, copied, problem, stop } = mirror(t, source, target)
-  await reports('refused')
-  t.match(problem()?.cause, /anyone can still bootstrap/)
-  await target.catalog.execute(
-    initializeAcls({ now: Date.now(), initial: { accessor: master.replace('5', '6'), secret: master } }),
-  )
-  await copied()
-  t.equal(problem(), undefined)
-  stop()
-  await mirror(t, source, await cluster(t), {}, master).reports('refused')
-})
+t.test(
+  'protected Consul data is not mirrored before ACLs are bootstrapped, or if the default token can read it',
+  async t => {
+    const [source, target] = await Promise.all([filled(cluster(t)), serveAcl(t, denyByDefault, false)])
+    const { reports, copied, problem, stop } = mirror(t, source, target)
+    await reports('refused')
+    t.match(problem()?.cause, /anyone can still bootstrap/)
+    await target.catalog.execute(
+      initializeAcls({ now: Date.now(), initial: { accessor: master.replace('5', '6'), secret: master } }),
+    )
+    await copied()
+    t.equal(problem(), undefined)
+    stop()
+    await mirror(t, source, await cluster(t), {}, master).reports('refused')
+  },
+)
 
-t.test('a Consul mirror that already copied ACL-protected data to a cluster without ACLs continues, with a warning', async t => {
-  const [source, target] = await Promise.all([filled(cluster(t)), serve(t)])
-  const kvPrefixes = ['db/']
-  const earlier = mirror(t, source, target, { allowUnprotected: true, kvPrefixes })
-  await earlier.copied()
-  earlier.stop()
-  await source.ok('PUT', '/v1/kv/db/next', 'x')
-  const upgraded = mirror(t, source, target, { kvPrefixes })
-  await upgraded.copied('db/next')
-  t.equal(upgraded.problem()?.code, 'mirror-unprotected')
-  t.match(JSON.stringify(upgraded.log.lines), /serves protected data from Consul/)
-  upgraded.stop()
-  await mirror(t, source, target).reports('refused')
-  t.strictSame(target.catalog.mirror.get()?.prefixes, kvPrefixes, 'more prefixes make a new mirror')
-})
+t.test(
+  'a Consul mirror that already copied ACL-protected data to a cluster without ACLs continues, with a warning',
+  async t => {
+    const [source, target] = await Promise.all([filled(cluster(t)), serve(t)])
+    const kvPrefixes = ['db/']
+    const earlier = mirror(t, source, target, { allowUnprotected: true, kvPrefixes })
+    await earlier.copied()
+    earlier.stop()
+    await source.ok('PUT', '/v1/kv/db/next', 'x')
+    const upgraded = mirror(t, source, target, { kvPrefixes })
+    await upgraded.copied('db/next')
+    t.equal(upgraded.problem()?.code, 'mirror-unprotected')
+    t.match(JSON.stringify(upgraded.log.lines), /serves protected data from Consul/)
+    upgraded.stop()
+    await mirror(t, source, target).reports('refused')
+    t.strictSame(target.catalog.mirror.get()?.prefixes, kvPrefixes, 'more prefixes make a new mirror')
+  },
+)
 
 t.test('a running Consul mirror reports a problem when the copied data becomes readable without a token', async t => {
   const [source, target] = await Promise.all([filled(cluster(t)), cluster(t)])
@@ -187,28 +199,34 @@ t.test('giving a Consul mirror a token does not make it copy protected keys to a
   t.equal(target.catalog.kv.get('db/password'), undefined)
 })
 
-t.test('a cluster without ACLs does not mirror a Consul whose ACLs protect keys, even if no key exists yet', async t => {
-  const [source, target] = await Promise.all([filled(cluster(t, catalogRules), ''), serve(t)])
-  await mirror(t, source, target).reports('refused')
-  t.ok(isEmpty(target))
-})
+t.test(
+  'a cluster without ACLs does not mirror a Consul whose ACLs protect keys, even if no key exists yet',
+  async t => {
+    const [source, target] = await Promise.all([filled(cluster(t, catalogRules), ''), serve(t)])
+    await mirror(t, source, target).reports('refused')
+    t.ok(isEmpty(target))
+  },
+)
 
-t.test('restoring an ACL-protected Consul snapshot needs -allow-unprotected if its data would become public', async t => {
-  const restore = (target: Served, name: string, ...flags: string[]) => {
-    const file = fs.realpathSync(`test/fixtures/snapshots/consul-1.10-${name}.snap`)
-    return commandLine(['snapshot', 'restore', `-http-addr=${addressOf(target)}`, `-token=${master}`, ...flags, file])
-  }
-  const [disabled, allowing] = await Promise.all([serve(t), cluster(t, '', allowByDefault)])
-  for (const target of [disabled, allowing]) {
-    t.match(await restore(target, 'acl'), {
-      code: 1,
-      err: /409 .*keys \(app\/.*nothing was restored[^]*-allow-unprotected/,
-    })
-    t.equal(target.catalog.kv.get('app/flag'), undefined)
-    t.match(await restore(target, 'open'), { code: 0 })
-  }
-  t.match(await restore(disabled, 'acl', '-allow-unprotected'), { code: 0, err: /note: .*ACLs are disabled here/ })
-  const denying = await cluster(t)
-  t.match(await restore(denying, 'acl'), { code: 0 })
-  t.equal((await denying.get('/v1/kv/app/flag')).status, 403)
-})
+t.test(
+  'restoring an ACL-protected Consul snapshot needs -allow-unprotected if its data would become public',
+  async t => {
+    const restore = (target: Served, name: string, ...flags: string[]) => {
+      const file = fs.realpathSync(`test/fixtures/snapshots/consul-1.10-${name}.snap`)
+      return commandLine(['snapshot', 'restore', `-http-addr=${addressOf(target)}`, `-token=${master}`, ...flags, file])
+    }
+    const [disabled, allowing] = await Promise.all([serve(t), cluster(t, '', allowByDefault)])
+    for (const target of [disabled, allowing]) {
+      t.match(await restore(target, 'acl'), {
+        code: 1,
+        err: /409 .*keys \(app\/.*nothing was restored[^]*-allow-unprotected/,
+      })
+      t.equal(target.catalog.kv.get('app/flag'), undefined)
+      t.match(await restore(target, 'open'), { code: 0 })
+    }
+    t.match(await restore(disabled, 'acl', '-allow-unprotected'), { code: 0, err: /note: .*ACLs are disabled here/ })
+    const denying = await cluster(t)
+    t.match(await restore(denying, 'acl'), { code: 0 })
+    t.equal((await denying.get('/v1/kv/app/flag')).status, 403)
+  },
+)

@@ -182,7 +182,10 @@ void t.test('with two lagging servers, no lock outlives its session, and no sess
             const outcomes = await Promise.allSettled(round.map(take))
             for (const outcome of outcomes) {
               if (outcome.status === 'rejected')
-                assert.match(String(outcome.reason), /invalid session|Missing|critical state|conflicted with other writes/)
+                assert.match(
+                  String(outcome.reason),
+                  /invalid session|Missing|critical state|conflicted with other writes/,
+                )
             }
             const fresh = await Catalog.open({ store: inner, clock })
             assertSound(fresh)

@@ -11,9 +11,9 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   if (next === undefined || last === undefined) return
   await last.put('k', 'v')
   await last.formation.operator.transferLeader(next.id)
-  await until('the other leads', () => next.formation.leader.self)
+  await until('the other leads', () => next.formation.leader.isSelf)
   await last.formation.operator.transferLeader(undefined)
-  await until('another leads', () => !next.formation.leader.self && next.formation.leader.address !== '')
+  await until('another leads', () => !next.formation.leader.isSelf && next.formation.leader.address !== '')
   await t.rejects(leader.formation.operator.transferLeader('nobody'), {
     code: 'CLUSTER_UNKNOWN_PEER',
     message: 'id "nobody" was not found in the Raft configuration',
@@ -24,7 +24,7 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   })
   t.equal(await leader.formation.remove('nobody'), false)
 
-  const victim = all.find(one => !one.formation.leader.self)
+  const victim = all.find(one => !one.formation.leader.isSelf)
   const remover = all.find(one => one !== victim)
   if (victim === undefined || remover === undefined) return
   await remover.formation.operator.removePeer({ address: `${victim.address}:8300` })

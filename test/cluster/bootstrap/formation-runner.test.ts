@@ -4,13 +4,13 @@ import { nextTurn } from '../../../src/lib/async/next-turn.js'
 
 void t.test('a step that throws fails the finished job, and the next job does not start', async t => {
   const error = new Error('disk full')
-  const disk = { hasData: false, listed: undefined, cluster: 'c1', decided: false, addressChanged: false }
+  const disk = { hasData: false, listed: undefined, cluster: 'c1', wonElection: false, addressChanged: false }
   const calls: unknown[] = []
   const steps: Partial<Effects['steps']> = {
-    record: () => {
+    'update-record': () => {
       throw error
     },
-    settle: step => calls.push(step),
+    'complete-call': step => calls.push(step),
   }
   const jobs: Partial<Effects['jobs']> = {
     'read-disk': () => Promise.resolve({ type: 'disk-read', disk }),
@@ -19,5 +19,5 @@ void t.test('a step that throws fails the finished job, and the next job does no
   const runner = new FormationRunner({ steps, jobs } as Effects)
   await nextTurn()
   t.equal(runner.state.phase, 'halted')
-  t.strictSame(calls, [{ do: 'settle', to: 'start', error }])
+  t.strictSame(calls, [{ do: 'complete-call', call: 'start', error }])
 })

@@ -28,7 +28,7 @@ const warned = ({ log }: MemoryServer, start: string): number =>
 
 async function pair(world: MemoryServers): Promise<[MemoryServer, MemoryServer, readonly MemoryServer[]]> {
   const all = await world.cluster(3)
-  const last = all.find(({ formation }) => !formation.leader.self)
+  const last = all.find(({ formation }) => !formation.leader.isSelf)
   if (last === undefined) throw new Error('all lead')
   return [world.leader(all), last, all]
 }
@@ -186,22 +186,27 @@ t.test('damaged etcd data fails the start if no other server has a copy', async 
   t.ok(one.etcd.hasData, 'what may be saved yet is not moved aside')
 })
 
-t.test('raft/peers.json lets the only survivor of three servers recover the cluster, and a lost server rejoins', async t => {
-  const world = new MemoryServers()
-  const [one, , all] = await pair(world)
-  for (const server of all) await server.kill()
-  writeSurvivors(one, JSON.stringify([`${one.host}:8300`]))
-  one.start()
-  await world.settle(one.formation.started)
-  await world.waitForCluster([one])
-  t.strictSame(one.starts, ['force-new-cluster'])
-  t.equal(one.files.read('raft/peers.json'), undefined)
-  t.strictSame(one.log.messages('warn'), ['recovered from raft/peers.json as the only server; the others will rejoin'])
-  const lost = all.find(server => server !== one)
-  if (lost === undefined) return
-  lost.start()
-  await world.waitForCluster([one, lost])
-})
+t.test(
+  'raft/peers.json lets the only survivor of three servers recover the cluster, and a lost server rejoins',
+  async t => {
+    const world = new MemoryServers()
+    const [one, , all] = await pair(world)
+    for (const server of all) await server.kill()
+    writeSurvivors(one, JSON.stringify([`${one.host}:8300`]))
+    one.start()
+    await world.settle(one.formation.started)
+    await world.waitForCluster([one])
+    t.strictSame(one.starts, ['force-new-cluster'])
+    t.equal(one.files.read('raft/peers.json'), undefined)
+    t.strictSame(one.log.messages('warn'), [
+      'recovered from raft/peers.json as the only server; the others will rejoin',
+    ])
+    const lost = all.find(server => server !== one)
+    if (lost === undefined) return
+    lost.start()
+    await world.waitForCluster([one, lost])
+  },
+)
 
 t.test('raft/peers.json: of two survivors, the one with the longer Raft log recovers the cluster', async t => {
   const world = new MemoryServers()
@@ -248,50 +253,56 @@ t.test('startup fails if raft/peers.json omits this server; with no data to reco
   t.strictSame(one.starts, ['bootstrap'])
 })
 
-t.test('a server announces its new address before etcd starts, and all servers can change addresses at once', async t => {
-  const world = new MemoryServers()
-  const [, last, all] = await pair(world)
-  await last.stop()
-  last.host = '10.0.7.1'
-  last.start()
-  await world.waitForCluster(all)
-  t.ok(last.log.messages('info').includes('announced the new address to the cluster'))
-  t.equal(last.persisted.peerUrl, 'http://10.0.7.1:8300')
-  for (const server of all) await server.kill()
-  all.forEach((server, i) => {
-    server.host = `10.0.8.${i}`
-  })
-  for (const server of all)
-    server.start({ retryJoin: { addresses: all.map(({ host }) => host), interval: 100, maxAttempts: 0 } })
-  await world.waitForCluster(all)
-})
+t.test(
+  'a server announces its new address before etcd starts, and all servers can change addresses at once',
+  async t => {
+    const world = new MemoryServers()
+    const [, last, all] = await pair(world)
+    await last.stop()
+    last.host = '10.0.7.1'
+    last.start()
+    await world.waitForCluster(all)
+    t.ok(last.log.messages('info').includes('announced the new address to the cluster'))
+    t.equal(last.persisted.peerUrl, 'http://10.0.7.1:8300')
+    for (const server of all) await server.kill()
+    all.forEach((server, i) => {
+      server.host = `10.0.8.${i}`
+    })
+    for (const server of all)
+      server.start({ retryJoin: { addresses: all.map(({ host }) => host), interval: 100, maxAttempts: 0 } })
+    await world.waitForCluster(all)
+  },
+)
 
-t.test('a server that has run as a single server bootstraps the new cluster and imports its own catalog once', async t => {
-  const world = new MemoryServers()
-  let attempts = 0
-  let done = 0
-  const [one, two] = [world.make({ expect: 2 }).start(), world.make({ expect: 2 })]
-  two.start({
-    previous: previousCatalog({
-      read: () =>
-        attempts++ === 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(singleServerSnapshot),
-      imported: () => {
-        done++
-      },
-    }),
-  })
-  await world.settle(two.formation.join([one.host]))
-  await world.waitForCluster([one, two])
-  t.strictSame(
-    [one.starts, two.starts],
-    [['join'], ['bootstrap', 'bootstrap']],
-    'whatever its id, and anew after a failure',
-  )
-  const store = await one.formation.store
-  t.equal((await store.load()).entries.length, singleServerSnapshot.entries.length)
-  t.ok(done >= 1)
-  t.equal(warned(two, 'failed to join or maintain'), 1)
-})
+t.test(
+  'a server that has run as a single server bootstraps the new cluster and imports its own catalog once',
+  async t => {
+    const world = new MemoryServers()
+    let attempts = 0
+    let done = 0
+    const [one, two] = [world.make({ expect: 2 }).start(), world.make({ expect: 2 })]
+    two.start({
+      singleServerCatalog: previousCatalog({
+        read: () =>
+          attempts++ === 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(singleServerSnapshot),
+        onImported: () => {
+          done++
+        },
+      }),
+    })
+    await world.settle(two.formation.join([one.host]))
+    await world.waitForCluster([one, two])
+    t.strictSame(
+      [one.starts, two.starts],
+      [['join'], ['bootstrap', 'bootstrap']],
+      'whatever its id, and anew after a failure',
+    )
+    const store = await one.formation.store
+    t.equal((await store.load()).entries.length, singleServerSnapshot.entries.length)
+    t.ok(done >= 1)
+    t.equal(warned(two, 'failed to join or maintain'), 1)
+  },
+)
 
 t.test('the servers form exactly one cluster even if each fails once to write its state file servers.json', async t => {
   const world = new MemoryServers()

@@ -7,7 +7,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
   const one = await (await servers.make({ expect: 2 })).start()
   const two = await (await servers.make({ expect: 2 })).start()
   await Promise.all([one.formation.started, two.formation.started])
-  t.strictSame(one.formation.leader, { address: '', self: false })
+  t.strictSame(one.formation.leader, { address: '', isSelf: false })
   t.equal(one.formation.state.phase, 'waiting')
   // A join can time out on a busy machine, so retry it.
   t.equal(await until('they have met', () => two.formation.join([one.address])), 1)

@@ -105,7 +105,7 @@ export class MemoryServer {
       dataDir: '/data',
       files: this.files,
       expect: 3,
-      process: this.etcd,
+      etcdProcess: this.etcd,
       startJoin: [],
       retryJoin: { addresses: [], interval: 100, maxAttempts: 0 },
       openStore: () => {
@@ -129,7 +129,7 @@ export class MemoryServer {
       log: this.log,
       configuration: memoryConfiguration(),
       holdTimeout: 3000,
-      newToken: () => `${this.name}-${clock.monotonic()}-${++tokens}`,
+      newId: () => `${this.name}-${clock.monotonic()}-${++tokens}`,
       etcdResponds: address => Promise.resolve(this.world.etcdResponds(address)),
       ...this.options,
       ...options,
@@ -228,7 +228,7 @@ export class MemoryServers {
 
   /** Returns the Raft leader. */
   leader(servers: readonly MemoryServer[]): MemoryServer {
-    const leader = servers.find(({ formation }) => formation.leader.self)
+    const leader = servers.find(({ formation }) => formation.leader.isSelf)
     if (leader === undefined) throw new Error('nobody leads')
     return leader
   }

@@ -34,12 +34,15 @@ void t.test('no server lists a Raft peer after its removal', async t => {
   for (const server of [follower, leader]) t.strictSame(await listed(world, server), expected(leader, follower))
 })
 
-void t.test('a leadership transfer to a peer that another server has just removed fails with CLUSTER_UNKNOWN_PEER', async t => {
-  const [world, leader, follower, gone] = await calmCluster()
-  await gone.kill()
-  await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
-  await t.rejects(world.settle(follower.formation.operator.transferLeader(gone.id)), { code: 'CLUSTER_UNKNOWN_PEER' })
-})
+void t.test(
+  'a leadership transfer to a peer that another server has just removed fails with CLUSTER_UNKNOWN_PEER',
+  async t => {
+    const [world, leader, follower, gone] = await calmCluster()
+    await gone.kill()
+    await world.settle(leader.formation.operator.removePeer({ id: gone.id }))
+    await t.rejects(world.settle(follower.formation.operator.transferLeader(gone.id)), { code: 'CLUSTER_UNKNOWN_PEER' })
+  },
+)
 
 void t.test('after a leadership transfer, every server lists the new leader and can transfer again', async t => {
   const [world, leader, next, other] = await calmCluster()

@@ -115,41 +115,44 @@ t.test('the cluster survives when all servers change their addresses at once', a
   })
 })
 
-t.test('a server that has run as a single server bootstraps the new cluster and imports its own catalog once', async t => {
-  const servers = new TestServers(t)
-  let failures = 1
-  let done = 0
-  const one = await (await servers.make({ expect: 2 })).start()
-  const two = await servers.make({
-    expect: 2,
-    previous: previousCatalog({
-      read: () =>
-        failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(singleServerSnapshot),
-      imported: () => {
-        done++
-      },
-    }),
-  })
-  await two.start()
-  await two.formation.join([one.address])
-  await servers.waitForCluster([one, two])
-  t.equal(servers.leader([one, two]), two, 'the one with the catalog founded')
-  t.equal(await one.get('key249'), 'value 249')
-  t.equal((await (await one.formation.store).load()).entries.length, singleServerSnapshot.entries.length)
-  t.ok(done >= 1)
-  t.equal(
-    two.log.messages('warn').filter(message => message.startsWith('failed to join or maintain')).length,
-    1,
-    'after a failure it began anew',
-  )
-})
+t.test(
+  'a server that has run as a single server bootstraps the new cluster and imports its own catalog once',
+  async t => {
+    const servers = new TestServers(t)
+    let failures = 1
+    let done = 0
+    const one = await (await servers.make({ expect: 2 })).start()
+    const two = await servers.make({
+      expect: 2,
+      singleServerCatalog: previousCatalog({
+        read: () =>
+          failures-- > 0 ? Promise.reject(new Error('the disk is slow')) : Promise.resolve(singleServerSnapshot),
+        onImported: () => {
+          done++
+        },
+      }),
+    })
+    await two.start()
+    await two.formation.join([one.address])
+    await servers.waitForCluster([one, two])
+    t.equal(servers.leader([one, two]), two, 'the one with the catalog founded')
+    t.equal(await one.get('key249'), 'value 249')
+    t.equal((await (await one.formation.store).load()).entries.length, singleServerSnapshot.entries.length)
+    t.ok(done >= 1)
+    t.equal(
+      two.log.messages('warn').filter(message => message.startsWith('failed to join or maintain')).length,
+      1,
+      'after a failure it began anew',
+    )
+  },
+)
 
 t.test('a server that stopped in the middle of a bootstrap repeats it after a restart', async t => {
   const servers = new TestServers(t)
   const one = await servers.make({ expect: 2 })
   const two = await (await servers.make({ expect: 2 })).start()
   await one.start({
-    previous: previousCatalog({ read: () => Promise.reject(new Error('the disk is slow')) }),
+    singleServerCatalog: previousCatalog({ read: () => Promise.reject(new Error('the disk is slow')) }),
     startJoin: [two.address],
   })
   await until('the import failed', () =>
@@ -161,6 +164,6 @@ t.test('a server that stopped in the middle of a bootstrap repeats it after a re
     { decided: (one.persisted.founding as { decided?: boolean }).decided, cluster: one.persisted.cluster },
     { decided: true, cluster: undefined },
   )
-  await one.start({ previous: previousCatalog() })
+  await one.start({ singleServerCatalog: previousCatalog() })
   await servers.waitForCluster([one, two])
 })

@@ -14,12 +14,12 @@ export const singleServerSnapshot: Snapshot = {
   })),
 }
 
-type Previous = NonNullable<FormationOptions['previous']>
+type Previous = NonNullable<FormationOptions['singleServerCatalog']>
 
 /** Returns the formation option for a server that has {@link singleServerSnapshot}. */
 export const previousCatalog = (overrides: Partial<Previous> = {}): Previous => ({
   summary: { records: count, revision: count },
   read: () => Promise.resolve(singleServerSnapshot),
-  imported: () => undefined,
+  onImported: () => undefined,
   ...overrides,
 })

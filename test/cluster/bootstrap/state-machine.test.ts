@@ -14,22 +14,22 @@ import { EmptyObject } from '../../support/empty.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
 const error = new Error('it failed')
-const disk: DiskState = { hasData: true, listed: undefined, cluster: 'c1', decided: false, addressChanged: false }
+const disk: DiskState = { hasData: true, listed: undefined, cluster: 'c1', wonElection: false, addressChanged: false }
 const listed = [{ id: 'a', address: '10.0.0.1:8300' }]
 const position = { id: 'a', term: 2, index: 7 }
 
 const states = {
   'starting': { phase: 'starting' },
   'recovering': { phase: 'recovering', position: undefined },
-  'moving': { phase: 'moving', cluster: 'c1' },
+  'announcing-address': { phase: 'announcing-address', cluster: 'c1' },
   'resuming': { phase: 'resuming', cluster: 'c1' },
   'searching': { phase: 'searching' },
   'bootstrapping': { phase: 'bootstrapping' },
-  'joining': { phase: 'joining', token: 't1' },
+  'joining': { phase: 'joining', attemptId: 't1' },
   'awaiting-promotion': { phase: 'awaiting-promotion' },
-  'clearing': { phase: 'clearing', atStart: false, recovered: false },
+  'discarding-data': { phase: 'discarding-data', atStart: false, recovered: false },
   'serving': { phase: 'serving', cluster: 'c1', since: 1000 },
-  'departing': { phase: 'departing', cluster: 'c1', since: 1000 },
+  'leaving-raft': { phase: 'leaving-raft', cluster: 'c1', since: 1000 },
   'leaving': { phase: 'leaving', step: 'awaiting-job' },
   'left': { phase: 'left' },
   'halted': { phase: 'halted' },
@@ -40,31 +40,31 @@ const states = {
 /** The possible outcomes of each job, apart from failure. */
 const outcomes = {
   'read-disk': [{ type: 'disk-read', disk }],
-  'recover': [{ type: 'recovered', cluster: 'c1', at: 5000 }, { type: 'superseded' }],
+  'recover': [{ type: 'recovered', cluster: 'c1', at: 5000 }, { type: 'recovered-elsewhere' }],
   'announce-address': [{ type: 'address-announced' }],
   'resume': [
     { type: 'resumed', at: 5000 },
-    { type: 'unusable', reason: 'why' },
+    { type: 'membership-lost', reason: 'why' },
   ],
   'search': [
     { type: 'nothing-discovered' },
     { type: 'may-bootstrap' },
-    { type: 'cluster-discovered', through: 'b', token: 't2' },
+    { type: 'cluster-discovered', through: 'b', attemptId: 't2' },
   ],
   'bootstrap': [{ type: 'bootstrapped', cluster: 'c2', at: 5000 }],
   'join': [{ type: 'joined', cluster: 'c2', at: 5000 }, { type: 'not-joined' }],
   'await-promotion': [
     { type: 'joined', cluster: 'c2', at: 5000 },
     { type: 'not-joined' },
-    { type: 'unusable', reason: 'why' },
+    { type: 'membership-lost', reason: 'why' },
   ],
   'maintain': [
     { type: 'maintained', at: 5000 },
-    { type: 'unusable', reason: 'why' },
+    { type: 'membership-lost', reason: 'why' },
   ],
   'pause': [{ type: 'paused' }],
-  'clear': [{ type: 'cleared' }],
-  'depart': [{ type: 'departed' }],
+  'discard-data': [{ type: 'data-discarded' }],
+  'leave-raft': [{ type: 'left-raft' }],
   'release-membership': [{ type: 'membership-released' }],
   'announce-leave': [{ type: 'leave-announced' }],
   'stop-etcd': [{ type: 'etcd-stopped' }],
@@ -85,52 +85,64 @@ const describeTransition = (state: FormationPhaseState, event: FormationEvent): 
   return `${after.state.phase}: ${names(after).join(', ')}`
 }
 
-const becomeMember = 'record-membership, reset-search, finish-import, open-store'
-const rejoin = 'clearing: log, record, reset-search, run clear'
+const becomeMember = 'persist-membership, reload-bootstrap-vote, archive-imported-store, open-store'
+const rejoin = 'discarding-data: log, update-record, reload-bootstrap-vote, run discard-data'
 const again = 'searching: log-failure, run pause'
 const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] = [
   [
     states.starting,
     { type: 'disk-read', disk: { ...disk, hasData: false, cluster: undefined } },
-    'searching: settle, run search',
+    'searching: complete-call, run search',
   ],
-  [states.starting, { type: 'disk-read', disk: { ...disk, hasData: false } }, 'searching: record, settle, run search'],
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, hasData: false } },
+    'searching: update-record, complete-call, run search',
+  ],
   [
     states.starting,
     { type: 'disk-read', disk: { ...disk, hasData: false, listed } },
-    'searching: log, delete-recovery-file, record, settle, run search',
+    'searching: log, delete-recovery-file, update-record, complete-call, run search',
   ],
   [states.starting, { type: 'disk-read', disk: { ...disk, listed, addressChanged: true } }, 'recovering: run recover'],
   [
     states.starting,
-    { type: 'disk-read', disk: { ...disk, decided: true, cluster: undefined } },
-    'searching: settle, run search',
+    { type: 'disk-read', disk: { ...disk, wonElection: true, cluster: undefined } },
+    'searching: complete-call, run search',
   ],
-  [states.starting, { type: 'disk-read', disk: { ...disk, addressChanged: true } }, 'moving: run announce-address'],
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, addressChanged: true } },
+    'announcing-address: run announce-address',
+  ],
   [states.starting, { type: 'disk-read', disk }, 'resuming: update-peer-addresses, run resume'],
-  [states.starting, { type: 'failed', job: 'read-disk', error }, 'halted: settle'],
+  [states.starting, { type: 'failed', job: 'read-disk', error }, 'halted: complete-call'],
   [states.recovering, { type: 'position-known', position }, 'recovering: '],
   [
     states.recovering,
     { type: 'recovered', cluster: 'c1', at: 1 },
-    `serving: delete-recovery-file, ${becomeMember}, settle, reset-failure-log, run maintain`,
+    `serving: delete-recovery-file, ${becomeMember}, complete-call, reset-failure-log, run maintain`,
   ],
-  [states.recovering, { type: 'superseded' }, rejoin],
-  [states.recovering, { type: 'failed', job: 'recover', error }, 'halted: settle'],
-  [states.moving, { type: 'address-announced' }, 'resuming: update-peer-addresses, run resume'],
-  [states.moving, { type: 'failed', job: 'announce-address', error }, 'halted: settle'],
-  [states.resuming, { type: 'resumed', at: 1 }, `serving: ${becomeMember}, settle, reset-failure-log, run maintain`],
+  [states.recovering, { type: 'recovered-elsewhere' }, rejoin],
+  [states.recovering, { type: 'failed', job: 'recover', error }, 'halted: complete-call'],
+  [states['announcing-address'], { type: 'address-announced' }, 'resuming: update-peer-addresses, run resume'],
+  [states['announcing-address'], { type: 'failed', job: 'announce-address', error }, 'halted: complete-call'],
+  [
+    states.resuming,
+    { type: 'resumed', at: 1 },
+    `serving: ${becomeMember}, complete-call, reset-failure-log, run maintain`,
+  ],
   [
     { phase: 'resuming', cluster: undefined },
     { type: 'resumed', at: 1 },
-    'awaiting-promotion: settle, run await-promotion',
+    'awaiting-promotion: complete-call, run await-promotion',
   ],
-  [states.resuming, { type: 'unusable', reason: 'why' }, rejoin],
-  [states.resuming, { type: 'failed', job: 'resume', error }, 'halted: settle'],
+  [states.resuming, { type: 'membership-lost', reason: 'why' }, rejoin],
+  [states.resuming, { type: 'failed', job: 'resume', error }, 'halted: complete-call'],
   [states.searching, { type: 'nothing-discovered' }, 'searching: run pause'],
   [states.searching, { type: 'paused' }, 'searching: run search'],
   [states.searching, { type: 'may-bootstrap' }, 'bootstrapping: run bootstrap'],
-  [states.searching, { type: 'cluster-discovered', through: 'b', token: 't' }, 'joining: run join'],
+  [states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't' }, 'joining: run join'],
   [states.searching, { type: 'failed', job: 'search', error }, again],
   [
     states.bootstrapping,
@@ -151,145 +163,181 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
     `serving: ${becomeMember}, reset-failure-log, run maintain`,
   ],
   [states['awaiting-promotion'], { type: 'not-joined' }, 'awaiting-promotion: run await-promotion'],
-  [states['awaiting-promotion'], { type: 'unusable', reason: 'why' }, rejoin],
+  [states['awaiting-promotion'], { type: 'membership-lost', reason: 'why' }, rejoin],
   [states['awaiting-promotion'], { type: 'failed', job: 'await-promotion', error }, again],
-  [states.clearing, { type: 'cleared' }, 'searching: run search'],
-  [{ phase: 'clearing', atStart: true, recovered: false }, { type: 'cleared' }, 'searching: settle, run search'],
+  [states['discarding-data'], { type: 'data-discarded' }, 'searching: run search'],
   [
-    { phase: 'clearing', atStart: true, recovered: true },
-    { type: 'cleared' },
-    'searching: delete-recovery-file, settle, run search',
+    { phase: 'discarding-data', atStart: true, recovered: false },
+    { type: 'data-discarded' },
+    'searching: complete-call, run search',
   ],
-  [states.clearing, { type: 'failed', job: 'clear', error }, again],
-  [{ phase: 'clearing', atStart: true, recovered: false }, { type: 'failed', job: 'clear', error }, 'halted: settle'],
+  [
+    { phase: 'discarding-data', atStart: true, recovered: true },
+    { type: 'data-discarded' },
+    'searching: delete-recovery-file, complete-call, run search',
+  ],
+  [states['discarding-data'], { type: 'failed', job: 'discard-data', error }, again],
+  [
+    { phase: 'discarding-data', atStart: true, recovered: false },
+    { type: 'failed', job: 'discard-data', error },
+    'halted: complete-call',
+  ],
   [states.serving, { type: 'maintained', at: 5000 }, 'serving: reset-failure-log, run pause'],
   [states.serving, { type: 'paused' }, 'serving: run maintain'],
-  [states.serving, { type: 'unusable', reason: 'why' }, rejoin],
+  [states.serving, { type: 'membership-lost', reason: 'why' }, rejoin],
   [states.serving, { type: 'failed', job: 'maintain', error }, 'serving: log-failure, run pause'],
-  [states.serving, { type: 'leave' }, 'departing: run depart'],
-  [states.departing, { type: 'maintained', at: 5000 }, 'departing: reset-failure-log, run pause'],
-  [states.departing, { type: 'paused' }, 'departing: run maintain'],
-  [states.departing, { type: 'unusable', reason: 'why' }, 'departing: run pause'],
-  [states.departing, { type: 'failed', job: 'maintain', error }, 'departing: log-failure, run pause'],
-  [states.departing, { type: 'leave' }, 'departing: '],
-  [states.departing, { type: 'departed' }, 'leaving: abort'],
-  [states.departing, { type: 'failed', job: 'depart', error }, 'serving: settle'],
+  [states.serving, { type: 'leave' }, 'leaving-raft: run leave-raft'],
+  [states['leaving-raft'], { type: 'maintained', at: 5000 }, 'leaving-raft: reset-failure-log, run pause'],
+  [states['leaving-raft'], { type: 'paused' }, 'leaving-raft: run maintain'],
+  [states['leaving-raft'], { type: 'membership-lost', reason: 'why' }, 'leaving-raft: run pause'],
+  [states['leaving-raft'], { type: 'failed', job: 'maintain', error }, 'leaving-raft: log-failure, run pause'],
+  [states['leaving-raft'], { type: 'leave' }, 'leaving-raft: '],
+  [states['leaving-raft'], { type: 'left-raft' }, 'leaving: abort-job-and-rpcs'],
+  [states['leaving-raft'], { type: 'failed', job: 'leave-raft', error }, 'serving: complete-call'],
   [states.leaving, { type: 'leave' }, 'leaving: '],
   [{ phase: 'leaving', step: 'releasing-membership' }, { type: 'membership-released' }, 'leaving: run announce-leave'],
-  [{ phase: 'leaving', step: 'announcing-leave' }, { type: 'leave-announced' }, 'leaving: run clear'],
-  [{ phase: 'leaving', step: 'clearing' }, { type: 'cleared' }, 'left: record, log, settle'],
-  [{ phase: 'leaving', step: 'clearing' }, { type: 'failed', job: 'clear', error }, 'left: settle'],
-  [states.left, { type: 'leave' }, 'left: settle'],
-  [states.halted, { type: 'leave' }, 'leaving: abort, run release-membership'],
-  [states.closing, { type: 'leave' }, 'closing: settle'],
-  [{ phase: 'closing', previous: states.searching, awaits: 'etcd' }, { type: 'etcd-stopped' }, 'closed: settle'],
+  [{ phase: 'leaving', step: 'announcing-leave' }, { type: 'leave-announced' }, 'leaving: run discard-data'],
+  [
+    { phase: 'leaving', step: 'discarding-data' },
+    { type: 'data-discarded' },
+    'left: update-record, log, complete-call',
+  ],
+  [
+    { phase: 'leaving', step: 'discarding-data' },
+    { type: 'failed', job: 'discard-data', error },
+    'left: complete-call',
+  ],
+  [states.left, { type: 'leave' }, 'left: complete-call'],
+  [states.halted, { type: 'leave' }, 'leaving: abort-job-and-rpcs, run release-membership'],
+  [states.closing, { type: 'leave' }, 'closing: complete-call'],
+  [{ phase: 'closing', previous: states.searching, awaits: 'etcd' }, { type: 'etcd-stopped' }, 'closed: complete-call'],
   [
     { phase: 'closing', previous: states.searching, awaits: 'etcd' },
     { type: 'failed', job: 'stop-etcd', error },
-    'closed: settle',
+    'closed: complete-call',
   ],
-  [states.closed, { type: 'leave' }, 'closed: settle'],
-  [states.closed, { type: 'close' }, 'closed: settle'],
+  [states.closed, { type: 'leave' }, 'closed: complete-call'],
+  [states.closed, { type: 'close' }, 'closed: complete-call'],
 ]
 
-t.test('in each phase, the cluster formation state machine maps each event to the expected phase and actions', async t => {
-  for (const [state, event, expected] of rows)
-    t.equal(describeTransition(state, event), expected, `${state.phase}, ${event.type}`)
-  const named = new Set(rows.map(([{ phase }]) => phase))
-  t.strictSame(
-    Object.keys(states).filter(phase => !named.has(phase as FormationPhase)),
-    [],
-    'every phase has its rows',
-  )
-})
-
-t.test('actions of the cluster formation state machine carry the right arguments, such as delays and errors', async t => {
-  const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
-  t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
-  t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', through: 'b', token: 't2' })), [
-    { do: 'join', through: 'b', token: 't2' },
-  ])
-  t.strictSame(next(states.searching, { type: 'cluster-discovered', through: 'b', token: 't2' }).state, {
-    phase: 'joining',
-    token: 't2',
-  })
-  t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
-  t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [
-    { do: 'recover', listed },
-  ])
-  for (const [ms, at] of [
-    [500, 15_999],
-    [2000, 16_000],
-  ] as const)
+t.test(
+  'in each phase, the cluster formation state machine maps each event to the expected phase and actions',
+  async t => {
+    for (const [state, event, expected] of rows)
+      t.equal(describeTransition(state, event), expected, `${state.phase}, ${event.type}`)
+    const named = new Set(rows.map(([{ phase }]) => phase))
     t.strictSame(
-      jobs(next(states.serving, { type: 'maintained', at })),
-      [{ do: 'pause', ms }],
-      'a young cluster is tended often',
+      Object.keys(states).filter(phase => !named.has(phase as FormationPhase)),
+      [],
+      'every phase has its rows',
     )
-  const lost = steps(next(states.resuming, { type: 'unusable', reason: 'its data is damaged' }))
-  t.match(lost, [
-    { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
-    // The server must not bootstrap another cluster before it has rejoined this one.
-    { do: 'record', change: { removed: true, cluster: undefined, joining: undefined, bootstrap: EmptyObject } },
-    { do: 'reset-search' },
-  ])
-  t.strictSame(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {
-    do: 'settle',
-    to: 'start',
-    error,
-  })
-  t.strictSame(steps(next(states.departing, { type: 'failed', job: 'depart', error })), [
-    { do: 'settle', to: 'leave', error },
-  ])
-  t.match(steps(next(states.closed, { type: 'leave' })), [{ to: 'leave', error: { code: 'CLUSTER_CLOSED' } }])
-  for (const [state, phase] of [
-    [states.searching, 'waiting'],
-    [states.bootstrapping, 'forming'],
-    [states.joining, 'entering'],
-  ] as const)
-    t.match(steps(next(state, { type: 'failed', job: 'search', error })), [{ do: 'log-failure', phase }])
-})
+  },
+)
 
-t.test('a server that leaves before it is a voter aborts its current startup task, then gives up its Raft membership', async t => {
-  const jobsByPhase: Readonly<Partial<Record<FormationPhase, readonly JobName[]>>> = {
-    'starting': ['read-disk'],
-    'recovering': ['recover'],
-    'moving': ['announce-address'],
-    'resuming': ['resume'],
-    'searching': ['search', 'pause'],
-    'bootstrapping': ['bootstrap'],
-    'joining': ['join'],
-    'awaiting-promotion': ['await-promotion'],
-    'clearing': ['clear'],
-  }
-  for (const [phase, inFlight] of Object.entries(jobsByPhase)) {
-    const after = next(states[phase as keyof typeof states], { type: 'leave' })
-    t.strictSame(after, { state: { phase: 'leaving', step: 'awaiting-job' }, actions: [{ do: 'abort' }] }, phase)
-    t.equal(reportedPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
-    for (const outcome of inFlight.flatMap(outcomesOf)) {
-      const ended = next(after.state, outcome)
-      t.strictSame(ended.state, { phase: 'leaving', step: 'releasing-membership' }, `${phase}, ${outcome.type}`)
+t.test(
+  'actions of the cluster formation state machine carry the right arguments, such as delays and errors',
+  async t => {
+    const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
+    t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
+    t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't2' })), [
+      { do: 'join', through: 'b', attemptId: 't2' },
+    ])
+    t.strictSame(next(states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't2' }).state, {
+      phase: 'joining',
+      attemptId: 't2',
+    })
+    t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
+    t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [
+      { do: 'recover', listed },
+    ])
+    for (const [ms, at] of [
+      [500, 15_999],
+      [2000, 16_000],
+    ] as const)
       t.strictSame(
-        jobs(ended),
-        [{ do: 'release-membership', when: outcome.type === 'joined' ? 'always' : 'if-joining' }],
-        'a vote that came in this moment is given back as well',
+        jobs(next(states.serving, { type: 'maintained', at })),
+        [{ do: 'pause', ms }],
+        'a young cluster is tended often',
       )
-      t.ok(
-        steps(ended).every(step => step.do === 'settle' && step.to === 'start'),
-        'nothing else is done',
-      )
+    const lost = steps(next(states.resuming, { type: 'membership-lost', reason: 'its data is damaged' }))
+    t.match(lost, [
+      { do: 'log', level: 'warn', fields: { reason: 'its data is damaged' } },
+      // The server must not bootstrap another cluster before it has rejoined this one.
+      {
+        do: 'update-record',
+        change: { removed: true, cluster: undefined, joining: undefined, bootstrap: EmptyObject },
+      },
+      { do: 'reload-bootstrap-vote' },
+    ])
+    t.strictSame(last(steps(next(states.starting, { type: 'failed', job: 'read-disk', error }))), {
+      do: 'complete-call',
+      call: 'start',
+      error,
+    })
+    t.strictSame(steps(next(states['leaving-raft'], { type: 'failed', job: 'leave-raft', error })), [
+      { do: 'complete-call', call: 'leave', error },
+    ])
+    t.match(steps(next(states.closed, { type: 'leave' })), [{ call: 'leave', error: { code: 'CLUSTER_CLOSED' } }])
+    for (const [state, phase] of [
+      [states.searching, 'waiting'],
+      [states.bootstrapping, 'forming'],
+      [states.joining, 'entering'],
+    ] as const)
+      t.match(steps(next(state, { type: 'failed', job: 'search', error })), [{ do: 'log-failure', phase }])
+  },
+)
+
+t.test(
+  'a server that leaves before it is a voter aborts its current startup task, then gives up its Raft membership',
+  async t => {
+    const jobsByPhase: Readonly<Partial<Record<FormationPhase, readonly JobName[]>>> = {
+      'starting': ['read-disk'],
+      'recovering': ['recover'],
+      'announcing-address': ['announce-address'],
+      'resuming': ['resume'],
+      'searching': ['search', 'pause'],
+      'bootstrapping': ['bootstrap'],
+      'joining': ['join'],
+      'awaiting-promotion': ['await-promotion'],
+      'discarding-data': ['discard-data'],
     }
-  }
-  const departed = next(states.departing, { type: 'departed' })
-  for (const outcome of (['maintain', 'pause'] as const).flatMap(outcomesOf))
-    t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
-})
+    for (const [phase, inFlight] of Object.entries(jobsByPhase)) {
+      const after = next(states[phase as keyof typeof states], { type: 'leave' })
+      t.strictSame(
+        after,
+        { state: { phase: 'leaving', step: 'awaiting-job' }, actions: [{ do: 'abort-job-and-rpcs' }] },
+        phase,
+      )
+      t.equal(reportedPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
+      for (const outcome of inFlight.flatMap(outcomesOf)) {
+        const ended = next(after.state, outcome)
+        t.strictSame(ended.state, { phase: 'leaving', step: 'releasing-membership' }, `${phase}, ${outcome.type}`)
+        t.strictSame(
+          jobs(ended),
+          [{ do: 'release-membership', when: outcome.type === 'joined' ? 'always' : 'if-joining' }],
+          'a vote that came in this moment is given back as well',
+        )
+        t.ok(
+          steps(ended).every(step => step.do === 'complete-call' && step.call === 'start'),
+          'nothing else is done',
+        )
+      }
+    }
+    const departed = next(states['leaving-raft'], { type: 'left-raft' })
+    for (const outcome of (['maintain', 'pause'] as const).flatMap(outcomesOf))
+      t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
+  },
+)
 
 t.test('closing a server in any phase of cluster formation stops etcd once the running task has finished', async t => {
   for (const state of Object.values<FormationPhaseState>(states)) {
     if (state.phase === 'closing' || state.phase === 'closed') continue
     const after = next(state, { type: 'close' })
-    t.strictSame(names(after).slice(0, 4), ['abort', 'reject-store', 'request-etcd-stop', 'settle'], state.phase)
+    t.strictSame(
+      names(after).slice(0, 4),
+      ['abort-job-and-rpcs', 'reject-store-waiters', 'request-etcd-stop', 'complete-call'],
+      state.phase,
+    )
     t.equal(reportedPhase(after.state), reportedPhase(state), 'until its end it is what it was')
     t.equal(clusterOf(after.state), clusterOf(state))
     const idle = state.phase === 'left' || state.phase === 'halted'
@@ -297,8 +345,8 @@ t.test('closing a server in any phase of cluster formation stops etcd once the r
     t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
   }
   t.match(next({ phase: 'leaving', step: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' }, 'given up')
-  t.strictSame(names(next(states.closing, { type: 'departed' })), [], 'nobody waits for leaving')
-  t.strictSame(names(next(states.closing, { type: 'failed', job: 'depart', error })), [])
+  t.strictSame(names(next(states.closing, { type: 'left-raft' })), [], 'nobody waits for leaving')
+  t.strictSame(names(next(states.closing, { type: 'failed', job: 'leave-raft', error })), [])
 })
 
 /** The state, running jobs and history of a server in a simulated run of the state machine. */
@@ -320,7 +368,8 @@ function simulate(choices: readonly number[]): Simulation {
     simulation.state = transition.state
     simulation.phases.push(transition.state.phase)
     simulation.inFlight.push(...jobs(transition))
-    for (const action of transition.actions) if (action.do === 'settle') simulation.settledCalls.push(action.to)
+    for (const action of transition.actions)
+      if (action.do === 'complete-call') simulation.settledCalls.push(action.call)
   }
   const disks: readonly DiskState[] = [
     disk,
@@ -328,7 +377,7 @@ function simulate(choices: readonly number[]): Simulation {
     { ...disk, hasData: false, cluster: undefined },
     { ...disk, listed },
     { ...disk, cluster: undefined },
-    { ...disk, cluster: undefined, decided: true },
+    { ...disk, cluster: undefined, wonElection: true },
     { ...disk, addressChanged: true },
   ]
   for (const choice of choices) {
@@ -347,20 +396,23 @@ function simulate(choices: readonly number[]): Simulation {
 
 const idlePhases: readonly FormationPhase[] = ['left', 'halted', 'closed']
 
-t.test('for any sequence of events, the cluster formation state machine has a task running until a final phase', async () => {
-  fc.assert(
-    fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {
-      const { state, inFlight, phases, settledCalls } = simulate(choices)
-      const main = inFlight.filter(job => job.do !== 'depart')
-      const departing = inFlight.length - main.length
-      if (departing > (phases.includes('departing') ? 1 : 0)) return false
-      if (idlePhases.includes(state.phase)) return settledCalls.length > 0
-      // A leave job may still be running when the server stops. Nothing waits for it then.
-      return state.phase === 'closing' ? main.length >= 1 : main.length === 1
-    }),
-    { numRuns: propertyRuns(5000) },
-  )
-})
+t.test(
+  'for any sequence of events, the cluster formation state machine has a task running until a final phase',
+  async () => {
+    fc.assert(
+      fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {
+        const { state, inFlight, phases, settledCalls } = simulate(choices)
+        const main = inFlight.filter(job => job.do !== 'leave-raft')
+        const departing = inFlight.length - main.length
+        if (departing > (phases.includes('leaving-raft') ? 1 : 0)) return false
+        if (idlePhases.includes(state.phase)) return settledCalls.length > 0
+        // A leave job may still be running when the server stops. Nothing waits for it then.
+        return state.phase === 'closing' ? main.length >= 1 : main.length === 1
+      }),
+      { numRuns: propertyRuns(5000) },
+    )
+  },
+)
 
 t.test('once a server has left or closed, late task results do not change its cluster formation state', async () => {
   const late = fc.constantFrom<FormationEvent>(...(Object.keys(outcomes) as JobName[]).flatMap(outcomesOf))
@@ -378,18 +430,21 @@ t.test('once a server has left or closed, late task results do not change its cl
   )
 })
 
-t.test('every phase of cluster formation is reachable, and a server is reported as a member only while it is a voter', async t => {
-  const reached = new Set<FormationPhase>()
-  fc.assert(
-    fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {
-      const { phases, state } = simulate(choices)
-      for (const phase of phases) reached.add(phase)
-      return (reportedPhase(state) === 'member') === (clusterOf(state) !== undefined)
-    }),
-    { numRuns: 5000, seed: 1 },
-  )
-  t.strictSame(
-    Object.keys(states).filter(phase => phase !== 'starting' && !reached.has(phase as FormationPhase)),
-    [],
-  )
-})
+t.test(
+  'every phase of cluster formation is reachable, and a server is reported as a member only while it is a voter',
+  async t => {
+    const reached = new Set<FormationPhase>()
+    fc.assert(
+      fc.property(fc.array(fc.nat(1 << 16), { minLength: 10, maxLength: 40 }), choices => {
+        const { phases, state } = simulate(choices)
+        for (const phase of phases) reached.add(phase)
+        return (reportedPhase(state) === 'member') === (clusterOf(state) !== undefined)
+      }),
+      { numRuns: 5000, seed: 1 },
+    )
+    t.strictSame(
+      Object.keys(states).filter(phase => phase !== 'starting' && !reached.has(phase as FormationPhase)),
+      [],
+    )
+  },
+)

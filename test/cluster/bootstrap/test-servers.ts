@@ -97,7 +97,7 @@ export class TestServer {
       self: this.info,
       dataDir: this.directory,
       expect: 0,
-      process: this.process,
+      etcdProcess: this.process,
       startJoin: [],
       retryJoin: { addresses: [], interval: 100, maxAttempts: 0 },
       openStore: connection => openEtcdStore({ connection, prefix: 'muster/', holdTimeout: milliseconds(3000) }),
@@ -221,7 +221,7 @@ export class TestServers {
   }
 
   leader(servers: readonly TestServer[]): TestServer {
-    const leader = servers.find(({ formation }) => formation.leader.self)
+    const leader = servers.find(({ formation }) => formation.leader.isSelf)
     if (leader === undefined) throw new Error('nobody leads')
     return leader
   }

@@ -97,95 +97,101 @@ void t.test('an agent without peers reports the initial network coordinate', asy
   t.strictSame(alone?.sent, [{ node: 'a', coordinate: startCoordinate }])
 })
 
-void t.test('a server writes network coordinate updates in batches, and drops updates above the batch limit', async t => {
-  const clock = new FakeClock()
-  const catalog = await Catalog.open({ store: openMemoryStore(), clock: systemClock })
-  const log = new RecordingLog()
-  const handlers = new Map<string, RpcHandler>()
-  const batch = createCoordinateBatch({
-    catalog,
-    clock,
-    log,
-    server: {
-      handle: (name: string, _terms: RpcRequirements, handler: RpcHandler) => {
-        handlers.set(name, handler)
-      },
-    } as unknown as RpcServer,
-  })
-  t.teardown(() => {
-    batch.close()
-    catalog.close()
-  })
-  let who: Caller = unrestrictedCaller
-  const report = (body: unknown): Promise<unknown> | undefined =>
-    handlers.get(coordinateUpdateMethod)?.(body, {
-      address: '127.0.0.1',
-      aborted: new LightSignal(),
-      authorize: () => who,
-      isServer: () => false,
-      isClient: false,
+void t.test(
+  'a server writes network coordinate updates in batches, and drops updates above the batch limit',
+  async t => {
+    const clock = new FakeClock()
+    const catalog = await Catalog.open({ store: openMemoryStore(), clock: systemClock })
+    const log = new RecordingLog()
+    const handlers = new Map<string, RpcHandler>()
+    const batch = createCoordinateBatch({
+      catalog,
+      clock,
+      log,
+      server: {
+        handle: (name: string, _terms: RpcRequirements, handler: RpcHandler) => {
+          handlers.set(name, handler)
+        },
+      } as unknown as RpcServer,
     })
-  for (const node of ['a', 'b']) await catalog.execute(register({ node, address: '192.0.2.1' }))
-  const at = (x: number) => ({ ...startCoordinate, vec: startCoordinate.vec.map((one, i) => (i === 0 ? x : one)) })
-  for (const x of [1, 2, 3]) await report({ node: 'a', coordinate: at(x) })
-  const holderOf = (rules: string): Caller => ({
-    secret: 'x',
-    token: { accessor: 'y' },
-    authorizer: new Authorizer([{ policy: 'p', rules: readRules(rules, 'current') }], 'deny'),
-    unrestricted: false,
-  })
-  who = holderOf('node "B" { policy = "write" }')
-  await t.rejects(Promise.resolve(report({ node: 'B', coordinate: at(1) })), { code: 'ACL_DENIED' }, 'it is b')
-  who = holderOf('node "b" { policy = "write" }')
-  await report({ node: 'B', coordinate: at(1) })
-  who = unrestrictedCaller
-  await clock.advance(4900)
-  t.strictSame(catalog.coordinates.all(), [], 'not at once')
-  const before = catalog.revision
-  await clock.advance(200)
-  await until('it is written', () => catalog.coordinates.all().length === 2)
-  t.equal(catalog.revision, before + 1, 'in one write')
-  t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'the newest')
+    t.teardown(() => {
+      batch.close()
+      catalog.close()
+    })
+    let who: Caller = unrestrictedCaller
+    const report = (body: unknown): Promise<unknown> | undefined =>
+      handlers.get(coordinateUpdateMethod)?.(body, {
+        address: '127.0.0.1',
+        aborted: new LightSignal(),
+        authorize: () => who,
+        isServer: () => false,
+        isClient: false,
+      })
+    for (const node of ['a', 'b']) await catalog.execute(register({ node, address: '192.0.2.1' }))
+    const at = (x: number) => ({ ...startCoordinate, vec: startCoordinate.vec.map((one, i) => (i === 0 ? x : one)) })
+    for (const x of [1, 2, 3]) await report({ node: 'a', coordinate: at(x) })
+    const holderOf = (rules: string): Caller => ({
+      secret: 'x',
+      token: { accessor: 'y' },
+      authorizer: new Authorizer([{ policy: 'p', rules: readRules(rules, 'current') }], 'deny'),
+      unrestricted: false,
+    })
+    who = holderOf('node "B" { policy = "write" }')
+    await t.rejects(Promise.resolve(report({ node: 'B', coordinate: at(1) })), { code: 'ACL_DENIED' }, 'it is b')
+    who = holderOf('node "b" { policy = "write" }')
+    await report({ node: 'B', coordinate: at(1) })
+    who = unrestrictedCaller
+    await clock.advance(4900)
+    t.strictSame(catalog.coordinates.all(), [], 'not at once')
+    const before = catalog.revision
+    await clock.advance(200)
+    await until('it is written', () => catalog.coordinates.all().length === 2)
+    t.equal(catalog.revision, before + 1, 'in one write')
+    t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'the newest')
 
-  for (let i = 0; i < 1000; i++) batch.add({ node: `n${i}`, coordinate: at(1) })
-  batch.add({ node: 'n3', coordinate: at(2) })
-  await clock.advance(5100)
-  t.match(
-    log.lines.find(({ level }) => level === 'warn'),
-    { message: 'too many coordinate updates; dropped some', fields: { dropped: 360 } },
-  )
-  for (const body of [
-    undefined,
-    {},
-    { node: '', coordinate: at(1) },
-    { node: 'x'.repeat(300), coordinate: at(1) },
-    { node: 'a', coordinate: { ...at(1), vec: [1] } },
-    { node: 'a', coordinate: { ...at(1), height: null } },
-  ]) {
-    await t.rejects(Promise.resolve(report(body)), { code: 'COORDINATE_INVALID' })
-  }
-})
+    for (let i = 0; i < 1000; i++) batch.add({ node: `n${i}`, coordinate: at(1) })
+    batch.add({ node: 'n3', coordinate: at(2) })
+    await clock.advance(5100)
+    t.match(
+      log.lines.find(({ level }) => level === 'warn'),
+      { message: 'too many coordinate updates; dropped some', fields: { dropped: 360 } },
+    )
+    for (const body of [
+      undefined,
+      {},
+      { node: '', coordinate: at(1) },
+      { node: 'x'.repeat(300), coordinate: at(1) },
+      { node: 'a', coordinate: { ...at(1), vec: [1] } },
+      { node: 'a', coordinate: { ...at(1), height: null } },
+    ]) {
+      await t.rejects(Promise.resolve(report(body)), { code: 'COORDINATE_INVALID' })
+    }
+  },
+)
 
-void t.test('an agent measures round-trip times to a few neighbors repeatedly, and rotates through all members over time', t => {
-  const lost: string[] = []
-  const candidates = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}` }))
-  const neighbours = new Neighbors({
-    maxNeighbors: 4,
-    roundsPerRotation: 10,
-    random: Math.random,
-    onRemoved: id => {
-      lost.push(id)
-    },
-  })
-  const first = Array.from({ length: 9 }, () => neighbours.next(candidates)?.id)
-  t.equal(new Set(first).size, 4)
-  const seen = new Set(Array.from({ length: 3000 }, () => neighbours.next(candidates)?.id))
-  t.equal(seen.size, 30)
-  t.ok(lost.length > 200)
-  t.equal(neighbours.next([{ id: 'm99' }])?.id, 'm99', 'those that went are no neighbours')
-  t.equal(neighbours.next([]), undefined)
-  t.end()
-})
+void t.test(
+  'an agent measures round-trip times to a few neighbors repeatedly, and rotates through all members over time',
+  t => {
+    const lost: string[] = []
+    const candidates = Array.from({ length: 30 }, (_, i) => ({ id: `m${i}` }))
+    const neighbours = new Neighbors({
+      maxNeighbors: 4,
+      roundsPerRotation: 10,
+      random: Math.random,
+      onRemoved: id => {
+        lost.push(id)
+      },
+    })
+    const first = Array.from({ length: 9 }, () => neighbours.next(candidates)?.id)
+    t.equal(new Set(first).size, 4)
+    const seen = new Set(Array.from({ length: 3000 }, () => neighbours.next(candidates)?.id))
+    t.equal(seen.size, 30)
+    t.ok(lost.length > 200)
+    t.equal(neighbours.next([{ id: 'm99' }])?.id, 'm99', 'those that went are no neighbours')
+    t.equal(neighbours.next([]), undefined)
+    t.end()
+  },
+)
 
 void t.test('a network coordinate is reported again only if it changed by more than measurement noise', t => {
   const at = (x: number, more = {}) => ({

@@ -214,50 +214,53 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
   t.strictSame(requestedRevisions, [undefined, 100, 105, 90, 106, 106, 107])
 })
 
-void t.test('an agent retains the newest 256 user events, and derives the index of the event list from the last event', async t => {
-  let fire: (event: UserEvent) => void = () => undefined
-  const clock = new FakeClock()
-  const internal: string[] = []
-  const log = new EventLog({
-    feed: {
-      subscribe: on => {
-        fire = on
-        return { close: () => undefined }
+void t.test(
+  'an agent retains the newest 256 user events, and derives the index of the event list from the last event',
+  async t => {
+    let fire: (event: UserEvent) => void = () => undefined
+    const clock = new FakeClock()
+    const internal: string[] = []
+    const log = new EventLog({
+      feed: {
+        subscribe: on => {
+          fire = on
+          return { close: () => undefined }
+        },
       },
-    },
-    node: () => 'n1',
-    services: () => [],
-    clock,
-    internal: ({ name }) => {
-      internal.push(name)
-    },
-  })
-  const stored = (data: EventData): UserEvent => ({ ...data, created: revision(5), modified: revision(5) })
-  t.equal(EventLog.index(log.list('')), 1n)
-  fire(stored(event('a', { id: '00000000-0000-0003-0000-000000000001' })))
-  t.equal(EventLog.index(log.list('')), 2n)
-  fire(stored(event('b', { id: 'ffffffff-ffff-ffff-0000-000000000000' })))
-  t.equal(EventLog.index(log.list('')), 2n ** 64n - 1n)
-  t.equal(EventLog.index(log.list('a')), 2n, 'of this name')
-  fire(stored(event('c', { nodeFilter: 'other' })))
-  fire(stored(event('_internal')))
-  fire(stored(event('_internal', { nodeFilter: 'other' })))
-  t.strictSame(internal, ['_internal'])
-  t.strictSame(log.list('_internal'), [])
-  t.strictSame(
-    log.list('').map(({ name }) => name),
-    ['a', 'b'],
-  )
-  const { signal } = new AbortController()
-  const waiting = log.wait('a', 2n, 60_000, signal)
-  fire(stored(event('b')))
-  fire(stored(event('a')))
-  t.equal((await waiting).length, 2, 'events of other names do not wake')
-  t.equal((await log.wait('a', 7n, 60_000, signal)).length, 2, 'any other index is answered at once')
-  const inVain = log.wait('none', 1n, 60_000, signal)
-  await clock.advance(60_000)
-  t.equal((await inVain).length, 0, 'after the wait')
-  t.equal((await log.wait('none', 1n, 60_000, AbortSignal.abort())).length, 0)
-  for (let i = 0; i < 300; i++) fire(stored(event(`e${i}`)))
-  t.strictSame([log.list('').length, log.list('')[0]?.name, log.list('').at(-1)?.name], [256, 'e44', 'e299'])
-})
+      node: () => 'n1',
+      services: () => [],
+      clock,
+      internal: ({ name }) => {
+        internal.push(name)
+      },
+    })
+    const stored = (data: EventData): UserEvent => ({ ...data, created: revision(5), modified: revision(5) })
+    t.equal(EventLog.index(log.list('')), 1n)
+    fire(stored(event('a', { id: '00000000-0000-0003-0000-000000000001' })))
+    t.equal(EventLog.index(log.list('')), 2n)
+    fire(stored(event('b', { id: 'ffffffff-ffff-ffff-0000-000000000000' })))
+    t.equal(EventLog.index(log.list('')), 2n ** 64n - 1n)
+    t.equal(EventLog.index(log.list('a')), 2n, 'of this name')
+    fire(stored(event('c', { nodeFilter: 'other' })))
+    fire(stored(event('_internal')))
+    fire(stored(event('_internal', { nodeFilter: 'other' })))
+    t.strictSame(internal, ['_internal'])
+    t.strictSame(log.list('_internal'), [])
+    t.strictSame(
+      log.list('').map(({ name }) => name),
+      ['a', 'b'],
+    )
+    const { signal } = new AbortController()
+    const waiting = log.wait('a', 2n, 60_000, signal)
+    fire(stored(event('b')))
+    fire(stored(event('a')))
+    t.equal((await waiting).length, 2, 'events of other names do not wake')
+    t.equal((await log.wait('a', 7n, 60_000, signal)).length, 2, 'any other index is answered at once')
+    const inVain = log.wait('none', 1n, 60_000, signal)
+    await clock.advance(60_000)
+    t.equal((await inVain).length, 0, 'after the wait')
+    t.equal((await log.wait('none', 1n, 60_000, AbortSignal.abort())).length, 0)
+    for (let i = 0; i < 300; i++) fire(stored(event(`e${i}`)))
+    t.strictSame([log.list('').length, log.list('')[0]?.name, log.list('').at(-1)?.name], [256, 'e44', 'e299'])
+  },
+)

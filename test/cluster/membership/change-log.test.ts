@@ -28,17 +28,20 @@ for (const [old, now, reason] of [
   ['left', undefined, /left long ago/],
   ['failed', undefined, /reconnect_timeout/],
 ] as const) {
-  void t.test(`a member's status change from ${old ?? 'unknown'} to ${now ?? 'forgotten'} is reported with its reason`, t => {
-    const list = (status: MemberStatus | undefined): readonly Member[] => [
-      member('n1'),
-      ...(status === undefined ? [] : [member('n2', status)]),
-    ]
-    t.match(memberChanges(list(old), list(now)), [
-      { node: 'n2', id: 'id-n2', address: '192.0.2.1', old: old ?? 'unknown', new: now ?? 'forgotten', reason },
-    ])
-    t.strictSame(memberChanges(list(now), list(now)), [], 'what is the same is no news')
-    t.end()
-  })
+  void t.test(
+    `a member's status change from ${old ?? 'unknown'} to ${now ?? 'forgotten'} is reported with its reason`,
+    t => {
+      const list = (status: MemberStatus | undefined): readonly Member[] => [
+        member('n1'),
+        ...(status === undefined ? [] : [member('n2', status)]),
+      ]
+      t.match(memberChanges(list(old), list(now)), [
+        { node: 'n2', id: 'id-n2', address: '192.0.2.1', old: old ?? 'unknown', new: now ?? 'forgotten', reason },
+      ])
+      t.strictSame(memberChanges(list(now), list(now)), [], 'what is the same is no news')
+      t.end()
+    },
+  )
 }
 
 void t.test('a leader change is reported with the node name and a reason', t => {

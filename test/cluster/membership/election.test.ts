@@ -10,36 +10,42 @@ const [s1, s2, s3] = [1, 2, 3].map(n => serverInfo(`s${n}`, String(n), { address
   ReturnType<typeof serverInfo>,
 ]
 
-void t.test('the Raft leader runs the leader tasks; if its agent is down, the live server with the lowest ID does', async t => {
-  const { catalog } = await openCatalog(t)
-  const mark = {} as LeaseMark
-  for (const [leader, living, self, expected] of [
-    ['', [s1, s2, s3], s1, undefined],
-    ['127.0.0.2:8300', [s1, s2, s3], s1, s2],
-    ['127.0.0.2:8300', [s1, s2, s3], s2, s2],
-    // The Raft leader has not sent its first heartbeat yet.
-    ['127.0.0.2:8300', [s1, s3], s2, s2],
-    // The leader's agent is down, but its etcd still leads.
-    ['127.0.0.2:8300', [s1, s3], s1, s1],
-    ['127.0.0.2:8300', [s1, s3], s3, s1],
-    ['127.0.0.1:8300', [s2, s3], s3, s2],
-    ['127.0.0.2:8300', [], s3, s2],
-    // A leader that formation does not know yet.
-    ['127.0.0.9:8300', [s1, s3], s1, s1],
-  ] as const) {
-    const election = raftElection(
-      { leader: { address: leader, self: leader === `${self.address}:8300` }, servers: () => [s3, s2, s1] } as never,
-      new Proxy(catalog, {
-        get: (_, name) =>
-          name === 'aliveMarks'
-            ? { get: (id: string) => (living.some(one => one.id === id) ? mark : undefined) }
-            : true,
-      }),
-      () => self,
-    )
-    const what = `${leader} leads, ${living.map(({ name }) => name).join()} live, ${self.name} looks`
-    t.equal(election.self, expected?.id === self.id, what)
-    t.equal(election.address(), expected === undefined ? '' : `${expected.address}:8301`, what)
-    t.equal(election.leader(), leader)
-  }
-})
+void t.test(
+  'the Raft leader runs the leader tasks; if its agent is down, the live server with the lowest ID does',
+  async t => {
+    const { catalog } = await openCatalog(t)
+    const mark = {} as LeaseMark
+    for (const [leader, living, self, expected] of [
+      ['', [s1, s2, s3], s1, undefined],
+      ['127.0.0.2:8300', [s1, s2, s3], s1, s2],
+      ['127.0.0.2:8300', [s1, s2, s3], s2, s2],
+      // The Raft leader has not sent its first heartbeat yet.
+      ['127.0.0.2:8300', [s1, s3], s2, s2],
+      // The leader's agent is down, but its etcd still leads.
+      ['127.0.0.2:8300', [s1, s3], s1, s1],
+      ['127.0.0.2:8300', [s1, s3], s3, s1],
+      ['127.0.0.1:8300', [s2, s3], s3, s2],
+      ['127.0.0.2:8300', [], s3, s2],
+      // A leader that formation does not know yet.
+      ['127.0.0.9:8300', [s1, s3], s1, s1],
+    ] as const) {
+      const election = raftElection(
+        {
+          leader: { address: leader, isSelf: leader === `${self.address}:8300` },
+          servers: () => [s3, s2, s1],
+        } as never,
+        new Proxy(catalog, {
+          get: (_, name) =>
+            name === 'livenessMarkers'
+              ? { get: (id: string) => (living.some(one => one.id === id) ? mark : undefined) }
+              : true,
+        }),
+        () => self,
+      )
+      const what = `${leader} leads, ${living.map(({ name }) => name).join()} live, ${self.name} looks`
+      t.equal(election.self, expected?.id === self.id, what)
+      t.equal(election.address(), expected === undefined ? '' : `${expected.address}:8301`, what)
+      t.equal(election.leader(), leader)
+    }
+  },
+)

@@ -209,34 +209,37 @@ void t.test('a heartbeat from a new address updates the member and its catalog n
   t.equal(server.membership.members()[0]?.address, '127.0.0.10')
 })
 
-void t.test("a node name in use is rejected until its owner's liveness lease expires, and can then be taken over", async t => {
-  const server = await startServer(t, serverInfo('s1', 'a'))
-  const { catalog, clock, membership } = server
-  const owner = client(server, 'web', 'c')
-  await owner.beat()
-  await catalog.execute(register({ node: 'web', id: uuid('c'), address: '127.0.0.9', service: { name: 'old' } }))
-  await catalog.execute(createSession(session(uuid('1'), 'web'), seconds(10)))
-  const other = client(server, 'WEB', 'd', { address: '127.0.0.10' })
-  const revision = catalog.revision
-  await t.rejects(other.beat(), {
-    code: 'CLUSTER_NAME_TAKEN',
-    message: new RegExp(`reserved by node ${uuid('c')} with name web \\(127.0.0.9\\).*within 8 s`),
-  })
-  t.equal(catalog.revision, revision, 'nothing was written')
-  owner.stop()
-  other.stop()
-  // The lease has lapsed, and the leader has not processed that yet.
-  await pass(clock, 8500)
-  await other.beat()
-  t.strictSame(memberStatuses(membership), ['WEB alive', 's1 alive'])
-  t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
-  t.equal(catalog.services.get('web', 'old'), undefined)
-  t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
-  t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
-  await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, "the name is the other's now")
-  await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
-  await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
-})
+void t.test(
+  "a node name in use is rejected until its owner's liveness lease expires, and can then be taken over",
+  async t => {
+    const server = await startServer(t, serverInfo('s1', 'a'))
+    const { catalog, clock, membership } = server
+    const owner = client(server, 'web', 'c')
+    await owner.beat()
+    await catalog.execute(register({ node: 'web', id: uuid('c'), address: '127.0.0.9', service: { name: 'old' } }))
+    await catalog.execute(createSession(session(uuid('1'), 'web'), seconds(10)))
+    const other = client(server, 'WEB', 'd', { address: '127.0.0.10' })
+    const revision = catalog.revision
+    await t.rejects(other.beat(), {
+      code: 'CLUSTER_NAME_TAKEN',
+      message: new RegExp(`reserved by node ${uuid('c')} with name web \\(127.0.0.9\\).*within 8 s`),
+    })
+    t.equal(catalog.revision, revision, 'nothing was written')
+    owner.stop()
+    other.stop()
+    // The lease has lapsed, and the leader has not processed that yet.
+    await pass(clock, 8500)
+    await other.beat()
+    t.strictSame(memberStatuses(membership), ['WEB alive', 's1 alive'])
+    t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
+    t.equal(catalog.services.get('web', 'old'), undefined)
+    t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
+    t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
+    await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, "the name is the other's now")
+    await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
+    await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
+  },
+)
 
 void t.test('a hundred agents that vanish at once are marked as failed in batched writes', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
@@ -261,8 +264,8 @@ void t.test('members of a large cluster get liveness leases with a longer TTL', 
   t.match(await beat(first), { ttl: 8000 }, 'a lease that is a little short stays for now')
   for (const info of infos.slice(130)) await beat(info)
   t.match(await beat(first), { ttl: 24_000 })
-  t.equal(server.catalog.aliveMarks.get(uuid('1000'))?.ttl, 24_000)
-  t.equal(server.catalog.aliveMarks.get(uuid('1001'))?.ttl, 8000)
+  t.equal(server.catalog.livenessMarkers.get(uuid('1000'))?.ttl, 24_000)
+  t.equal(server.catalog.livenessMarkers.get(uuid('1001'))?.ttl, 8000)
   const { dueIn } = (await beat(first)) as { dueIn: number }
   t.equal((server.clock.monotonic() + dueIn) % 512, 0, 'the next heartbeat is due at a slot')
   t.ok(Math.abs(dueIn - 8000) <= 800 + 256, 'about a third of the lease from now')
@@ -283,25 +286,28 @@ void t.test(
   },
 )
 
-void t.test('a heartbeat with a new address or tags updates the catalog, even after a run of unchanged heartbeats', async t => {
-  const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
-  const usual = heartbeatOf(agentInfo('c1', 'c'))
-  const settle = async (): Promise<void> => {
-    for (let i = 0; i < 3; i++) await calls.call(method.heartbeat, usual)
-  }
-  for (const removed of [{ node: 'c1', checkId: 'serfHealth' }, { node: 'c1' }]) {
-    await settle()
-    await catalog.execute(deregister(removed))
-    t.equal(catalog.checks.get('c1', 'serfHealth'), undefined)
-    await calls.call(method.heartbeat, usual)
-    t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
-  }
-  for (const change of [{ tags: { ...usual.tags, acls: '1' } }, { info: { ...usual.info, address: '127.0.0.10' } }]) {
-    await settle()
-    await calls.call(method.heartbeat, { ...usual, ...change })
-    t.match(catalog.members.get(uuid('c')), change)
-  }
-})
+void t.test(
+  'a heartbeat with a new address or tags updates the catalog, even after a run of unchanged heartbeats',
+  async t => {
+    const { catalog, calls } = await startServer(t, serverInfo('s1', 'a'))
+    const usual = heartbeatOf(agentInfo('c1', 'c'))
+    const settle = async (): Promise<void> => {
+      for (let i = 0; i < 3; i++) await calls.call(method.heartbeat, usual)
+    }
+    for (const removed of [{ node: 'c1', checkId: 'serfHealth' }, { node: 'c1' }]) {
+      await settle()
+      await catalog.execute(deregister(removed))
+      t.equal(catalog.checks.get('c1', 'serfHealth'), undefined)
+      await calls.call(method.heartbeat, usual)
+      t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
+    }
+    for (const change of [{ tags: { ...usual.tags, acls: '1' } }, { info: { ...usual.info, address: '127.0.0.10' } }]) {
+      await settle()
+      await calls.call(method.heartbeat, { ...usual, ...change })
+      t.match(catalog.members.get(uuid('c')), change)
+    }
+  },
+)
 
 void t.test('a new leader waits one liveness lease TTL before it marks members as failed', async t => {
   const first = await startServer(t, serverInfo('s1', 'a'))
@@ -309,7 +315,7 @@ void t.test('a new leader waits one liveness lease TTL before it marks members a
   await c1.beat()
   // After a long outage of the whole cluster, a member has a record but no lease.
   c1.stop()
-  const { lease = '', ttl = 0 } = first.catalog.aliveMarks.get(uuid('c')) ?? {}
+  const { lease = '', ttl = 0 } = first.catalog.livenessMarkers.get(uuid('c')) ?? {}
   await first.stop()
   await first.store.resumeLease(lease as never, ttl as never).revoke()
   const again = await startServer(t, serverInfo('s1', 'a'), { memory: first.store, fake: first.clock })

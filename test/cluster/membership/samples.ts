@@ -59,7 +59,7 @@ export function fakeRpcServer() {
         handlers.set(method, body => handler(body, caller))
       },
       handleStream: () => undefined,
-      update: () => undefined,
+      setConnectionLimit: () => undefined,
       serveApi: () => undefined,
       setFailover: () => undefined,
       retire: () => Promise.resolve(),

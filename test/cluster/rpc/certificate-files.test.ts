@@ -115,12 +115,15 @@ void t.test('a peer counts as a server only if its certificate is for server.<da
   t.equal(await callAs(agent(t, { name: 'any', hostname: false }), lan), 'client', 'it is the called agent that judges')
 })
 
-void t.test('with hostname verification, an RPC meant for a server is sent only to a peer with a server certificate', async t => {
-  const { lan } = await listen(t, agent(t, { name: 'client.dc1.consul' }))
-  t.match(await callAs(agent(t, server), lan), /its certificate is not for server.dc1.consul/)
-  t.equal(await callAs(agent(t, server), lan, 'agents'), 'server')
-  t.equal(await callAs(agent(t, { ...server, hostname: false }), lan), 'server')
-})
+void t.test(
+  'with hostname verification, an RPC meant for a server is sent only to a peer with a server certificate',
+  async t => {
+    const { lan } = await listen(t, agent(t, { name: 'client.dc1.consul' }))
+    t.match(await callAs(agent(t, server), lan), /its certificate is not for server.dc1.consul/)
+    t.equal(await callAs(agent(t, server), lan, 'agents'), 'server')
+    t.equal(await callAs(agent(t, { ...server, hostname: false }), lan), 'server')
+  },
+)
 
 void t.test('a peer without a valid certificate is rejected, and the reason is logged', async t => {
   const { lan, log } = await listen(t, agent(t, server))

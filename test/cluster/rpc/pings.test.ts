@@ -42,31 +42,37 @@ async function silentServer(t: Test) {
   }
 }
 
-void t.test('a silent RPC peer is pinged less often the longer a request waits, and at once after a timeout', async t => {
-  const { address, clock, client, pingsWithin } = await silentServer(t)
-  const given = new AbortController()
-  const held = failure(client.request(address, { method: 'GET', target: '/v1/held' }, given.signal))
-  await until('the request is sent', () => clock.pending === 1)
-  t.equal(await pingsWithin(2), 0)
-  t.equal(await pingsWithin(2), 1)
-  await pingsWithin(56)
-  t.equal(await pingsWithin(60), 4)
-  const timedOut = failure(client.call(address, 'test/echo', 1, { timeout: 100 }))
-  await until('the call is sent', () => clock.pending === 2)
-  await clock.advance(100)
-  t.ok(isUnreachable(await timedOut))
-  t.equal(await pingsWithin(1), 1)
-  given.abort()
-  await held
-})
+void t.test(
+  'a silent RPC peer is pinged less often the longer a request waits, and at once after a timeout',
+  async t => {
+    const { address, clock, client, pingsWithin } = await silentServer(t)
+    const given = new AbortController()
+    const held = failure(client.request(address, { method: 'GET', target: '/v1/held' }, given.signal))
+    await until('the request is sent', () => clock.pending === 1)
+    t.equal(await pingsWithin(2), 0)
+    t.equal(await pingsWithin(2), 1)
+    await pingsWithin(56)
+    t.equal(await pingsWithin(60), 4)
+    const timedOut = failure(client.call(address, 'test/echo', 1, { timeout: 100 }))
+    await until('the call is sent', () => clock.pending === 2)
+    await clock.advance(100)
+    t.ok(isUnreachable(await timedOut))
+    t.equal(await pingsWithin(1), 1)
+    given.abort()
+    await held
+  },
+)
 
-void t.test('during a continuously repeated long poll, the RPC peer is pinged at the lowest rate from the start', async t => {
-  const { address, clock, client, pingsWithin } = await silentServer(t)
-  const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isContinuous: true }))
-  await until('the call is sent', () => clock.pending === 2)
-  await client.request(address, { method: 'GET', target: '/v1/quick' }, new AbortController().signal)
-  t.equal(await pingsWithin(14, 1), 0, 'a request that was answered is no reason to ask sooner')
-  t.equal(await pingsWithin(46, 1), 4)
-  client.close()
-  await waiting
-})
+void t.test(
+  'during a continuously repeated long poll, the RPC peer is pinged at the lowest rate from the start',
+  async t => {
+    const { address, clock, client, pingsWithin } = await silentServer(t)
+    const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isContinuous: true }))
+    await until('the call is sent', () => clock.pending === 2)
+    await client.request(address, { method: 'GET', target: '/v1/quick' }, new AbortController().signal)
+    t.equal(await pingsWithin(14, 1), 0, 'a request that was answered is no reason to ask sooner')
+    t.equal(await pingsWithin(46, 1), 4)
+    client.close()
+    await waiting
+  },
+)

@@ -273,22 +273,25 @@ void t.test('writes are forwarded unbatched to a server of an earlier release', 
   t.strictSame(seen, ['/rpc/writes', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a', '/v1/kv/a'])
 })
 
-void t.test('a batch of forwarded requests is canceled at the server once all its HTTP clients have disconnected', async t => {
-  const [come, closed]: [string[], string[]] = [[], []]
-  const { address } = await open(t, ({ target }, { response }) => {
-    come.push(target)
-    response.once('close', () => closed.push(target))
-    return new Promise(() => undefined)
-  })
-  const get = await openAgent(t, address)
-  const gone = new AbortController()
-  const pending = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
-  const outcomes = Promise.allSettled(pending)
-  await until('both have come', () => come.length === 2)
-  gone.abort()
-  await outcomes
-  await until('the server has noticed', () => closed.length === 2)
-})
+void t.test(
+  'a batch of forwarded requests is canceled at the server once all its HTTP clients have disconnected',
+  async t => {
+    const [come, closed]: [string[], string[]] = [[], []]
+    const { address } = await open(t, ({ target }, { response }) => {
+      come.push(target)
+      response.once('close', () => closed.push(target))
+      return new Promise(() => undefined)
+    })
+    const get = await openAgent(t, address)
+    const gone = new AbortController()
+    const pending = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
+    const outcomes = Promise.allSettled(pending)
+    await until('both have come', () => come.length === 2)
+    gone.abort()
+    await outcomes
+    await until('the server has noticed', () => closed.length === 2)
+  },
+)
 
 void t.test('a stopping agent rejects a batch of forwarded requests, so that they can go to another agent', async t => {
   const { address, port, alone } = await open(t, () => textResponse('late'))
@@ -298,59 +301,62 @@ void t.test('a stopping agent rejects a batch of forwarded requests, so that the
   t.strictSame(alone, [])
 })
 
-void t.test('responses to a batch of forwarded requests are parsed at any chunk size, and malformed batches are rejected', async t => {
-  const parts = [
-    encodePart(
-      new Map([
-        [2, textResponse('two')],
-        [0, undefined],
-      ]),
-    ),
-    encodePart(
-      new Map([
-        [1, textResponse('\n[\u00ff')],
-        [3, textResponse('')],
-      ]),
-    ),
-  ]
-  const all = Buffer.concat(parts)
-  for (let size = 1; size <= all.length; size++) {
-    const taken: string[] = []
-    const reader = new PartReader((at, found) => taken.push(`${at} ${found?.bytes.toString('latin1') ?? 'alone'}`))
-    for (let from = 0; from < all.length; from += size) reader.read(all.subarray(from, from + size))
-    t.strictSame(taken, ['2 two', '0 alone', '1 \n[\u00ff', '3 '], `${size} bytes at a time`)
-  }
-  const reader = new PartReader(() => undefined)
-  const wrong = [
-    '{}',
-    '[1]',
-    '[{"at":"0"}]',
-    '[{"at":0,"status":200,"headers":[1],"length":0}]',
-    '[{"at":0,"status":200}]',
-    '[{"at":0,"status":200,"headers":[],"length":0.5}]',
-    '[{"at":0,"status":200,"headers":[],"length":1e12}]',
-  ]
-  for (const line of [...wrong, '[{"at":0,"status":200,"headers":[],"length":-1}]'])
-    t.throws(() => {
-      reader.read(Buffer.from(`${line}\n`))
-    }, line)
-  const { address } = await open(t, () => textResponse('one'))
-  const port = Number(address.split(':')[1])
-  const tooMany = Array.from({ length: 65 }, () => ['/v1/kv/a', []])
-  for (const body of [
-    {},
-    [1],
-    [['/v1/kv/a']],
-    [['/v1/kv/a', [1]]],
-    [[1, []]],
-    [['/v1/kv/a', [], 'PUT', '']],
-    tooMany,
-  ]) {
-    const rejected = await sendRequest(port, '/rpc/reads', {
-      method: 'POST',
-      body,
-      headers: { 'muster-protocol': '1-1' },
-    })
-    t.equal(rejected.status, 400, JSON.stringify(body).slice(0, 50))
-  }
-})
+void t.test(
+  'responses to a batch of forwarded requests are parsed at any chunk size, and malformed batches are rejected',
+  async t => {
+    const parts = [
+      encodePart(
+        new Map([
+          [2, textResponse('two')],
+          [0, undefined],
+        ]),
+      ),
+      encodePart(
+        new Map([
+          [1, textResponse('\n[\u00ff')],
+          [3, textResponse('')],
+        ]),
+      ),
+    ]
+    const all = Buffer.concat(parts)
+    for (let size = 1; size <= all.length; size++) {
+      const taken: string[] = []
+      const reader = new PartReader((at, found) => taken.push(`${at} ${found?.bytes.toString('latin1') ?? 'alone'}`))
+      for (let from = 0; from < all.length; from += size) reader.read(all.subarray(from, from + size))
+      t.strictSame(taken, ['2 two', '0 alone', '1 \n[\u00ff', '3 '], `${size} bytes at a time`)
+    }
+    const reader = new PartReader(() => undefined)
+    const wrong = [
+      '{}',
+      '[1]',
+      '[{"at":"0"}]',
+      '[{"at":0,"status":200,"headers":[1],"length":0}]',
+      '[{"at":0,"status":200}]',
+      '[{"at":0,"status":200,"headers":[],"length":0.5}]',
+      '[{"at":0,"status":200,"headers":[],"length":1e12}]',
+    ]
+    for (const line of [...wrong, '[{"at":0,"status":200,"headers":[],"length":-1}]'])
+      t.throws(() => {
+        reader.read(Buffer.from(`${line}\n`))
+      }, line)
+    const { address } = await open(t, () => textResponse('one'))
+    const port = Number(address.split(':')[1])
+    const tooMany = Array.from({ length: 65 }, () => ['/v1/kv/a', []])
+    for (const body of [
+      {},
+      [1],
+      [['/v1/kv/a']],
+      [['/v1/kv/a', [1]]],
+      [[1, []]],
+      [['/v1/kv/a', [], 'PUT', '']],
+      tooMany,
+    ]) {
+      const rejected = await sendRequest(port, '/rpc/reads', {
+        method: 'POST',
+        body,
+        headers: { 'muster-protocol': '1-1' },
+      })
+      t.equal(rejected.status, 400, JSON.stringify(body).slice(0, 50))
+    }
+  },
+)

@@ -215,7 +215,7 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
         cut++
       })
   await until('those above the limit are cut', () => cut >= 2)
-  server.update(0)
+  server.setConnectionLimit(0)
   const another = net.connect(Number(lan.split(':')[1]), '127.0.0.1')
   another.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n')
   const [firstChunk] = (await once(another, 'data')) as [Buffer]

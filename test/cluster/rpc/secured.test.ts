@@ -90,41 +90,46 @@ void t.test('a client agent that poses as a server receives no RPC that is meant
   t.equal(await calls(t, identity, 'agents').call(lan, 'test/echo', 'a ping'), 'a ping')
 })
 
-void t.test('a certificate signed with the join key, which client agents hold, is never accepted as a server certificate', async t => {
-  const { members } = readEncryptionKey(joinKey)
-  const { privateKey } = generateKeyPairSync('ed25519')
-  const now = Date.now()
-  const common = { key: privateKey, serial: Buffer.from([7]), notBefore: now - 3_600_000, notAfter: now + 3_600_000 }
-  const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
-  // An intermediate CA, signed by the member CA, that has the name of the server CA.
-  const between = createCertificate({
-    ...common,
-    kind: 'ca',
-    commonName: 'muster servers 75a3283d',
-    issuer: members.issuer,
-  })
-  const issuer = readIssuer(between, key)
-  const cert = createCertificate({ ...common, kind: 'end', commonName: 's1', purposes: ['server', 'client'], issuer })
-  const { lan, wan, log } = await open(t, testIdentity())
-  for (const address of [lan, wan]) {
-    const port = Number(address.split(':')[1])
-    const socket = tls.connect({ port, host: '127.0.0.1', cert: cert + between, key, rejectUnauthorized: false })
-    socket.on('error', () => undefined).resume()
-    await once(socket, 'close')
-  }
-  t.match(log.messages('warn'), ['rejected agent connection'])
+void t.test(
+  'a certificate signed with the join key, which client agents hold, is never accepted as a server certificate',
+  async t => {
+    const { members } = readEncryptionKey(joinKey)
+    const { privateKey } = generateKeyPairSync('ed25519')
+    const now = Date.now()
+    const common = { key: privateKey, serial: Buffer.from([7]), notBefore: now - 3_600_000, notAfter: now + 3_600_000 }
+    const key = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()
+    // An intermediate CA, signed by the member CA, that has the name of the server CA.
+    const between = createCertificate({
+      ...common,
+      kind: 'ca',
+      commonName: 'muster servers 75a3283d',
+      issuer: members.issuer,
+    })
+    const issuer = readIssuer(between, key)
+    const cert = createCertificate({ ...common, kind: 'end', commonName: 's1', purposes: ['server', 'client'], issuer })
+    const { lan, wan, log } = await open(t, testIdentity())
+    for (const address of [lan, wan]) {
+      const port = Number(address.split(':')[1])
+      const socket = tls.connect({ port, host: '127.0.0.1', cert: cert + between, key, rejectUnauthorized: false })
+      socket.on('error', () => undefined).resume()
+      await once(socket, 'close')
+    }
+    t.match(log.messages('warn'), ['rejected agent connection'])
 
-  const poser = tls.createServer({ cert: cert + between, key }, socket => socket.on('error', () => undefined))
-  poser.listen(0, '127.0.0.1')
-  await once(poser, 'listening')
-  t.teardown(() => poser.close())
-  const { port } = poser.address() as AddressInfo
-  for (const trusted of ['servers', 'agents'] as const) {
-    const rejection = await failure(calls(t, testIdentity(), trusted).call(`127.0.0.1:${port}`, 'test/echo', 'a token'))
-    t.match(rejection.message, /its certificate cannot be verified/)
-    t.ok(wasNotSent(rejection))
-  }
-})
+    const poser = tls.createServer({ cert: cert + between, key }, socket => socket.on('error', () => undefined))
+    poser.listen(0, '127.0.0.1')
+    await once(poser, 'listening')
+    t.teardown(() => poser.close())
+    const { port } = poser.address() as AddressInfo
+    for (const trusted of ['servers', 'agents'] as const) {
+      const rejection = await failure(
+        calls(t, testIdentity(), trusted).call(`127.0.0.1:${port}`, 'test/echo', 'a token'),
+      )
+      t.match(rejection.message, /its certificate cannot be verified/)
+      t.ok(wasNotSent(rejection))
+    }
+  },
+)
 
 void t.test('an agent from outside the cluster is rejected, and both sides report why', async t => {
   const { lan, log } = await open(t, testIdentity())
@@ -173,7 +178,7 @@ void t.test('the cluster port closes plaintext, silent and untrusted connections
   const before = reasons().length
   for (let i = 0; i < 20; i++) await ended('GET / HTTP/1.1\r\n\r\n')
   t.equal(reasons().length, before, 'nobody can fill the log')
-  server.update(1)
+  server.setConnectionLimit(1)
   const one = net.connect(port, '127.0.0.1')
   await once(one, 'connect')
   t.ok(

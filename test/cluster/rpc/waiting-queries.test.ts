@@ -32,25 +32,28 @@ void t.test('many pending blocking queries do not delay other reads and writes',
   for (const method of ['GET', 'PUT']) t.equal((await sendRequest(port, '/v1/kv/a', { method })).body, 'at once')
 })
 
-void t.test("interrupting the RPC client's requests to a server fails its blocking queries, but lets writes finish", async t => {
-  const server = testRpcServer()
-  const held: http.ServerResponse[] = []
-  server.serveApi((_request, response) => held.push(response))
-  await server.start()
-  const client = createRpcClient({ clock: systemClock })
-  t.teardown(async () => {
-    client.close()
-    await server.close()
-  })
-  const address = `127.0.0.1:${server.ports.lan}`
-  const { signal } = new AbortController()
-  const query = client.request(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
-  const write = client.request(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
-  await until('both have arrived', () => held.length === 2)
-  t.strictSame(client.longPolls(), [address])
-  client.interrupt(address)
-  await t.rejects(query, { code: 'CLUSTER_UNREACHABLE' })
-  t.strictSame(client.longPolls(), [])
-  for (const response of held) response.end('true')
-  t.match(await write, { status: 200, body: 'true' })
-})
+void t.test(
+  "interrupting the RPC client's requests to a server fails its blocking queries, but lets writes finish",
+  async t => {
+    const server = testRpcServer()
+    const held: http.ServerResponse[] = []
+    server.serveApi((_request, response) => held.push(response))
+    await server.start()
+    const client = createRpcClient({ clock: systemClock })
+    t.teardown(async () => {
+      client.close()
+      await server.close()
+    })
+    const address = `127.0.0.1:${server.ports.lan}`
+    const { signal } = new AbortController()
+    const query = client.request(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
+    const write = client.request(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
+    await until('both have arrived', () => held.length === 2)
+    t.strictSame(client.longPolls(), [address])
+    client.interrupt(address)
+    await t.rejects(query, { code: 'CLUSTER_UNREACHABLE' })
+    t.strictSame(client.longPolls(), [])
+    for (const response of held) response.end('true')
+    t.match(await write, { status: 200, body: 'true' })
+  },
+)

@@ -5,7 +5,7 @@ import { Catalog } from '../../../src/catalog/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
 import {
   RpcAccess,
-  catalogDirectory,
+  catalogServerStore,
   createWan,
   type ServerInfo,
   type Wan,
@@ -87,7 +87,7 @@ export class TestDatacenter {
       server: rpc,
       client,
       catalog,
-      directory: catalogDirectory(catalog, hours(72)),
+      serverStore: catalogServerStore(catalog, hours(72)),
       startJoin: [],
       retryJoin: [],
       retryInterval: seconds(1),

@@ -46,25 +46,31 @@ async function federation(t: Test, secondary: Options = {}) {
   return { west, e1, e2, w1, startPrimary, stop }
 }
 
-void t.test('an ACL replication token is enough for a WAN-joined server to discover all servers of both datacenters', async t => {
-  const { west, e1, e2, w1 } = await federation(t)
-  t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'))
-  const w2 = await west.start('w2', { rules: true, token: () => secrets.replication })
-  for (const server of [e1, e2, w1, w2])
-    await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
-})
+void t.test(
+  'an ACL replication token is enough for a WAN-joined server to discover all servers of both datacenters',
+  async t => {
+    const { west, e1, e2, w1 } = await federation(t)
+    t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'))
+    const w2 = await west.start('w2', { rules: true, token: () => secrets.replication })
+    for (const server of [e1, e2, w1, w2])
+      await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west'))
+  },
+)
 
-void t.test('a secondary datacenter learns of a new server in the primary before the periodic exchange of server lists', async t => {
-  const clock = new FakeClock()
-  const { e1, e2, w1, startPrimary } = await federation(t, { clock })
-  const e3 = await startPrimary('e3')
-  for (const server of [e1, e2]) await waitForMembers(server, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
-  await e3.wan.join([w1.address])
-  t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'), 'its own word is not enough')
-  await clock.advance(1000)
-  await waitForMembers(w1, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
-  t.strictSame(w1.log.messages('warn'), [])
-})
+void t.test(
+  'a secondary datacenter learns of a new server in the primary before the periodic exchange of server lists',
+  async t => {
+    const clock = new FakeClock()
+    const { e1, e2, w1, startPrimary } = await federation(t, { clock })
+    const e3 = await startPrimary('e3')
+    for (const server of [e1, e2]) await waitForMembers(server, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
+    await e3.wan.join([w1.address])
+    t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'), 'its own word is not enough')
+    await clock.advance(1000)
+    await waitForMembers(w1, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
+    t.strictSame(w1.log.messages('warn'), [])
+  },
+)
 
 void t.test('a secondary datacenter tracks a primary server that leaves and returns at another address', async t => {
   const { e2, w1, startPrimary } = await federation(t)

@@ -147,18 +147,21 @@ void t.test('a prepared query failover does not skip a datacenter in which only 
   t.equal(await result, 'dc2')
 })
 
-void t.test('when a server of another datacenter is silent, only non-blocking reads are also sent to a second server', async t => {
-  const { e1, clock, failures, sent, dc2 } = await federation(t)
-  const [silent = '', next] = dc2
-  failures.set(silent, hang)
-  const route = e1.wan.route('dc2')
-  void route?.request({ method: 'PUT', target: '/v1/x' }, signal)
-  void route?.request({ method: 'GET', target: '/v1/x?index=7' }, signal)
-  const response = route?.request(read, signal)
-  await clock.advance(300)
-  t.strictSame(sent, [silent, silent, silent, next])
-  t.match(await response, { status: 200 })
-})
+void t.test(
+  'when a server of another datacenter is silent, only non-blocking reads are also sent to a second server',
+  async t => {
+    const { e1, clock, failures, sent, dc2 } = await federation(t)
+    const [silent = '', next] = dc2
+    failures.set(silent, hang)
+    const route = e1.wan.route('dc2')
+    void route?.request({ method: 'PUT', target: '/v1/x' }, signal)
+    void route?.request({ method: 'GET', target: '/v1/x?index=7' }, signal)
+    const response = route?.request(read, signal)
+    await clock.advance(300)
+    t.strictSame(sent, [silent, silent, silent, next])
+    t.match(await response, { status: 200 })
+  },
+)
 
 void t.test('a server responds to WAN pings while it cannot resolve tokens', async t => {
   const [dc1] = datacenters(t, 'dc1') as [TestDatacenter]

@@ -2,7 +2,7 @@ import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { ids } from './world.js'
 import type { Expected, ExpectedAccess, ExpectedReply } from './expected-types.js'
 
-export type { Expected, ExpectedAccess, ExpectedReply }
+export type { Expected, ExpectedReply }
 
 /** A status, and a body that equals or matches `body` and does not match `hides`. */
 const denied: ExpectedReply = { status: 403, body: 'Permission denied' }

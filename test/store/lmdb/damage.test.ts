@@ -160,42 +160,45 @@ function spoil(bytes: Buffer, whole: string, spoilt: string): number {
   return count
 }
 
-void t.test('an LMDB record with a bad checksum is reported by key, and dropped if a file named drop-damaged exists', async t => {
-  const directory = temporaryDirectory(t)
-  await fill(directory)
-  const file = join(directory, 'data.mdb')
-  const bytes = readFileSync(file)
-  for (const [whole, spoilt] of [
-    ['kept by the hash', 'KEPT'],
-    ['151515151515151', '16'],
-  ] as const) {
-    t.ok(spoil(bytes, whole, spoilt) > 0)
-  }
-  writeFileSync(file, bytes)
-  const damaged = {
-    code: 'STORE_FAILED',
-    message: /damaged: the record of key "key\/\d*151?\d*x*" has a bad checksum/,
-    hint: /create the empty file \S+drop-damaged and restart/,
-  }
-  await t.rejects(openLmdbStore({ directory }), damaged)
-  await t.rejects(openLmdbStore({ directory }), damaged, 'trying again changes nothing')
+void t.test(
+  'an LMDB record with a bad checksum is reported by key, and dropped if a file named drop-damaged exists',
+  async t => {
+    const directory = temporaryDirectory(t)
+    await fill(directory)
+    const file = join(directory, 'data.mdb')
+    const bytes = readFileSync(file)
+    for (const [whole, spoilt] of [
+      ['kept by the hash', 'KEPT'],
+      ['151515151515151', '16'],
+    ] as const) {
+      t.ok(spoil(bytes, whole, spoilt) > 0)
+    }
+    writeFileSync(file, bytes)
+    const damaged = {
+      code: 'STORE_FAILED',
+      message: /damaged: the record of key "key\/\d*151?\d*x*" has a bad checksum/,
+      hint: /create the empty file \S+drop-damaged and restart/,
+    }
+    await t.rejects(openLmdbStore({ directory }), damaged)
+    await t.rejects(openLmdbStore({ directory }), damaged, 'trying again changes nothing')
 
-  writeFileSync(join(directory, 'drop-damaged'), '')
-  let dropped: readonly string[] = []
-  const store = await openLmdbStore({
-    directory,
-    dropped: keys => {
-      dropped = keys
-    },
-  })
-  t.match(dropped.at(-1), /^with the long name of hash [0-9a-f]{64}$/)
-  t.equal((await store.load()).entries.length, 348 - dropped.length)
-  await store.close()
-  t.equal(readdirSync(directory).includes('drop-damaged'), false, 'once')
-  const again = await openLmdbStore({ directory })
-  t.equal((await again.load()).entries.length, 348 - dropped.length)
-  await again.close()
-})
+    writeFileSync(join(directory, 'drop-damaged'), '')
+    let dropped: readonly string[] = []
+    const store = await openLmdbStore({
+      directory,
+      dropped: keys => {
+        dropped = keys
+      },
+    })
+    t.match(dropped.at(-1), /^with the long name of hash [0-9a-f]{64}$/)
+    t.equal((await store.load()).entries.length, 348 - dropped.length)
+    await store.close()
+    t.equal(readdirSync(directory).includes('drop-damaged'), false, 'once')
+    const again = await openLmdbStore({ directory })
+    t.equal((await again.load()).entries.length, 348 - dropped.length)
+    await again.close()
+  },
+)
 
 /** A record as the first format has it: no checksum. */
 function format1Record(

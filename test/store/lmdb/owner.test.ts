@@ -1,5 +1,5 @@
 import t from 'tap'
-import { createOwner, isHeld, parseOwner, release, systemProcesses } from '../../../src/store/lmdb/owner.js'
+import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../src/store/lmdb/owner.js'
 import type { Owner, ProcessTable } from '../../../src/store/lmdb/owner.js'
 
 const table = (overrides: Partial<ProcessTable>): ProcessTable => ({
@@ -25,17 +25,17 @@ void t.test('the LMDB directory lock is held only while the process that wrote i
       true,
     ],
   ]
-  for (const [name, owner, processes, held] of cases) t.equal(isHeld(owner, processes), held, name)
+  for (const [name, owner, processes, held] of cases) t.equal(isOwnerAlive(owner, processes), held, name)
   t.end()
 })
 
 void t.test('the process that creates an LMDB directory lock counts as its holder until it releases the lock', t => {
   const owner = createOwner(systemProcesses)
   t.equal(owner.pid, process.pid)
-  t.equal(isHeld(owner, systemProcesses), true)
+  t.equal(isOwnerAlive(owner, systemProcesses), true)
   t.strictSame(parseOwner(JSON.stringify(owner)), owner)
-  release(owner)
-  t.equal(isHeld(owner, systemProcesses), false)
+  releaseOwner(owner)
+  t.equal(isOwnerAlive(owner, systemProcesses), false)
   t.equal(systemProcesses.isAlive(process.pid), true)
   t.equal(systemProcesses.isAlive(2 ** 30), false)
   t.end()

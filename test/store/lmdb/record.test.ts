@@ -3,7 +3,7 @@ import t from 'tap'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'
 import type { LeaseId } from '../../../src/store/index.js'
-import { isKey } from '../../../src/store/key-order.js'
+import { isValidKey } from '../../../src/store/key-order.js'
 import { compareText } from '../../../src/lib/text/text-order.js'
 import {
   decodeRecord,
@@ -65,12 +65,15 @@ void t.test('a truncated LMDB record decodes as undefined, and random bytes do n
   t.end()
 })
 
-void t.test("the LMDB store's revision number round-trips, and a missing or truncated value decodes as undefined", t => {
-  t.equal(decodeRevision(encodeRevision(revision(123_456_789_012_345))), 123_456_789_012_345)
-  t.equal(decodeRevision(undefined), undefined)
-  t.equal(decodeRevision(Buffer.alloc(5)), undefined)
-  t.end()
-})
+void t.test(
+  "the LMDB store's revision number round-trips, and a missing or truncated value decodes as undefined",
+  t => {
+    t.equal(decodeRevision(encodeRevision(revision(123_456_789_012_345))), 123_456_789_012_345)
+    t.equal(decodeRevision(undefined), undefined)
+    t.equal(decodeRevision(Buffer.alloc(5)), undefined)
+    t.end()
+  },
+)
 
 void t.test('keys compare in UTF-8 byte order, and empty, unencodable or reserved keys are invalid', t => {
   const sign = (a: string, b: string): number => Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b)))
@@ -83,8 +86,8 @@ void t.test('keys compare in UTF-8 byte order, and empty, unencodable or reserve
       t.equal(Math.sign(compareText(a, b)), sign(a, b))
     }),
   )
-  t.strictSame(['', 'a\ud800', '\udc00b'].map(isKey), [false, false, false])
-  t.strictSame(['a', 'a\u0000', '\u{1f600}'].map(isKey), [true, true, true])
-  t.equal(isKey('\u0000a'), false, 'the store in etcd keeps its own notes there')
+  t.strictSame(['', 'a\ud800', '\udc00b'].map(isValidKey), [false, false, false])
+  t.strictSame(['a', 'a\u0000', '\u{1f600}'].map(isValidKey), [true, true, true])
+  t.equal(isValidKey('\u0000a'), false, 'the store in etcd keeps its own notes there')
   t.end()
 })

@@ -55,7 +55,7 @@ export const memberAlive =
     drafted(draft => {
       const { info, tags, probeKey, mark, service, now, countsAsAlive = () => false } = arrival
       const isAlive = (id: string): boolean =>
-        state.aliveMarks.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
+        state.livenessMarkers.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
       assertId('node id', info.id)
       const existing = state.members.get(info.id)
       if (existing?.info.server === true && !info.server && isAlive(info.id)) throw idTaken(info, existing)
@@ -64,7 +64,7 @@ export const memberAlive =
         .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
       for (const other of superseded) {
         if (other.state !== 'left' && isAlive(other.info.id))
-          throw nameTaken(info, other, state.aliveMarks.get(other.info.id)?.ttl)
+          throw nameTaken(info, other, state.livenessMarkers.get(other.info.id)?.ttl)
         draft.requireUnchanged(aliveKey(other.info.id), undefined)
         deleteMember(draft, state, other)
       }
@@ -158,7 +158,7 @@ export const memberRestarting =
 /** Returns a member that has neither a lease nor a restart's grace, and makes the draft depend on that. */
 function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string, now = Infinity): MemberRecord | undefined {
   const record = state.members.get(id)
-  if (record === undefined || record.state === 'left' || state.aliveMarks.get(id) !== undefined) return undefined
+  if (record === undefined || record.state === 'left' || state.livenessMarkers.get(id) !== undefined) return undefined
   if (record.absence?.reason === 'restarting' && now < record.absence.until) return undefined
   draft.requireUnchanged(aliveKey(id), undefined)
   draft.requireUnchanged(memberKey(id), record.modified)
@@ -166,7 +166,7 @@ function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string, now 
 }
 
 /** Writes the alive markers of live members that lost theirs with a lease. */
-export const restoreAliveMarks =
+export const restoreLivenessMarkers =
   (ids: readonly string[], mark: LeaseMarkData): CatalogCommand<void> =>
   state =>
     drafted(draft => {
@@ -180,12 +180,12 @@ export const restoreAliveMarks =
  * Deletes the alive markers of members that have been silent too long, unless a marker has been rewritten since.
  * @param marks the last seen revision of each member's marker
  */
-export const expireAliveMarks =
+export const expireLivenessMarkers =
   (marks: ReadonlyMap<string, Revision>): CatalogCommand<void> =>
   state =>
     drafted(draft => {
       for (const [id, modified] of marks) {
-        if (state.aliveMarks.get(id)?.modified !== modified) continue
+        if (state.livenessMarkers.get(id)?.modified !== modified) continue
         draft.requireUnchanged(aliveKey(id), modified)
         draft.delete(aliveKey(id))
       }
@@ -205,7 +205,7 @@ export const memberLeft =
       draft.requireUnchanged(memberKey(id), record.modified)
       const node = nodeOf(draft, record.info)
       if (node !== undefined) draft.deleteNode(node)
-      if (state.aliveMarks.get(id) !== undefined) draft.delete(aliveKey(id))
+      if (state.livenessMarkers.get(id) !== undefined) draft.delete(aliveKey(id))
       if (forgetAfter === undefined) {
         draft.delete(memberKey(id))
         if (state.reapMarks.get(id) !== undefined) draft.delete(reapKey(id))
@@ -240,7 +240,7 @@ export const becomeLeader =
   (mark: LeaseMarkData): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
-      if (state.steward.get() !== undefined) return false
+      if (state.leaderLease.get() !== undefined) return false
       draft.requireUnchanged(leaderKey, undefined)
       draft.put(leaderKey, encodeLeaseMark(mark), { lease: mark.lease })
       return true

@@ -48,8 +48,8 @@ async function importEntries(entries: readonly StoreEntry[], store: Store): Prom
  * discarded and repeated.
  */
 export async function bootstrapCluster(context: MemberContext): Promise<string> {
-  const { process, member, log, signal } = context
-  if (process.hasData) {
+  const { etcdProcess, member, log, signal } = context
+  if (etcdProcess.hasData) {
     // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
     await startEtcd(context, { how: 'restart' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
@@ -62,10 +62,10 @@ export async function bootstrapCluster(context: MemberContext): Promise<string> 
     // With ETCD_LOCKED, the data belongs to another agent.
     if (signal.aborted || (error instanceof MusterError && error.code === 'ETCD_LOCKED')) throw error
     member.stop()
-    await process.stop()
+    await etcdProcess.stop()
     try {
       // An incomplete copy would take up space, and prevent the agent from starting as a single server.
-      process.discard({ erase: true })
+      etcdProcess.discard({ erase: true })
     } catch (cause) {
       log.warn('failed to delete the etcd data of a failed bootstrap', { error: errorMessage(cause) })
     }
@@ -74,10 +74,10 @@ export async function bootstrapCluster(context: MemberContext): Promise<string> 
   }
 }
 
-async function startEtcd({ process, clock }: MemberContext, start: EtcdStart): Promise<void> {
-  const starting = process.start(start).then(() => true)
+async function startEtcd({ etcdProcess, clock }: MemberContext, start: EtcdStart): Promise<void> {
+  const starting = etcdProcess.start(start).then(() => true)
   if (await waitAtMost(clock, startTimeoutMs, starting)) return
-  await Promise.allSettled([process.stop(), starting])
+  await Promise.allSettled([etcdProcess.stop(), starting])
   throw timeoutError('start')
 }
 
@@ -87,17 +87,20 @@ const timeoutError = (step: string): MusterError =>
   })
 
 async function createCluster(context: MemberContext): Promise<string> {
-  const { process, member, record, log, knownServers, previous, self, signal } = context
+  const { etcdProcess, member, record, log, knownServers, singleServerCatalog, self, signal } = context
   const others = knownServers.responding()
   // Start at the highest revision of all previous single servers, since their clients may have blocking queries waiting
   // on it.
-  const revision = Math.max(previous?.summary.revision ?? 0, ...others.map(({ catalog }) => catalog?.revision ?? 0))
+  const revision = Math.max(
+    singleServerCatalog?.summary.revision ?? 0,
+    ...others.map(({ catalog }) => catalog?.revision ?? 0),
+  )
   await startEtcd(context, { how: 'bootstrap', ...(revision > 0 && { revision }) })
   member.start()
-  if (!(await pollUntil(context, () => member.leader.self, startTimeoutMs)))
+  if (!(await pollUntil(context, () => member.leader.isSelf, startTimeoutMs)))
     throw signal.aborted ? new MusterError('CLUSTER_CLOSED', 'the server is stopping') : timeoutError('elect itself')
   const cluster = member.status?.cluster ?? ''
-  const snapshot = await previous?.read()
+  const snapshot = await singleServerCatalog?.read()
   if (snapshot !== undefined) {
     const store = await context.openStore()
     try {
@@ -108,7 +111,7 @@ async function createCluster(context: MemberContext): Promise<string> {
       await store.close()
     }
   }
-  record.set({ cluster, peerUrl: process.peerUrl, joining: undefined, removed: undefined })
+  record.set({ cluster, peerUrl: etcdProcess.peerUrl, joining: undefined, removed: undefined })
   log.info('bootstrapped the cluster', { cluster })
   const unused = others.filter(({ hasCatalog }) => hasCatalog).map(({ info }) => info.name)
   if (unused.length > 0)

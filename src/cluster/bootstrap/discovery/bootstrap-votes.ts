@@ -23,7 +23,7 @@ export interface BootstrapRecord {
 export interface BootstrapState {
   readonly self: string
   /** The number of entries in the catalog that this server would import into the cluster. */
-  readonly records: number
+  readonly catalogSize: number
   readonly record: BootstrapRecord
   /** The servers that voted for this server's current token. */
   readonly granted: ReadonlySet<string>
@@ -63,7 +63,7 @@ export type VoteResponse = { readonly granted: true } | { readonly granted: fals
 
 export const initialBootstrapState = (self: string, records: number, record: BootstrapRecord): BootstrapState => ({
   self,
-  records,
+  catalogSize: records,
   record,
   granted: new Set(),
 })
@@ -110,7 +110,7 @@ export function handleVoteRequest(
   token: string,
 ): { readonly state: BootstrapState; readonly response: VoteResponse } {
   const { self, record } = state
-  const hasCatalog = state.records > 0
+  const hasCatalog = state.catalogSize > 0
   const from = candidate.id
   const { vote } = record
   if (vote?.to === from && vote.token === token) return { state, response: { granted: true } }
@@ -145,17 +145,17 @@ export function withdrawVote(state: BootstrapState, to: string, token: string): 
 
 /** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
 function shouldBeCandidate(state: BootstrapState, peers: PeerSnapshot): boolean {
-  const { self, records } = state
+  const { self, catalogSize } = state
   const { reachable, known } = peers
   const expect = expectedServers(state, peers)
   if (expect === 0 || reachable.length + 1 < votesNeeded(expect, known)) return false
   const bySize = allReportCatalogs(peers)
   return reachable.every(other => {
-    const sizeDifference = bySize ? records - (other.catalog?.records ?? 0) : 0
+    const sizeDifference = bySize ? catalogSize - (other.catalog?.records ?? 0) : 0
     if (sizeDifference !== 0) return sizeDifference > 0
     return (
       (other.expect === 0 && !(bySize && other.hasCatalog))
-      || takesPrecedence({ id: self, hasCatalog: records > 0 }, other)
+      || takesPrecedence({ id: self, hasCatalog: catalogSize > 0 }, other)
     )
   })
 }
@@ -171,8 +171,8 @@ const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
  * A server with data but no `bootstrap_expect` uses the highest value of the others, which would otherwise bootstrap
  * without its data.
  */
-const expectedServers = ({ records }: BootstrapState, peers: PeerSnapshot): number =>
-  peers.expect === 0 && records > 0 && allReportCatalogs(peers)
+const expectedServers = ({ catalogSize }: BootstrapState, peers: PeerSnapshot): number =>
+  peers.expect === 0 && catalogSize > 0 && allReportCatalogs(peers)
     ? Math.max(0, ...peers.reachable.map(({ expect }) => expect))
     : peers.expect
 

@@ -69,7 +69,7 @@ export class ClusterSearch {
 
   /** Handshakes with all known servers and advances the election. Returns undefined if the search must continue. */
   async runRound(): Promise<SearchResult | undefined> {
-    const { knownServers, signal, record, newToken } = this.#context
+    const { knownServers, signal, record, newId } = this.#context
     await knownServers.handshakeAll(signal)
     if (++this.#rounds % roundsPerProgressLog === 0) this.#logProgress()
     if (record.data.removed === true) {
@@ -78,7 +78,7 @@ export class ClusterSearch {
         ? undefined
         : { do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }
     }
-    const { state, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newToken() })
+    const { state, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newId() })
     this.update(state)
     for (const action of actions) {
       if (action.do === 'bootstrap' || action.do === 'join') return action
@@ -89,8 +89,8 @@ export class ClusterSearch {
   }
 
   #load(): BootstrapState {
-    const { self, previous, record } = this.#context
-    return initialBootstrapState(self.id, previous?.summary.records ?? 0, record.data.bootstrap)
+    const { self, singleServerCatalog, record } = this.#context
+    return initialBootstrapState(self.id, singleServerCatalog?.summary.records ?? 0, record.data.bootstrap)
   }
 
   #peers(): Omit<PeerSnapshot, 'token'> {
@@ -99,13 +99,13 @@ export class ClusterSearch {
   }
 
   async #requestVote(id: string, token: string): Promise<void> {
-    const { self, newToken, process, log } = this.#context
+    const { self, newId, etcdProcess, log } = this.#context
     const hasCatalog = hasCatalogToImport(this.#context)
     try {
-      const etcd = await process.programVersion()
+      const etcd = await etcdProcess.programVersion()
       const request = encodeVoteRequest({ from: self.id, hasCatalog, token, etcd })
       if (readVoteGranted(await this.#call(id, methods.requestVote, request)))
-        this.update(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newToken() }))
+        this.update(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newId() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
       else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })

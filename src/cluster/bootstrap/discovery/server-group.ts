@@ -9,7 +9,7 @@ import { joinAddresses, joinTargets, retryJoin } from '../../join.js'
 import { encodeHelloResponse, methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
-import { serversOnly, openRpc } from '../../rpc-requirements.js'
+import { serversOnly, openToAgents } from '../../rpc-requirements.js'
 
 const leaderPollMs = 1000
 
@@ -47,7 +47,7 @@ export class ServerGroup {
       left === true && !options.rejoinAfterLeave ? [] : known,
     )
     this.record.set({ left: undefined, known: this.knownServers.others() })
-    this.handle(methods.hello, openRpc, (body, { isClient, isServer }) =>
+    this.handle(methods.hello, openToAgents, (body, { isClient, isServer }) =>
       Promise.resolve(
         encodeHelloResponse(
           this.knownServers.handleHello(body, !isClient && (handshakeInfo().cluster === undefined || isServer())),

@@ -2,13 +2,13 @@ import { errorMessage } from '../../../lib/errors.js'
 import { lanAddress } from '../../addresses.js'
 import { methods, type ServerRaftStatus } from '../../server-messages.js'
 import type { MemberContext } from '../member-context.js'
-import { nextSecurityStep, type SecuredServer, type ServerSecurity } from './security-rollout.js'
+import { nextSecurityStep, type RolloutServer, type ServerSecurity } from './security-rollout.js'
 import { encodeSecurity, readServerSecurity } from './security-messages.js'
 
 export interface PeerSecurityUpdaterDeps {
   readonly context: Pick<
     MemberContext,
-    'self' | 'process' | 'member' | 'knownServers' | 'rpc' | 'clock' | 'log' | 'signal'
+    'self' | 'etcdProcess' | 'member' | 'knownServers' | 'rpc' | 'clock' | 'log' | 'signal'
   >
   /** Fetches a server's Raft status. Rejects if the server does not respond. */
   readonly raftStatus: (id: string) => Promise<ServerRaftStatus>
@@ -42,14 +42,14 @@ export class PeerSecurityUpdater {
     try {
       const step = nextSecurityStep(await this.#servers())
       if (step?.do === 'transfer-leadership') await moveLeader(step.to)
-      if (step?.do === 'secure') {
+      if (step?.do === 'reconfigure') {
         context.log.info('updating the peer security of a server (rolling change)', {
           server: context.knownServers.get(step.server)?.name ?? context.self.name,
           encrypted: step.next.encrypted,
           keys: step.next.trustedKeys.join(','),
           proves: step.next.signingKey,
         })
-        if (step.server === context.self.id) await context.process.secure(step.next)
+        if (step.server === context.self.id) await context.etcdProcess.secure(step.next)
         else await this.#call(step.server, methods.setSecurity, encodeSecurity(step.next))
       }
     } catch (error) {
@@ -59,15 +59,15 @@ export class PeerSecurityUpdater {
 
   /** There is nothing to change if the servers have never had a key. */
   #isNeeded(): boolean {
-    const { process, member } = this.#deps.context
-    const { current, target } = process.security
+    const { etcdProcess, member } = this.#deps.context
+    const { current, target } = etcdProcess.security
     return (
       current.trustedKeys.length + target.trustedKeys.length > 0
       || member.members.some(({ peerUrls }) => peerUrls.some(url => url.startsWith('https:')))
     )
   }
 
-  #servers(): Promise<readonly SecuredServer[]> {
+  #servers(): Promise<readonly RolloutServer[]> {
     const { context, raftStatus } = this.#deps
     const leader = context.member.status
     return Promise.all(
@@ -87,8 +87,8 @@ export class PeerSecurityUpdater {
   }
 
   async #fetchSecurity(id: string): Promise<ServerSecurity> {
-    const { self, process } = this.#deps.context
-    return id === self.id ? process.security : readServerSecurity(await this.#call(id, methods.security, {}))
+    const { self, etcdProcess } = this.#deps.context
+    return id === self.id ? etcdProcess.security : readServerSecurity(await this.#call(id, methods.security, {}))
   }
 
   async #call(id: string, method: string, body: unknown): Promise<unknown> {

@@ -12,7 +12,7 @@ export interface ServerSecurity {
   readonly target: PeerSecurity
 }
 
-export interface SecuredServer {
+export interface RolloutServer {
   readonly id: string
   readonly voter: boolean
   readonly leader: boolean
@@ -24,10 +24,10 @@ export interface SecuredServer {
 
 /** Either reconfigures a server, or transfers leadership to another server before the leader is reconfigured. */
 export type SecurityStep =
-  | { readonly do: 'secure'; readonly server: string; readonly next: PeerSecurity }
+  | { readonly do: 'reconfigure'; readonly server: string; readonly next: PeerSecurity }
   | { readonly do: 'transfer-leadership'; readonly to: string }
 
-type RespondingServer = SecuredServer & { readonly security: ServerSecurity }
+type RespondingServer = RolloutServer & { readonly security: ServerSecurity }
 
 /**
  * Returns the next step from the servers' current security state toward the one that their keys specify, or undefined
@@ -41,7 +41,7 @@ type RespondingServer = SecuredServer & { readonly security: ServerSecurity }
  * Changes that restart etcd are applied one server at a time, the leader last, and only if the others have a majority
  * without it.
  */
-export function nextSecurityStep(servers: readonly SecuredServer[]): SecurityStep | undefined {
+export function nextSecurityStep(servers: readonly RolloutServer[]): SecurityStep | undefined {
   const responding = servers.filter((server): server is RespondingServer => server.security !== undefined)
   const all = responding.length === servers.length ? responding : undefined
   const changes = responding.map(server => ({ server, next: nextSecurity(server, all) }))
@@ -49,7 +49,7 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
   const keySwitch = changes.find(({ server, next }) => next.signingKey !== server.security.current.signingKey)
   if (keySwitch !== undefined) {
     const { server, next } = keySwitch
-    return { do: 'secure', server: server.id, next: { ...server.security.current, signingKey: next.signingKey } }
+    return { do: 'reconfigure', server: server.id, next: { ...server.security.current, signingKey: next.signingKey } }
   }
 
   const restarts = changes.filter(({ server: { security }, next }) => !isSame(security.current, next))
@@ -58,7 +58,7 @@ export function nextSecurityStep(servers: readonly SecuredServer[]): SecuritySte
   const { server, next } = restart
   const successor = servers.find(({ id, voter, healthy }) => id !== server.id && voter && healthy)
   if (server.leader && successor !== undefined) return { do: 'transfer-leadership', to: successor.id }
-  return { do: 'secure', server: server.id, next }
+  return { do: 'reconfigure', server: server.id, next }
 }
 
 /**
@@ -88,7 +88,7 @@ function nextSecurity(
 }
 
 /** Whether Raft stays available while this server's etcd restarts. A cluster of one or two servers pauses briefly. */
-function canRestart({ id, voter }: SecuredServer, servers: readonly SecuredServer[]): boolean {
+function canRestart({ id, voter }: RolloutServer, servers: readonly RolloutServer[]): boolean {
   if (!voter) return true
   const voters = servers.filter(server => server.voter)
   const others = voters.filter(server => server.id !== id)

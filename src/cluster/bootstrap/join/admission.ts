@@ -21,7 +21,7 @@ export interface AdmissionOptions {
 export interface JoiningServer {
   readonly server: ServerInfo
   readonly peerUrl: string
-  readonly token: string
+  readonly attemptId: string
 }
 
 /**
@@ -40,11 +40,11 @@ export class Admission {
    * Whether a joining server is known to this cluster. Verifies the request by calling the server back at its known
    * address, which prevents impersonation.
    */
-  async isKnown(server: ServerInfo, token: string): Promise<boolean> {
+  async isKnown(server: ServerInfo, attemptId: string): Promise<boolean> {
     const known = this.#options.knownServers.get(server.id)
     if (known === undefined || lanAddress(known) !== lanAddress(server)) return false
     try {
-      return await this.#isJoining(known, token)
+      return await this.#isJoining(known, attemptId)
     } catch (error) {
       this.#options.log.debug('failed to call back a joining server', {
         server: server.name,
@@ -85,12 +85,12 @@ export class Admission {
    * Removes the stale member that this server, or another at its address, had before losing its data. Returns why the
    * joining server must retry.
    */
-  async #removeStale(previous: EtcdMember, { server, token }: JoiningServer): Promise<string> {
+  async #removeStale(previous: EtcdMember, { server, attemptId }: JoiningServer): Promise<string> {
     const { admin, knownServers, log } = this.#options
     if (previous.name !== server.id && knownServers.isReachable(previous.name))
       return `its Raft address is still in use by server ${previous.name}`
     // The request may be outdated because the server has since joined, so check its current state.
-    if (!(await this.#isJoining(server, token))) return 'it is no longer trying to join'
+    if (!(await this.#isJoining(server, attemptId))) return 'it is no longer trying to join'
     await admin.remove(previous.id)
     log.warn('a server returned without its data; removed its previous Raft membership', {
       server: server.name,
@@ -100,8 +100,13 @@ export class Admission {
   }
 
   /** Calls the server back to check that this join attempt is its current one. */
-  async #isJoining(server: ServerInfo, token: string): Promise<boolean> {
-    const response = await this.#options.rpc.call(lanAddress(server), methods.joinStatus, { token }, { timeout: 2000 })
+  async #isJoining(server: ServerInfo, attemptId: string): Promise<boolean> {
+    const response = await this.#options.rpc.call(
+      lanAddress(server),
+      methods.joinStatus,
+      { token: attemptId },
+      { timeout: 2000 },
+    )
     return new MessageReader(response, 'the response').flag('entering')
   }
 }

@@ -14,7 +14,7 @@ const timingMs = { announce: 1500, call: 2000, retry: 200 }
  */
 export async function announceAddress({
   self,
-  process,
+  etcdProcess,
   knownServers,
   record,
   rpc,
@@ -31,11 +31,11 @@ export async function announceAddress({
         await rpc.call(
           lanAddress(info),
           methods.updateAddress,
-          { id: self.id, peerUrl: process.peerUrl },
+          { id: self.id, peerUrl: etcdProcess.peerUrl },
           { timeout: timingMs.call, signal },
         )
-        record.set({ peerUrl: process.peerUrl })
-        log.info('announced the new address to the cluster', { raft: process.peerUrl, through: info.name })
+        record.set({ peerUrl: etcdProcess.peerUrl })
+        log.info('announced the new address to the cluster', { raft: etcdProcess.peerUrl, through: info.name })
         return true
       } catch (error) {
         log.debug('failed to announce the new address to a server', { server: info.name, reason: errorMessage(error) })
@@ -50,7 +50,7 @@ export async function announceAddress({
  * Persists this server's peer URL once the Raft member list has it. If announcing failed, the code that supervises the
  * etcd process updates that list later.
  */
-export function recordPeerUrl({ process, member, record }: MemberContext): void {
+export function recordPeerUrl({ etcdProcess, member, record }: MemberContext): void {
   const localMember = member.members.find(({ id }) => id === member.status?.member)
-  if (localMember?.peerUrls.includes(process.peerUrl) === true) record.set({ peerUrl: process.peerUrl })
+  if (localMember?.peerUrls.includes(etcdProcess.peerUrl) === true) record.set({ peerUrl: etcdProcess.peerUrl })
 }

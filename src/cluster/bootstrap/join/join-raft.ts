@@ -20,18 +20,23 @@ const timingMs = { retry: 300, admission: 30_000, promotion: 120_000 }
  */
 export async function joinRaft(
   context: MemberContext,
-  through: ServerInfo,
-  token: string,
+  viaServer: ServerInfo,
+  attemptId: string,
 ): Promise<string | undefined> {
-  const { process, record, rpc, clock, log, signal, token: aclToken } = context
-  if (process.hasData) await stopAndDiscardData(context)
+  const { etcdProcess, record, rpc, clock, log, signal, aclToken } = context
+  if (etcdProcess.hasData) await stopAndDiscardData(context)
   const deadline = clock.monotonic() + timingMs.admission
   while (!signal.aborted && clock.monotonic() < deadline) {
     const response = readRaftJoinResponse(
       await rpc.call(
-        lanAddress(through),
+        lanAddress(viaServer),
         methods.joinRaft,
-        { server: context.self, peerUrl: process.peerUrl, token, etcd: await process.programVersion() },
+        {
+          server: context.self,
+          peerUrl: etcdProcess.peerUrl,
+          token: attemptId,
+          etcd: await etcdProcess.programVersion(),
+        },
         { timeout: 15_000, signal, token: aclToken() },
       ),
     )
@@ -40,10 +45,10 @@ export async function joinRaft(
       await pause(clock, timingMs.retry, signal)
       continue
     }
-    log.info('joining Raft', { cluster: response.cluster, through: through.name })
-    record.set({ joining: true, peerUrl: process.peerUrl })
+    log.info('joining Raft', { cluster: response.cluster, through: viaServer.name })
+    record.set({ joining: true, peerUrl: etcdProcess.peerUrl })
     try {
-      await process.start({ how: 'join', members: response.members })
+      await etcdProcess.start({ how: 'join', members: response.members })
     } catch (error) {
       await stopAndDiscardData(context)
       throw error
@@ -57,9 +62,9 @@ export async function joinRaft(
  * Waits until the local etcd member is promoted to voter. Returns the cluster ID, or undefined if that does not happen.
  */
 export async function becomeVoter(context: MemberContext): Promise<string | undefined> {
-  const { process, member, record, log } = context
+  const { etcdProcess, member, record, log } = context
   member.start()
-  const hasStopped = (): boolean => process.state === 'removed' || process.state === 'failed'
+  const hasStopped = (): boolean => etcdProcess.state === 'removed' || etcdProcess.state === 'failed'
   const isVoter = (): boolean => member.status?.learner === false && member.leader.address !== ''
   await pollUntil(context, () => hasStopped() || isVoter(), timingMs.promotion)
   if (!isVoter() || hasStopped()) return undefined

@@ -22,7 +22,7 @@ export async function leaveCluster(
     log.info('the last server of the cluster is leaving')
     return
   }
-  if (member.leader.self) await raft.transferLeader(undefined)
+  if (member.leader.isSelf) await raft.transferLeader(undefined)
   await member.poll()
   const leader = knownServers.get(member.leaderNodeId)
   if (leader === undefined || leader.id === self.id)

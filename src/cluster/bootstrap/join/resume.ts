@@ -8,13 +8,13 @@ import type { MemberContext } from '../member-context.js'
 
 /** Starts etcd as the existing member. Rejects with etcd's error if it fails to start and its data is still needed. */
 export async function resume(context: MemberContext): Promise<JobOutcome> {
-  const { process, member, clock } = context
+  const { etcdProcess, member, clock } = context
   try {
-    await process.start({ how: 'restart' })
+    await etcdProcess.start({ how: 'restart' })
   } catch (error) {
     if (error instanceof MusterError && error.code === 'ETCD_REMOVED')
-      return { type: 'unusable', reason: 'the cluster has removed it' }
-    if (await isReplaceable(context)) return { type: 'unusable', reason: 'its data is damaged' }
+      return { type: 'membership-lost', reason: 'the cluster has removed it' }
+    if (await isDamagedAndReplaceable(context)) return { type: 'membership-lost', reason: 'its data is damaged' }
     throw error
   }
   member.start()
@@ -29,14 +29,14 @@ export async function awaitPromotion(context: MemberContext): Promise<JobOutcome
   if (cluster !== undefined) return { type: 'joined', cluster, at: clock.monotonic() }
   const { status } = member
   if (!signal.aborted && (status === undefined || (await wasRemoved(context, status))))
-    return { type: 'unusable', reason: 'it was removed before it became a voter' }
+    return { type: 'membership-lost', reason: 'it was removed before it became a voter' }
   return { type: 'not-joined' }
 }
 
 /** Whether the local data is damaged and can be replaced from the other servers. */
-export async function isReplaceable(context: MemberContext): Promise<boolean> {
-  const { process, knownServers, record, signal } = context
-  if (!process.isDamaged) return false
+export async function isDamagedAndReplaceable(context: MemberContext): Promise<boolean> {
+  const { etcdProcess, knownServers, record, signal } = context
+  if (!etcdProcess.isDamaged) return false
   await knownServers.handshakeAll(signal)
   return othersHaveLeader(context, record.data.cluster)
 }

@@ -23,7 +23,7 @@ export interface EtcdFailoverOptions {
   readonly self: string
   /** This server's cluster membership state, and the servers that it knows. */
   readonly formation: Pick<Formation, 'state' | 'servers'>
-  readonly process: Pick<EtcdProcess, 'state' | 'admin'>
+  readonly etcdProcess: Pick<EtcdProcess, 'state' | 'admin'>
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
@@ -59,8 +59,8 @@ export class EtcdFailover implements Failover {
    * result is a promise of a new probe unless the last one is recent.
    */
   check(): boolean | Promise<boolean> {
-    const { clock, process } = this.#options
-    const age = process.state === 'running' ? clock.monotonic() - this.#probedAt : Infinity
+    const { clock, etcdProcess } = this.#options
+    const age = etcdProcess.state === 'running' ? clock.monotonic() - this.#probedAt : Infinity
     if (this.#isActive || age < timingMs.refresh) return this.#isActive
     const probe = this.#probe()
     return age < 2 * timingMs.refresh && this.#health === 'healthy' ? false : probe
@@ -92,11 +92,11 @@ export class EtcdFailover implements Failover {
   }
 
   async #shouldDivert(): Promise<boolean> {
-    const { formation, process, clock } = this.#options
+    const { formation, etcdProcess, clock } = this.#options
     const { state } = formation
     if (state.phase !== 'member') return false
     const local: { health: EtcdHealth } = { health: 'down' }
-    const probed = process.admin.status().then(
+    const probed = etcdProcess.admin.status().then(
       ({ leader }) => {
         local.health = leader === '' ? 'leaderless' : 'healthy'
       },

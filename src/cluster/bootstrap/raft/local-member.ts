@@ -28,7 +28,7 @@ export class LocalEtcdMember {
   #polling: Promise<void> | undefined
   #status: EtcdStatus | undefined
   #members: readonly EtcdMember[] = []
-  #leader = { address: '', self: false }
+  #leader = { address: '', isSelf: false }
   #polls = 0
   #changedAt = 0
   #leaderSeenAt: number | undefined
@@ -46,7 +46,7 @@ export class LocalEtcdMember {
     return this.#members
   }
   /** The leader's Raft address, or '' if there is no leader, and whether the leader is this server. */
-  get leader(): { readonly address: string; readonly self: boolean } {
+  get leader(): { readonly address: string; readonly isSelf: boolean } {
     return this.#leader
   }
   /** When this server became leader, in monotonic milliseconds. Undefined if it is not the leader. */
@@ -95,7 +95,7 @@ export class LocalEtcdMember {
     this.#timer?.cancel()
     this.#status = undefined
     this.#members = []
-    this.#leader = { address: '', self: false }
+    this.#leader = { address: '', isSelf: false }
     this.#leadingSince = undefined
   }
 
@@ -154,7 +154,7 @@ export class LocalEtcdMember {
       // The etcd process logs its own failures. Here it only means that no status is available.
       if (!this.#running) return
       this.#status = undefined
-      this.#leader = { address: '', self: false }
+      this.#leader = { address: '', isSelf: false }
       this.#leadingSince = undefined
       this.#changedAt = clock.monotonic()
     }
@@ -166,10 +166,10 @@ export class LocalEtcdMember {
     this.#status = status
     this.#members = members
     const leader = members.find(({ id }) => id === status.leader)
-    const self = leader?.id === status.member
-    this.#leader = { address: leader === undefined ? '' : this.#address(leader), self }
+    const isSelf = leader?.id === status.member
+    this.#leader = { address: leader === undefined ? '' : this.#address(leader), isSelf }
     if (leader !== undefined) this.#leaderSeenAt = now
-    this.#leadingSince = self ? (this.#leadingSince ?? now) : undefined
+    this.#leadingSince = isSelf ? (this.#leadingSince ?? now) : undefined
   }
 
   #schedule(): void {

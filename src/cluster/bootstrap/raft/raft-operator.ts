@@ -125,7 +125,7 @@ export class RaftOperator implements ClusterOperator {
   }> {
     await this.#catchUp()
     const { autopilot, member } = this.#options
-    if (member.leader.self) return autopilot.health()
+    if (member.leader.isSelf) return autopilot.health()
     try {
       return readHealth(await this.#callLeader(methods.health, {}))
     } catch (error) {
@@ -142,7 +142,7 @@ export class RaftOperator implements ClusterOperator {
    */
   async healthAsLeader(): Promise<AutopilotHealth> {
     await this.#catchUp()
-    if (!this.#options.member.leader.self) throw noLeader()
+    if (!this.#options.member.leader.isSelf) throw noLeader()
     return this.#options.autopilot.health()
   }
 

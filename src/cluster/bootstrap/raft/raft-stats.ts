@@ -10,7 +10,7 @@ export const configurationText = (
 export function raftStats(member: LocalEtcdMember): Readonly<Record<string, string>> {
   const { status, leader, members, lastContact } = member
   if (status === undefined) return { state: 'Shutdown', num_peers: '0' }
-  const state = leader.self ? 'Leader' : status.leader === '' ? 'Candidate' : 'Follower'
+  const state = leader.isSelf ? 'Leader' : status.leader === '' ? 'Candidate' : 'Follower'
   return {
     state: status.learner ? 'Learner' : state,
     term: String(status.term),
@@ -19,7 +19,7 @@ export function raftStats(member: LocalEtcdMember): Readonly<Record<string, stri
     last_log_index: String(status.raftIndex),
     applied_index: String(status.appliedIndex),
     fsm_pending: String(Math.max(0, status.raftIndex - status.appliedIndex)),
-    last_contact: leader.self ? '0' : lastContact < 0 ? 'never' : `${Math.round(lastContact)}ms`,
+    last_contact: leader.isSelf ? '0' : lastContact < 0 ? 'never' : `${Math.round(lastContact)}ms`,
     num_peers: String(Math.max(0, members.filter(({ learner }) => !learner).length - 1)),
     latest_configuration: configurationText(
       members.map(({ name, learner, peerUrls }) => ({

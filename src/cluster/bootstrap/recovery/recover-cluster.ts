@@ -21,23 +21,23 @@ export async function recover(
   context: MemberContext,
   listed: readonly SurvivingServer[],
   publishPosition: (position: RaftPosition) => void,
-): Promise<'alone' | 'superseded' | 'quorum'> {
-  const { self, process, member, log } = context
+): Promise<'recovered-here' | 'recovered-elsewhere' | 'has-quorum'> {
+  const { self, etcdProcess, member, log } = context
   const others = listed.filter(survivor => !isSelf(survivor, self))
   if (others.length > 0) {
     const outcome = await electSurvivor(context, others, publishPosition)
-    if (outcome !== 'alone') return outcome
+    if (outcome !== 'recovered-here') return outcome
     member.stop()
-    await process.stop()
+    await etcdProcess.stop()
   }
-  await process.start({ how: 'force-new-cluster' })
+  await etcdProcess.start({ how: 'force-new-cluster' })
   member.start()
-  if (!(await pollUntil(context, () => member.leader.self)))
+  if (!(await pollUntil(context, () => member.leader.isSelf)))
     throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
   log.warn('recovered from raft/peers.json as the only server; the others will rejoin', {
     cluster: member.status?.cluster,
   })
-  return 'alone'
+  return 'recovered-here'
 }
 
 /** Compares Raft log positions with the other survivors until the outcome of {@link recover} is known. */
@@ -45,14 +45,14 @@ async function electSurvivor(
   context: MemberContext,
   others: readonly SurvivingServer[],
   publishPosition: (position: RaftPosition) => void,
-): Promise<'alone' | 'superseded' | 'quorum'> {
-  const { self, process, member, clock, log, signal } = context
-  await process.start({ how: 'restart' })
+): Promise<'recovered-here' | 'recovered-elsewhere' | 'has-quorum'> {
+  const { self, etcdProcess, member, clock, log, signal } = context
+  await etcdProcess.start({ how: 'restart' })
   member.start()
   await pollUntil(context, () => member.status !== undefined)
   // Read the position once, so that all servers compare the same values. As in a Raft election, compare the last entry
   // rather than the last known commit: if enough servers survive, one of their logs holds every acknowledged entry.
-  const { term, index } = (await process.lastEntry()) ?? {
+  const { term, index } = (await etcdProcess.lastEntry()) ?? {
     term: member.status?.term ?? 0,
     index: member.status?.raftIndex ?? 0,
   }
@@ -61,13 +61,14 @@ async function electSurvivor(
   for (let round = 0; !signal.aborted; round++) {
     await member.poll()
     const { status } = member
-    if (status !== undefined && status.leader !== '') return 'quorum'
+    if (status !== undefined && status.leader !== '') return 'has-quorum'
     await context.knownServers.handshakeAll(signal)
-    if (process.state === 'removed') return 'superseded'
+    if (etcdProcess.state === 'removed') return 'recovered-elsewhere'
     if (status !== undefined && (await wasRemoved(context, { cluster: status.cluster, member: status.member })))
-      return 'superseded'
+      return 'recovered-elsewhere'
     const positions = await Promise.all(others.map(other => fetchPosition(context, other)))
-    if (positions.every(one => one !== undefined) && positions.every(one => isAhead(localPosition, one))) return 'alone'
+    if (positions.every(one => one !== undefined) && positions.every(one => isAhead(localPosition, one)))
+      return 'recovered-here'
     if (round % 50 === 25)
       log.warn('waiting for the other servers listed in raft/peers.json', {
         missing: others

@@ -20,16 +20,16 @@ export type FormationJob =
   /** Bootstraps a new cluster with this server as its only member. */
   | { readonly do: 'bootstrap' }
   /** Joins Raft through the server whose node ID is `through`, and waits to become a voter. */
-  | { readonly do: 'join'; readonly through: string; readonly token: string }
+  | { readonly do: 'join'; readonly through: string; readonly attemptId: string }
   /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-promotion' }
   /** Runs a member's periodic maintenance. `since` is when it became a voter. */
   | { readonly do: 'maintain'; readonly since: number }
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
-  | { readonly do: 'clear' }
+  | { readonly do: 'discard-data' }
   /** Removes this server, a voter, from Raft. */
-  | { readonly do: 'depart' }
+  | { readonly do: 'leave-raft' }
   /** Requests removal from Raft after an interrupted join: always, or only if the record shows an unfinished join. */
   | { readonly do: 'release-membership'; readonly when: 'always' | 'if-joining' }
   /** Notifies the other servers that this one has left. */
@@ -45,32 +45,32 @@ export type JobName = FormationJob['do']
  */
 export type FormationStep =
   /** Updates the formation record in `servers.json`. */
-  | { readonly do: 'record'; readonly change: RecordChange }
+  | { readonly do: 'update-record'; readonly change: RecordChange }
   | { readonly do: 'log'; readonly level: 'info' | 'warn'; readonly message: string; readonly fields?: LogFields }
   /** Logs a failure, rate-limiting repeats. */
   | { readonly do: 'log-failure'; readonly phase: ReportedPhase; readonly error: unknown }
   /** Resets the rate limit so that the next failure is logged. */
   | { readonly do: 'reset-failure-log' }
   /** Reloads this server's vote in the bootstrap election from the record. */
-  | { readonly do: 'reset-search' }
+  | { readonly do: 'reload-bootstrap-vote' }
   /** Deletes `raft/peers.json`. */
   | { readonly do: 'delete-recovery-file' }
   /** Updates etcd with the current addresses of the other servers. */
   | { readonly do: 'update-peer-addresses' }
   /** Persists that this server is a voter in the cluster with this ID. */
-  | { readonly do: 'record-membership'; readonly cluster: string }
+  | { readonly do: 'persist-membership'; readonly cluster: string }
   /** Moves the single-server store aside if the cluster was bootstrapped from it. */
-  | { readonly do: 'finish-import' }
+  | { readonly do: 'archive-imported-store' }
   /** Opens the key-value store on the local etcd. */
   | { readonly do: 'open-store' }
   /** Rejects callers that wait for the store. */
-  | { readonly do: 'reject-store' }
+  | { readonly do: 'reject-store-waiters' }
   /** Aborts the running job and stops serving RPCs. */
-  | { readonly do: 'abort' }
+  | { readonly do: 'abort-job-and-rpcs' }
   /** Starts stopping etcd. */
   | { readonly do: 'request-etcd-stop' }
   /** Resolves the promise of the pending start, leave or close call, or rejects it if `error` is set. */
-  | { readonly do: 'settle'; readonly to: 'start' | 'leave' | 'close'; readonly error?: unknown }
+  | { readonly do: 'complete-call'; readonly call: 'start' | 'leave' | 'close'; readonly error?: unknown }
 
 /** An event leads to steps followed by at most one job. */
 export type Action = FormationStep | { readonly do: 'run'; readonly job: FormationJob }

@@ -14,7 +14,7 @@ export interface DiskState {
   /** The ID of the cluster in which the server is a voter, according to `servers.json`. */
   readonly cluster: string | undefined
   /** The server has won the election of the one server that bootstraps the cluster. */
-  readonly decided: boolean
+  readonly wonElection: boolean
   /** The server's address differs from the one that the cluster knows. */
   readonly addressChanged: boolean
 }
@@ -25,17 +25,17 @@ export type JobOutcome =
   /** The server continues after `raft/peers.json` recovery, either alone or because a quorum exists. */
   | { readonly type: 'recovered'; readonly cluster: string; readonly at: number }
   /** Another server performed the recovery. */
-  | { readonly type: 'superseded' }
+  | { readonly type: 'recovered-elsewhere' }
   | { readonly type: 'address-announced' }
   /** etcd has restarted from its existing data. */
   | { readonly type: 'resumed'; readonly at: number }
   /** The server was removed from Raft or its etcd data is damaged, so it must join again as a new member. */
-  | { readonly type: 'unusable'; readonly reason: string }
+  | { readonly type: 'membership-lost'; readonly reason: string }
   | { readonly type: 'nothing-discovered' }
   /** This server has won the bootstrap election. */
   | { readonly type: 'may-bootstrap' }
   /** The server with node ID `through` belongs to a cluster. `attemptId` is a random ID for the join that follows. */
-  | { readonly type: 'cluster-discovered'; readonly through: string; readonly token: string }
+  | { readonly type: 'cluster-discovered'; readonly through: string; readonly attemptId: string }
   | { readonly type: 'bootstrapped'; readonly cluster: string; readonly at: number }
   /** The server became a voter. */
   | { readonly type: 'joined'; readonly cluster: string; readonly at: number }
@@ -43,8 +43,8 @@ export type JobOutcome =
   /** A voter's periodic check found that it is still a member. */
   | { readonly type: 'maintained'; readonly at: number }
   | { readonly type: 'paused' }
-  | { readonly type: 'cleared' }
-  | { readonly type: 'departed' }
+  | { readonly type: 'data-discarded' }
+  | { readonly type: 'left-raft' }
   | { readonly type: 'membership-released' }
   | { readonly type: 'leave-announced' }
   | { readonly type: 'etcd-stopped' }

@@ -10,7 +10,7 @@ import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
 import { stopAndDiscardData, type MemberContext } from '../member-context.js'
 import { recover } from '../recovery/recover-cluster.js'
 import { loadSurvivors } from '../recovery/recovery-request.js'
-import { awaitPromotion, resume, isReplaceable } from '../join/resume.js'
+import { awaitPromotion, resume, isDamagedAndReplaceable } from '../join/resume.js'
 import type { Effects } from './runner.js'
 import type { DiskState, JobOutcome } from './event.js'
 
@@ -22,14 +22,14 @@ const nonMemberTimeoutMs = 60_000
  * `since` is when it became a voter, in monotonic milliseconds.
  */
 async function maintainMembership(context: MemberContext, since: number): Promise<JobOutcome> {
-  const { knownServers, member, clock, signal, process } = context
+  const { knownServers, member, clock, signal, etcdProcess } = context
   await knownServers.handshakeAll(signal)
   recordPeerUrl(context)
   const { status } = member
-  if (await isReplaceable(context)) return { type: 'unusable', reason: 'its data is damaged' }
-  if (process.state === 'removed') return { type: 'unusable', reason: 'the cluster has removed it' }
+  if (await isDamagedAndReplaceable(context)) return { type: 'membership-lost', reason: 'its data is damaged' }
+  if (etcdProcess.state === 'removed') return { type: 'membership-lost', reason: 'the cluster has removed it' }
   if (status !== undefined && member.leader.address === '' && (await wasRemoved(context, status)))
-    return { type: 'unusable', reason: 'it is no longer a member of the cluster' }
+    return { type: 'membership-lost', reason: 'it is no longer a member of the cluster' }
   if (member.leader.address !== '' && clock.monotonic() - since >= nonMemberTimeoutMs) forgetNonMembers(context)
   return { type: 'maintained', at: clock.monotonic() }
 }
@@ -44,8 +44,11 @@ function forgetNonMembers({ knownServers, member }: Pick<MemberContext, 'knownSe
 
 type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
-type MemberJobs = Pick<Jobs, 'search' | 'bootstrap' | 'join' | 'await-promotion' | 'maintain' | 'pause' | 'clear'>
-type ShutdownJobs = Pick<Jobs, 'depart' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
+type MemberJobs = Pick<
+  Jobs,
+  'search' | 'bootstrap' | 'join' | 'await-promotion' | 'maintain' | 'pause' | 'discard-data'
+>
+type ShutdownJobs = Pick<Jobs, 'leave-raft' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
 
 /** Returns the function for each job. `etcdStop.promise` resolves when a requested stop of etcd is done. */
 export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promise<void> }): Jobs => ({
@@ -60,8 +63,8 @@ const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
     const outcome = await recover(context, listed, position => {
       dispatch({ type: 'position-known', position })
     })
-    return outcome === 'superseded'
-      ? { type: 'superseded' }
+    return outcome === 'recovered-elsewhere'
+      ? { type: 'recovered-elsewhere' }
       : { type: 'recovered', cluster: context.member.status?.cluster ?? '', at: context.clock.monotonic() }
   },
   'announce-address': async () => {
@@ -72,23 +75,23 @@ const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
 })
 
 function memberJobs({ context, search }: EffectDeps): MemberJobs {
-  const { clock, signal, knownServers, newToken } = context
+  const { clock, signal, knownServers, newId } = context
   return {
     'search': async () => {
       const found = await search.runRound()
       if (found === undefined) return { type: 'nothing-discovered' }
       return found.do === 'bootstrap'
         ? { type: 'may-bootstrap' }
-        : { type: 'cluster-discovered', through: found.id, token: newToken() }
+        : { type: 'cluster-discovered', through: found.id, attemptId: newId() }
     },
     'bootstrap': async () => ({
       type: 'bootstrapped',
       cluster: await bootstrapCluster(context),
       at: clock.monotonic(),
     }),
-    'join': async ({ through, token }) => {
+    'join': async ({ through, attemptId }) => {
       const server = knownServers.get(through)
-      const cluster = server === undefined ? undefined : await joinRaft(context, server, token)
+      const cluster = server === undefined ? undefined : await joinRaft(context, server, attemptId)
       return cluster === undefined ? { type: 'not-joined' } : { type: 'joined', cluster, at: clock.monotonic() }
     },
     'await-promotion': () => awaitPromotion(context),
@@ -97,32 +100,32 @@ function memberJobs({ context, search }: EffectDeps): MemberJobs {
       await pause(clock, ms, signal)
       return { type: 'paused' }
     },
-    'clear': async () => {
+    'discard-data': async () => {
       await stopAndDiscardData(context)
-      return { type: 'cleared' }
+      return { type: 'data-discarded' }
     },
   }
 }
 
 const shutdownJobs = (
-  { context, group, raft }: EffectDeps,
+  { context, serverGroup, raft }: EffectDeps,
   etcdStop: { readonly promise: Promise<void> },
 ): ShutdownJobs => ({
-  'depart': async () => {
+  'leave-raft': async () => {
     await leaveCluster(context, raft)
-    return { type: 'departed' }
+    return { type: 'left-raft' }
   },
   'release-membership': async ({ when }) => {
     if (when === 'always' || context.record.data.joining === true) await releaseMembership(context)
     return { type: 'membership-released' }
   },
   'announce-leave': async () => {
-    await group.announceLeave()
+    await serverGroup.announceLeave()
     return { type: 'leave-announced' }
   },
   'stop-etcd': async () => {
     await etcdStop.promise
-    await context.process.stop()
+    await context.etcdProcess.stop()
     return { type: 'etcd-stopped' }
   },
 })
@@ -132,18 +135,18 @@ const shutdownJobs = (
  * @throws MusterError CLUSTER_RECOVERY_FILE if `raft/peers.json` is unusable
  */
 async function readDisk(
-  context: Pick<MemberContext, 'files' | 'self' | 'process' | 'record' | 'log'>,
+  context: Pick<MemberContext, 'files' | 'self' | 'etcdProcess' | 'record' | 'log'>,
 ): Promise<DiskState> {
-  const { process, record } = context
+  const { etcdProcess, record } = context
   // Let the caller register its handlers first.
   await Promise.resolve()
   const listed = loadSurvivors(context)
   const { cluster, bootstrap, peerUrl } = record.data
   return {
-    hasData: process.hasData,
+    hasData: etcdProcess.hasData,
     listed,
     cluster,
-    decided: bootstrap.decided === true,
-    addressChanged: peerUrl !== undefined && peerUrl !== process.peerUrl,
+    wonElection: bootstrap.decided === true,
+    addressChanged: peerUrl !== undefined && peerUrl !== etcdProcess.peerUrl,
   }
 }

@@ -7,7 +7,7 @@ import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
 import {
   transitionTo,
   run,
-  settleCall,
+  completeCall,
   closeAfterJob,
   halt,
   leave,
@@ -31,9 +31,9 @@ import type { FormationStep, FormationJob } from './action.js'
  * searches for a cluster.
  */
 const starting: FormationPhaseHandlers<'starting'> = {
-  'disk-read': (_, { disk: { hasData, listed, cluster, decided, addressChanged } }) => {
+  'disk-read': (_, { disk: { hasData, listed, cluster, wonElection, addressChanged } }) => {
     // The data of an interrupted bootstrap may be an incomplete import, which must not be recovered.
-    if (!hasData || (decided && cluster === undefined)) {
+    if (!hasData || (wonElection && cluster === undefined)) {
       const deleteUselessFile: readonly FormationStep[] =
         listed === undefined
           ? []
@@ -47,12 +47,14 @@ const starting: FormationPhaseHandlers<'starting'> = {
             ]
       // The Raft membership is useless without its data, but the cluster may still exist, so search for it.
       const recordRemoval: readonly FormationStep[] =
-        cluster === undefined ? [] : [{ do: 'record', change: { cluster: undefined, removed: true, bootstrap: {} } }]
-      return transitionTo({ phase: 'searching' }, ...deleteUselessFile, ...recordRemoval, settleCall('start'), search)
+        cluster === undefined
+          ? []
+          : [{ do: 'update-record', change: { cluster: undefined, removed: true, bootstrap: {} } }]
+      return transitionTo({ phase: 'searching' }, ...deleteUselessFile, ...recordRemoval, completeCall('start'), search)
     }
     if (listed !== undefined)
       return transitionTo({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
-    if (addressChanged) return transitionTo({ phase: 'moving', cluster }, run({ do: 'announce-address' }))
+    if (addressChanged) return transitionTo({ phase: 'announcing-address', cluster }, run({ do: 'announce-address' }))
     return transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' }))
   },
   'failed': halt,
@@ -64,17 +66,17 @@ const recovering: FormationPhaseHandlers<'recovering'> = {
   'position-known': (state, { position }) => transitionTo({ ...state, position }),
   'recovered': (_, event) => {
     // Delete the file before the first write is accepted, so that no later start repeats the recovery.
-    const { state, actions } = serve(event, settleCall('start'))
+    const { state, actions } = serve(event, completeCall('start'))
     return transitionTo(state, { do: 'delete-recovery-file' }, ...actions)
   },
-  'superseded': () =>
+  'recovered-elsewhere': () =>
     rejoinFromScratch('another server performed the recovery from raft/peers.json', { atStart: true, recovered: true }),
   'failed': halt,
   leave,
   'close': closeAfterJob,
 }
 
-const moving: FormationPhaseHandlers<'moving'> = {
+const announcingAddress: FormationPhaseHandlers<'announcing-address'> = {
   'address-announced': ({ cluster }) =>
     transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' })),
   'failed': halt,
@@ -83,22 +85,22 @@ const moving: FormationPhaseHandlers<'moving'> = {
 }
 
 const resuming: FormationPhaseHandlers<'resuming'> = {
-  resumed: ({ cluster }, { at }) =>
+  'resumed': ({ cluster }, { at }) =>
     cluster === undefined
-      ? transitionTo({ phase: 'awaiting-promotion' }, settleCall('start'), run({ do: 'await-promotion' }))
-      : serve({ cluster, at }, settleCall('start')),
-  unusable: (_, { reason }) => rejoinFromScratch(reason, { atStart: true }),
-  failed: halt,
+      ? transitionTo({ phase: 'awaiting-promotion' }, completeCall('start'), run({ do: 'await-promotion' }))
+      : serve({ cluster, at }, completeCall('start')),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: true }),
+  'failed': halt,
   leave,
-  close: closeAfterJob,
+  'close': closeAfterJob,
 }
 
 const searching: FormationPhaseHandlers<'searching'> = {
   'nothing-discovered': state => transitionTo(state, pause(delays.search)),
   'paused': state => transitionTo(state, search),
   'may-bootstrap': () => transitionTo({ phase: 'bootstrapping' }, run({ do: 'bootstrap' })),
-  'cluster-discovered': (_, { through, token }) =>
-    transitionTo({ phase: 'joining', token }, run({ do: 'join', through, token })),
+  'cluster-discovered': (_, { through, attemptId }) =>
+    transitionTo({ phase: 'joining', attemptId }, run({ do: 'join', through, attemptId })),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
@@ -124,26 +126,26 @@ const joining: FormationPhaseHandlers<'joining'> = {
 const awaitingPromotion: FormationPhaseHandlers<'awaiting-promotion'> = {
   'joined': (_, event) => serve(event),
   'not-joined': state => transitionTo(state, run({ do: 'await-promotion' })),
-  'unusable': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
-const clearing: FormationPhaseHandlers<'clearing'> = {
-  cleared: ({ atStart, recovered }) => {
+const discardingData: FormationPhaseHandlers<'discarding-data'> = {
+  'data-discarded': ({ atStart, recovered }) => {
     const deleteFile: readonly FormationStep[] = recovered ? [{ do: 'delete-recovery-file' }] : []
-    return transitionTo({ phase: 'searching' }, ...deleteFile, ...(atStart ? [settleCall('start')] : []), search)
+    return transitionTo({ phase: 'searching' }, ...deleteFile, ...(atStart ? [completeCall('start')] : []), search)
   },
-  failed: (state, event) => (state.atStart ? halt(state, event) : searchAgain(state, event)),
+  'failed': (state, event) => (state.atStart ? halt(state, event) : searchAgain(state, event)),
   leave,
-  close: closeAfterJob,
+  'close': closeAfterJob,
 }
 
 /** How long a new member handshakes more often, so that servers joining in quick succession soon know each other. */
 const newMemberMs = 15_000
 
-type VoterState = StateOf<'serving' | 'departing'>
+type VoterState = StateOf<'serving' | 'leaving-raft'>
 
 /** Transitions that apply while the server is a voter, including while its removal from Raft is in progress. */
 const voterHandlers = {
@@ -160,21 +162,21 @@ const voterHandlers = {
 
 const serving: FormationPhaseHandlers<'serving'> = {
   ...voterHandlers,
-  unusable: (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
-  leave: state => transitionTo({ ...state, phase: 'departing' }, run({ do: 'depart' })),
-  close: closeAfterJob,
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
+  'leave': state => transitionTo({ ...state, phase: 'leaving-raft' }, run({ do: 'leave-raft' })),
+  'close': closeAfterJob,
 }
 
-const departing: FormationPhaseHandlers<'departing'> = {
+const leavingRaft: FormationPhaseHandlers<'leaving-raft'> = {
   ...voterHandlers,
   // Losing membership is expected here. Wait for the outcome of `leave-raft` before acting on it.
-  unusable: state => transitionTo(state, pause(delays.failure)),
-  departed: leave,
-  failed: (state, event) =>
-    event.job === 'depart'
-      ? transitionTo({ ...state, phase: 'serving' }, settleCall('leave', event.error))
+  'membership-lost': state => transitionTo(state, pause(delays.failure)),
+  'left-raft': leave,
+  'failed': (state, event) =>
+    event.job === 'leave-raft'
+      ? transitionTo({ ...state, phase: 'serving' }, completeCall('leave', event.error))
       : voterHandlers.failed(state, event),
-  close: closeAfterJob,
+  'close': closeAfterJob,
 }
 
 type LeavingState = StateOf<'leaving'>
@@ -193,7 +195,7 @@ function onJobDoneWhileLeaving(state: LeavingState, event: JobOutcome): Formatio
   const { state: next, actions } = startLeaving(event.type === 'joined' ? 'always' : 'if-joining')
   return transitionTo(
     next,
-    event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'),
+    event.type === 'failed' ? completeCall('start', event.error) : completeCall('start'),
     ...actions,
   )
 }
@@ -202,14 +204,14 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
   ...onAnyOutcome(onJobDoneWhileLeaving),
   'membership-released': () =>
     transitionTo({ phase: 'leaving', step: 'announcing-leave' }, run({ do: 'announce-leave' })),
-  'leave-announced': () => transitionTo({ phase: 'leaving', step: 'clearing' }, run({ do: 'clear' })),
-  'cleared': (state, event) =>
+  'leave-announced': () => transitionTo({ phase: 'leaving', step: 'discarding-data' }, run({ do: 'discard-data' })),
+  'data-discarded': (state, event) =>
     state.step === 'awaiting-job'
       ? onJobDoneWhileLeaving(state, event)
       : transitionTo(
           { phase: 'left' },
           {
-            do: 'record',
+            do: 'update-record',
             change: {
               left: true,
               cluster: undefined,
@@ -220,25 +222,25 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
             },
           },
           { do: 'log', level: 'info', message: 'left the cluster' },
-          settleCall('leave'),
+          completeCall('leave'),
         ),
   // The server has left even if a part of the leave sequence failed.
   'failed': (state, event) =>
     state.step === 'awaiting-job'
       ? onJobDoneWhileLeaving(state, event)
-      : transitionTo({ phase: 'left' }, settleCall('leave', event.error)),
+      : transitionTo({ phase: 'left' }, completeCall('leave', event.error)),
   'close': state => (state.step === 'awaiting-job' ? closeAfterJob(state) : closeNow(state)),
 }
 
 const left: FormationPhaseHandlers<'left'> = {
-  leave: state => transitionTo(state, settleCall('leave')),
+  leave: state => transitionTo(state, completeCall('leave')),
   close: closeNow,
 }
 
 const halted: FormationPhaseHandlers<'halted'> = {
   leave: () => {
     const { state, actions } = startLeaving('if-joining')
-    return transitionTo(state, { do: 'abort' }, ...actions)
+    return transitionTo(state, { do: 'abort-job-and-rpcs' }, ...actions)
   },
   close: closeNow,
 }
@@ -250,41 +252,41 @@ function onJobDoneWhileClosing(state: ClosingState, event: JobOutcome): Formatio
   if (state.awaits === 'etcd') return transitionTo(state)
   return transitionTo(
     { ...state, awaits: 'etcd' },
-    event.type === 'failed' ? settleCall('start', event.error) : settleCall('start'),
+    event.type === 'failed' ? completeCall('start', event.error) : completeCall('start'),
     run({ do: 'stop-etcd' }),
   )
 }
 
 const closing: FormationPhaseHandlers<'closing'> = {
   ...onAnyOutcome(onJobDoneWhileClosing),
-  'cleared': onJobDoneWhileClosing,
-  'etcd-stopped': ({ previous }) => transitionTo({ phase: 'closed', previous }, settleCall('close')),
+  'data-discarded': onJobDoneWhileClosing,
+  'etcd-stopped': ({ previous }) => transitionTo({ phase: 'closed', previous }, completeCall('close')),
   'failed': (state, event) => {
-    if (event.job === 'depart') return transitionTo(state)
+    if (event.job === 'leave-raft') return transitionTo(state)
     return event.job === 'stop-etcd'
-      ? transitionTo({ phase: 'closed', previous: state.previous }, settleCall('close', event.error))
+      ? transitionTo({ phase: 'closed', previous: state.previous }, completeCall('close', event.error))
       : onJobDoneWhileClosing(state, event)
   },
-  'leave': state => transitionTo(state, settleCall('leave', stoppingError())),
+  'leave': state => transitionTo(state, completeCall('leave', stoppingError())),
 }
 
 const closed: FormationPhaseHandlers<'closed'> = {
-  leave: state => transitionTo(state, settleCall('leave', stoppingError())),
-  close: state => transitionTo(state, settleCall('close')),
+  leave: state => transitionTo(state, completeCall('leave', stoppingError())),
+  close: state => transitionTo(state, completeCall('close')),
 }
 
 const table: { readonly [Name in FormationPhase]: FormationPhaseHandlers<Name> } = {
   starting,
   recovering,
-  moving,
+  'announcing-address': announcingAddress,
   resuming,
   searching,
   bootstrapping,
   joining,
   'awaiting-promotion': awaitingPromotion,
-  clearing,
+  'discarding-data': discardingData,
   serving,
-  departing,
+  'leaving-raft': leavingRaft,
   leaving,
   left,
   halted,

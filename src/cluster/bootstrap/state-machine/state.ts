@@ -10,7 +10,7 @@ export type FormationPhaseState =
   /** Recovering from `raft/peers.json`. `position` is the end of the local log, once known. */
   | { readonly phase: 'recovering'; readonly position: RaftPosition | undefined }
   /** Announcing a new address before etcd starts. `cluster` is as in `resuming`. */
-  | { readonly phase: 'moving'; readonly cluster: string | undefined }
+  | { readonly phase: 'announcing-address'; readonly cluster: string | undefined }
   /** Starting etcd from existing data. `cluster` is the one it is a voter in, or undefined if it is not a voter yet. */
   | { readonly phase: 'resuming'; readonly cluster: string | undefined }
   /** Searching for other servers. */
@@ -18,22 +18,22 @@ export type FormationPhaseState =
   /** Bootstrapping a cluster after receiving enough votes. */
   | { readonly phase: 'bootstrapping' }
   /** Joining another server's cluster. `attemptId` is a random ID that the cluster calls back to verify. */
-  | { readonly phase: 'joining'; readonly token: string }
+  | { readonly phase: 'joining'; readonly attemptId: string }
   /** Added to Raft before this start, and not yet promoted to voter. */
   | { readonly phase: 'awaiting-promotion' }
   /**
    * Moving unusable data aside. With `atStart`, the start is still pending and fails if this does. `recovered` means
    * that this results from `raft/peers.json` recovery.
    */
-  | { readonly phase: 'clearing'; readonly atStart: boolean; readonly recovered: boolean }
+  | { readonly phase: 'discarding-data'; readonly atStart: boolean; readonly recovered: boolean }
   /** A voter since `since`, in monotonic milliseconds. */
   | { readonly phase: 'serving'; readonly cluster: string; readonly since: number }
   /** A voter that has requested its removal from Raft. */
-  | { readonly phase: 'departing'; readonly cluster: string; readonly since: number }
+  | { readonly phase: 'leaving-raft'; readonly cluster: string; readonly since: number }
   /** Leaving. The step is `awaiting-job` until the previous job has finished. */
   | {
       readonly phase: 'leaving'
-      readonly step: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'clearing'
+      readonly step: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'discarding-data'
     }
   | { readonly phase: 'left' }
   /** The start failed, and the server must not continue. */
@@ -51,15 +51,15 @@ export type ReportedPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'lef
 const reportedPhases = {
   'starting': 'waiting',
   'recovering': 'forming',
-  'moving': 'waiting',
+  'announcing-address': 'waiting',
   'resuming': 'waiting',
   'searching': 'waiting',
   'bootstrapping': 'forming',
   'joining': 'entering',
   'awaiting-promotion': 'entering',
-  'clearing': 'waiting',
+  'discarding-data': 'waiting',
   'serving': 'member',
-  'departing': 'member',
+  'leaving-raft': 'member',
   'leaving': 'left',
   'left': 'left',
   'halted': 'waiting',
@@ -71,7 +71,7 @@ export const reportedPhase = (state: FormationPhaseState): ReportedPhase =>
 
 /** Returns the cluster in which this server considers itself a voter, if any. */
 export const clusterOf = (state: FormationPhaseState): string | undefined =>
-  state.phase === 'serving' || state.phase === 'departing'
+  state.phase === 'serving' || state.phase === 'leaving-raft'
     ? state.cluster
     : state.phase === 'closing' || state.phase === 'closed'
       ? clusterOf(state.previous)

@@ -10,11 +10,19 @@ import type { Effects } from './runner.js'
 
 type StepEffects = Effects['steps']
 type LogSteps = Pick<StepEffects, 'log' | 'log-failure' | 'reset-failure-log'>
-type RecordSteps = Pick<
+type PersistenceSteps = Pick<
   StepEffects,
-  'record' | 'record-membership' | 'reset-search' | 'delete-recovery-file' | 'update-peer-addresses' | 'finish-import'
+  | 'update-record'
+  | 'persist-membership'
+  | 'reload-bootstrap-vote'
+  | 'delete-recovery-file'
+  | 'update-peer-addresses'
+  | 'archive-imported-store'
 >
-type LifecycleSteps = Pick<StepEffects, 'open-store' | 'reject-store' | 'abort' | 'request-etcd-stop' | 'settle'>
+type LifecycleSteps = Pick<
+  StepEffects,
+  'open-store' | 'reject-store-waiters' | 'abort-job-and-rpcs' | 'request-etcd-stop' | 'complete-call'
+>
 
 /**
  * Returns the function for each step. `etcdStop` is shared with the asynchronous `stop-etcd` job (jobs.ts): the
@@ -22,7 +30,7 @@ type LifecycleSteps = Pick<StepEffects, 'open-store' | 'reject-store' | 'abort' 
  */
 export const stepEffects = (deps: EffectDeps, etcdStop: { promise: Promise<void> }): StepEffects => ({
   ...logSteps(deps.context),
-  ...recordSteps(deps),
+  ...persistenceSteps(deps),
   ...lifecycleSteps(deps, etcdStop),
 })
 
@@ -49,16 +57,16 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
  * The steps that write or apply what the server persists. `record` is `servers.json`: the server's cluster ID, its vote
  * for the server that bootstraps the cluster, and its known servers.
  */
-function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): RecordSteps {
-  const { record, process, log, previous } = context
+function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps): PersistenceSteps {
+  const { record, etcdProcess, log, singleServerCatalog } = context
   return {
-    'record': ({ change }) => {
+    'update-record': ({ change }) => {
       record.set(change)
     },
-    'record-membership': ({ cluster }) => {
-      record.set({ cluster, peerUrl: process.peerUrl, joining: undefined, removed: undefined })
+    'persist-membership': ({ cluster }) => {
+      record.set({ cluster, peerUrl: etcdProcess.peerUrl, joining: undefined, removed: undefined })
     },
-    'reset-search': () => {
+    'reload-bootstrap-vote': () => {
       search.reset()
     },
     'delete-recovery-file': () => {
@@ -66,10 +74,10 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
     },
     'update-peer-addresses': updatePeerAddresses,
     // Only the server that won the bootstrap election imported the catalog from its time as a single server.
-    'finish-import': () => {
+    'archive-imported-store': () => {
       if (record.data.bootstrap.decided !== true) return
       try {
-        previous?.imported()
+        singleServerCatalog?.onImported()
       } catch (error) {
         log.error('failed to move the single-server store aside', { error: errorMessage(error) })
       }
@@ -82,28 +90,28 @@ function recordSteps({ context, search, updatePeerAddresses }: EffectDeps): Reco
  * `pendingCalls` holds the promises that callers of start, leave and close are waiting on.
  */
 function lifecycleSteps(
-  { context, group, store, pendingCalls }: EffectDeps,
+  { context, serverGroup, store, pendingCalls }: EffectDeps,
   etcdStop: { promise: Promise<void> },
 ): LifecycleSteps {
-  const { member, process } = context
+  const { member, etcdProcess } = context
   return {
     'open-store': () => {
       store.open()
     },
-    'reject-store': () => {
+    'reject-store-waiters': () => {
       store.rejectWaiters()
     },
-    'abort': () => {
-      group.close()
+    'abort-job-and-rpcs': () => {
+      serverGroup.close()
     },
     'request-etcd-stop': () => {
       member.stop()
-      etcdStop.promise = process.stop()
+      etcdStop.promise = etcdProcess.stop()
       // Avoid an unhandled rejection: the `stop-etcd` job awaits this later.
       etcdStop.promise.catch(() => undefined)
     },
-    'settle': ({ to, error }) => {
-      const waiter = pendingCalls[to]
+    'complete-call': ({ call, error }) => {
+      const waiter = pendingCalls[call]
       if (error === undefined) waiter?.resolve(undefined)
       else waiter?.reject(error)
     },

@@ -25,10 +25,10 @@ export type FormationPhaseHandlers<Name extends FormationPhase> = {
 export const onAnyOutcome = <From>(handler: (state: From, event: JobOutcome) => FormationTransition) => ({
   'disk-read': handler,
   'recovered': handler,
-  'superseded': handler,
+  'recovered-elsewhere': handler,
   'address-announced': handler,
   'resumed': handler,
-  'unusable': handler,
+  'membership-lost': handler,
   'nothing-discovered': handler,
   'may-bootstrap': handler,
   'cluster-discovered': handler,
@@ -53,9 +53,9 @@ export const run = (job: FormationJob): Action => ({ do: 'run', job })
 export const search: Action = run({ do: 'search' })
 export const pause = (ms: number): Action => run({ do: 'pause', ms })
 /** Resolves the pending start, leave or close call, or rejects it with `error`. */
-export const settleCall = (to: 'start' | 'leave' | 'close', error?: unknown): FormationStep => ({
-  do: 'settle',
-  to,
+export const completeCall = (call: 'start' | 'leave' | 'close', error?: unknown): FormationStep => ({
+  do: 'complete-call',
+  call,
   ...(error !== undefined && { error }),
 })
 export const stoppingError = (): MusterError =>
@@ -70,9 +70,9 @@ export const serve = (
 ): FormationTransition =>
   transitionTo(
     { phase: 'serving', cluster, since: at },
-    { do: 'record-membership', cluster },
-    { do: 'reset-search' },
-    { do: 'finish-import' },
+    { do: 'persist-membership', cluster },
+    { do: 'reload-bootstrap-vote' },
+    { do: 'archive-imported-store' },
     { do: 'open-store' },
     ...extraSteps,
     { do: 'reset-failure-log' },
@@ -88,16 +88,16 @@ export const rejoinFromScratch = (
   { atStart, recovered = false }: { readonly atStart: boolean; readonly recovered?: boolean },
 ): FormationTransition =>
   transitionTo(
-    { phase: 'clearing', atStart, recovered },
+    { phase: 'discarding-data', atStart, recovered },
     {
       do: 'log',
       level: 'warn',
       message: 'this server cannot resume its cluster membership; moving its data aside and rejoining from scratch',
       fields: { reason },
     },
-    { do: 'record', change: { removed: true, cluster: undefined, joining: undefined, bootstrap: {} } },
-    { do: 'reset-search' },
-    run({ do: 'clear' }),
+    { do: 'update-record', change: { removed: true, cluster: undefined, joining: undefined, bootstrap: {} } },
+    { do: 'reload-bootstrap-vote' },
+    run({ do: 'discard-data' }),
   )
 
 /** The attempt failed: search for other servers again after a pause. */
@@ -106,18 +106,18 @@ export const searchAgain = (state: FormationPhaseState, { error }: FormationEven
 
 /** Rejects the pending start call with the job's error, and runs nothing further. */
 export const halt = (_: FormationPhaseState, { error }: FormationEventOf<'failed'>): FormationTransition =>
-  transitionTo({ phase: 'halted' }, settleCall('start', error))
+  transitionTo({ phase: 'halted' }, completeCall('start', error))
 
 /** Leaves as soon as the running job finishes. */
 export const leave = (): FormationTransition =>
-  transitionTo({ phase: 'leaving', step: 'awaiting-job' }, { do: 'abort' })
+  transitionTo({ phase: 'leaving', step: 'awaiting-job' }, { do: 'abort-job-and-rpcs' })
 
 /** The steps that start a shutdown. They cancel a pending leave. */
 const close = (): readonly FormationStep[] => [
-  { do: 'abort' },
-  { do: 'reject-store' },
+  { do: 'abort-job-and-rpcs' },
+  { do: 'reject-store-waiters' },
   { do: 'request-etcd-stop' },
-  settleCall('leave', stoppingError()),
+  completeCall('leave', stoppingError()),
 ]
 
 /** Stops as soon as the running job finishes. */

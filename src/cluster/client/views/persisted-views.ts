@@ -74,7 +74,7 @@ export class PersistedViews {
   async close(): Promise<void> {
     this.#closed.abort()
     await this.#running
-    await this.#write(this.#state())
+    await this.#write(this.#contentVersion())
   }
 
   #restore({ nodeId, datacenter, token, datacenters }: ViewsFile): void {
@@ -97,7 +97,7 @@ export class PersistedViews {
     for (;;) {
       await pause(clock, intervalMs.check, signal)
       if (signal.aborted) return
-      const [state, now] = [this.#state(), clock.monotonic()]
+      const [state, now] = [this.#contentVersion(), clock.monotonic()]
       const isDue = now - this.#written.at >= intervalMs.unchanged
       // The agent's own services need the token too, even if DNS has had no query yet.
       if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.prefetch(dnsToken())
@@ -107,7 +107,7 @@ export class PersistedViews {
   }
 
   /** Returns a string that changes with the content. `none`: there must be no file. `unresolved`: it is unknown. */
-  #state(): string {
+  #contentVersion(): string {
     const { permissions, dnsToken, views } = this.#deps
     const verdict = permissions?.lastVerdict(dnsToken())
     if (this.#isDiscarded || verdict === 'invalid' || permissions?.extendsCache === false) return 'none'

@@ -45,7 +45,7 @@ export interface FeedTarget {
   /** Returns false if it ignored the update, because it has newer data than a stale server. */
   apply(update: ViewUpdate, isServerStale: boolean): boolean
   /** Called when a stream has ended or no server could be reached, before the retry delay. */
-  failed(): void
+  onDisconnected(): void
 }
 
 interface FeedStream {
@@ -53,11 +53,11 @@ interface FeedStream {
   readonly address: string
   readonly controller: AbortController
   /** The number of status lines received. */
-  statuses: number
+  statusCount: number
   status: StreamStatus
   lastLineAt: number
   /** Whether the cache has ignored data from it. */
-  isIgnored: boolean
+  hasIgnoredData: boolean
   /** Whether a search for a server with current data is running. */
   isSearching: boolean
   watchdog: Timer
@@ -159,7 +159,7 @@ export class ViewFeed {
         if (this.#closing.signal.aborted || (await this.#runStream(address))) break
       }
       this.#triedAt = clock.monotonic()
-      this.#target.failed()
+      this.#target.onDisconnected()
       this.#wake = new AbortController()
       if (!this.#closing.signal.aborted) await pause(clock, retryDelay(retryMs, ++this.#failures), this.#wake.signal)
     }
@@ -172,8 +172,8 @@ export class ViewFeed {
     const { rpc, servers, clock, log } = this.#options
     const controller = new AbortController()
     const stream: FeedStream = {
-      ...{ id: randomUUID(), address, controller, statuses: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
-      ...{ isIgnored: false, isSearching: false, barriers: new Map() },
+      ...{ id: randomUUID(), address, controller, statusCount: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
+      ...{ hasIgnoredData: false, isSearching: false, barriers: new Map() },
       watchdog: clock.after(timeoutMs, () => {
         controller.abort(serverSilentError)
       }),
@@ -199,7 +199,7 @@ export class ViewFeed {
     stream.watchdog.cancel()
     for (const barrier of stream.barriers.values()) barrier.resolve(false)
     this.#stream = undefined
-    return stream.statuses > 0
+    return stream.statusCount > 0
   }
 
   #receive(stream: FeedStream, line: unknown): void {
@@ -212,15 +212,15 @@ export class ViewFeed {
     }
     const { age } = stream.status
     if (wasCurrent) this.#currentAt = now
-    if (!this.#target.apply(readUpdate(line), age > 0)) stream.isIgnored = true
+    if (!this.#target.apply(readUpdate(line), age > 0)) stream.hasIgnoredData = true
     else if (age > 0) this.#currentAt = Math.min(this.#currentAt, now - age)
   }
 
   #onStatus(stream: FeedStream, status: StreamStatus, now: number): void {
-    const isFirst = stream.statuses++ === 0
+    const isFirst = stream.statusCount++ === 0
     const isOlderServer = status.next === Infinity
     stream.status = status
-    if (status.age === 0 && stream.isIgnored) {
+    if (status.age === 0 && stream.hasIgnoredData) {
       stream.controller.abort()
       return
     }
@@ -228,14 +228,14 @@ export class ViewFeed {
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
-    if (stream.statuses > 3) this.#silenceLimit = silenceLimit.min
+    if (stream.statusCount > 3) this.#silenceLimit = silenceLimit.min
     if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
     if (isFirst) {
       stream.watchdog.cancel()
       if (!isOlderServer) this.#armWatchdog(stream)
       this.#preferred = undefined
       void this.#flush()
-    } else if (status.age >= staleAfterMs && stream.statuses > 2) void this.#findBetterServer(stream)
+    } else if (status.age >= staleAfterMs && stream.statusCount > 2) void this.#findBetterServer(stream)
   }
 
   #armWatchdog(stream: FeedStream): void {
@@ -247,7 +247,7 @@ export class ViewFeed {
       })
       return
     }
-    if (stream.statuses <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
+    if (stream.statusCount <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
     stream.controller.abort(serverSilentError)
   }
 
@@ -283,8 +283,8 @@ export class ViewFeed {
     this.#flushing = false
   }
 
-  #canFlush({ statuses, controller }: FeedStream): boolean {
-    return statuses > 0 && !controller.signal.aborted && this.#add.size + this.#remove.length > 0
+  #canFlush({ statusCount, controller }: FeedStream): boolean {
+    return statusCount > 0 && !controller.signal.aborted && this.#add.size + this.#remove.length > 0
   }
 
   async #requestBarrier(): Promise<boolean> {

@@ -53,7 +53,7 @@ class LiveViews implements Views {
   readonly #exact = new Map<string, CachedExactView>()
   readonly #feed: ViewFeed
   /** Whether a stream has ended or failed to open. Queries for views restored from disk then no longer wait. */
-  #hasTried = false
+  #hasDisconnected = false
   #closed = false
   #sweeper: Timer | undefined
 
@@ -63,8 +63,8 @@ class LiveViews implements Views {
       requests: () => [...this.#all()].map(view => this.#viewRequest(view)),
       isEmpty: () => this.size === 0,
       apply: (update, isServerStale) => this.#onUpdate(update, isServerStale),
-      failed: () => {
-        this.#hasTried = true
+      onDisconnected: () => {
+        this.#hasDisconnected = true
         for (const view of this.#all()) notifyWaiters(view)
       },
     })
@@ -84,7 +84,9 @@ class LiveViews implements Views {
       this.store.drop(view)
     }
     if (view.source === undefined) return this.#wait(view, timeoutMs)
-    return view.source === 'server' || this.#hasTried || servers.isDown === true || this.#wait(view, restoredWaitMs)
+    return (
+      view.source === 'server' || this.#hasDisconnected || servers.isDown === true || this.#wait(view, restoredWaitMs)
+    )
   }
 
   exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView {

@@ -50,13 +50,13 @@ export class HeartbeatProcessor {
   readonly #inFlight = new Map<string, Promise<Duration>>()
   /** For each member record, the revision at which a heartbeat last had nothing to write. */
   readonly #inSyncAt = new WeakMap<MemberRecord, Revision>()
-  readonly #groups: LeaseGroups
+  readonly #leaseGroups: LeaseGroups
   readonly #lostConnections: LostConnections
 
   constructor(deps: HeartbeatDeps) {
     this.#deps = deps
-    this.#groups = new LeaseGroups(deps)
-    this.#lostConnections = new LostConnections({ ...deps, groups: this.#groups })
+    this.#leaseGroups = new LeaseGroups(deps)
+    this.#lostConnections = new LostConnections({ ...deps, leaseGroups: this.#leaseGroups })
   }
 
   /**
@@ -92,7 +92,7 @@ export class HeartbeatProcessor {
 
   /** The client agents that send their heartbeats to this server. */
   get agents(): Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeats'> {
-    return this.#groups
+    return this.#leaseGroups
   }
 
   /** Reports that a node's agent dropped its event long poll to this server. */
@@ -103,7 +103,7 @@ export class HeartbeatProcessor {
   /** Stops tracking this server's members. They have the rest of their lease to reach another server. */
   close(): void {
     this.#lostConnections.close()
-    this.#groups.close()
+    this.#leaseGroups.close()
   }
 
   async #beat(beat: Heartbeat): Promise<Duration> {
@@ -112,7 +112,7 @@ export class HeartbeatProcessor {
     const members = catalog.members.count
     const targetTtl = leaseTtl(members)
     const { id } = beat.info
-    const mark = catalog.aliveMarks.get(id)
+    const mark = catalog.livenessMarkers.get(id)
     const ttl = mark !== undefined && shouldReuseLease(mark.ttl, targetTtl, random()) ? mark.ttl : targetTtl
     const known = catalog.members.get(id)
     if (known === undefined && members >= maxMembers) {
@@ -155,14 +155,14 @@ export class HeartbeatProcessor {
 
   /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
   #renewLease({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
-    if (!info.server) return this.#groups.recordHeartbeat(info.id, mark)
+    if (!info.server) return this.#leaseGroups.recordHeartbeat(info.id, mark)
     // A server that was previously a client agent still has a shared lease.
     return known?.info.server === true ? this.#deps.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
   }
 
   async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
     const { catalog, holder } = this.#deps
-    const lease = await this.#groups.add(arrival.info.id, ttl)
+    const lease = await this.#leaseGroups.add(arrival.info.id, ttl)
     await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
   }
 

@@ -1,4 +1,4 @@
-import { expireAliveMarks, restoreAliveMarks, type Catalog, type LeaseMark } from '../../../catalog/index.js'
+import { expireLivenessMarkers, restoreLivenessMarkers, type Catalog, type LeaseMark } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
@@ -40,8 +40,8 @@ export interface LastHeartbeat {
  */
 export class LeaseGroups {
   readonly #deps: LeaseGroupsDeps
-  readonly #groups = new Map<Duration, Promise<LeaseGroup>>()
-  readonly #open = new Map<LeaseId, LeaseGroup>()
+  readonly #groupsByTtl = new Map<Duration, Promise<LeaseGroup>>()
+  readonly #groupsByLease = new Map<LeaseId, LeaseGroup>()
   /** Members whose lease was lost and who are not in a new group yet. */
   readonly #restoring = new Set<string>()
   #closed = false
@@ -55,13 +55,13 @@ export class LeaseGroups {
    * state cannot be determined.
    */
   async recordHeartbeat(id: string, { lease }: LeaseMark): Promise<boolean> {
-    return (await this.#open.get(lease)?.recordHeartbeat(id)) ?? false
+    return (await this.#groupsByLease.get(lease)?.recordHeartbeat(id)) ?? false
   }
 
   /** Adds a member to the group for this TTL and returns the lease for its liveness marker. */
   async add(id: string, ttl: Duration): Promise<LeaseId> {
     while (!this.#closed) {
-      const group = await (this.#groups.get(ttl) ?? this.#createGroup(ttl))
+      const group = await (this.#groupsByTtl.get(ttl) ?? this.#createGroup(ttl))
       if (group.add(id)) return group.lease
     }
     throw new MusterError('CLUSTER_CLOSED', 'the server is closing', { status: 503 })
@@ -77,14 +77,14 @@ export class LeaseGroups {
    * lease soon, and restores the marker if the lease was lost.
    */
   receivesHeartbeats(id: string): boolean {
-    const group = [...this.#open.values()].find(one => one.isRecent(id))
+    const group = [...this.#groupsByLease.values()].find(one => one.isRecent(id))
     group?.checkSoon()
     return group !== undefined || this.#restoring.has(id)
   }
 
   /** Returns the last heartbeat of each of this server's client agents, the newest first. */
   lastHeartbeats(): readonly LastHeartbeat[] {
-    return [...this.#open.values()].flatMap(group => group.lastHeartbeats()).sort((a, b) => b.at - a.at)
+    return [...this.#groupsByLease.values()].flatMap(group => group.lastHeartbeats()).sort((a, b) => b.at - a.at)
   }
 
   /** Deletes a member's liveness marker early because it has probably exited. */
@@ -95,29 +95,29 @@ export class LeaseGroups {
   /** Stops renewing. Members have the rest of their lease to reach another server. */
   close(): void {
     this.#closed = true
-    for (const group of this.#open.values()) group.close()
+    for (const group of this.#groupsByLease.values()) group.close()
   }
 
   #groupOf(id: string): LeaseGroup | undefined {
-    const mark = this.#deps.catalog.aliveMarks.get(id)
-    return mark && this.#open.get(mark.lease)
+    const mark = this.#deps.catalog.livenessMarkers.get(id)
+    return mark && this.#groupsByLease.get(mark.lease)
   }
 
   #createGroup(ttl: Duration): Promise<LeaseGroup> {
     const forget = (): void => {
-      if (this.#groups.get(ttl) === creating) this.#groups.delete(ttl)
+      if (this.#groupsByTtl.get(ttl) === creating) this.#groupsByTtl.delete(ttl)
     }
     const creating = this.#deps.catalog.lease(groupLeaseTtl(ttl)).then(lease => {
       const group = new LeaseGroup(this.#deps, lease, ttl, orphans => {
-        this.#open.delete(lease)
+        this.#groupsByLease.delete(lease)
         forget()
         if (orphans.length > 0) void this.#restore(orphans, ttl)
       })
-      this.#open.set(lease, group)
+      this.#groupsByLease.set(lease, group)
       if (this.#closed) group.close()
       return group
     })
-    this.#groups.set(ttl, creating)
+    this.#groupsByTtl.set(ttl, creating)
     creating.catch(forget)
     return creating
   }
@@ -133,7 +133,7 @@ export class LeaseGroups {
       await Promise.all(
         chunks(ids, batchSize).map(async chunk => {
           const [lease] = await Promise.all(chunk.map(id => this.add(id, ttl)))
-          if (lease !== undefined) await catalog.execute(restoreAliveMarks(chunk, { lease, ttl, holder }))
+          if (lease !== undefined) await catalog.execute(restoreLivenessMarkers(chunk, { lease, ttl, holder }))
         }),
       )
     } catch (error) {
@@ -297,14 +297,14 @@ class LeaseGroup {
 
   #markSilent(id: string): void {
     this.#heartbeats.delete(id)
-    const mark = this.#deps.catalog.aliveMarks.get(id)
+    const mark = this.#deps.catalog.livenessMarkers.get(id)
     // A member that moved to another server has a different lease.
     if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
   }
 
   async #deleteMarkers(): Promise<void> {
     for (const chunk of chunks([...this.#silent], batchSize)) {
-      await this.#deps.catalog.execute(expireAliveMarks(new Map(chunk)))
+      await this.#deps.catalog.execute(expireLivenessMarkers(new Map(chunk)))
       for (const [id, modified] of chunk) if (this.#silent.get(id) === modified) this.#silent.delete(id)
     }
   }

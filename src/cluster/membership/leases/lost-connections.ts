@@ -14,12 +14,12 @@ import { leaseTtl, markerTtl } from './lease-ttl.js'
 export interface LostConnectionsDeps {
   readonly catalog: Catalog
   /** Tracks the heartbeats of this server's client agents and deletes the markers of silent ones. */
-  readonly groups: LeaseGroups
+  readonly leaseGroups: LeaseGroups
   readonly clock: Clock
 }
 
 /** The shortest member TTL. `markerTtl` of it is the wait for a heartbeat; the rest is left for the probe. */
-const shortTtl = leaseTtl(0)
+const shortestTtl = leaseTtl(0)
 
 /**
  * Each client agent holds a long poll for user events open to its server, which closes if the agent exits. An agent
@@ -28,7 +28,7 @@ const shortTtl = leaseTtl(0)
 export class LostConnections {
   readonly #deps: LostConnectionsDeps
   /** By node ID, the timers that wait for a heartbeat. */
-  readonly #suspected = new Map<string, Timer>()
+  readonly #heartbeatTimers = new Map<string, Timer>()
 
   constructor(deps: LostConnectionsDeps) {
     this.#deps = deps
@@ -36,22 +36,22 @@ export class LostConnections {
 
   /** Reports that the connection of a node's agent closed. */
   report(node: string): void {
-    const { catalog, groups, clock } = this.#deps
+    const { catalog, leaseGroups, clock } = this.#deps
     const agent = catalog.members.named(node).find(({ state }) => state === 'alive')?.info
-    if (agent === undefined || this.#suspected.has(agent.id)) return
-    const lastHeartbeatAt = groups.lastHeartbeatAt(agent.id)
-    const ttl = catalog.aliveMarks.get(agent.id)?.ttl ?? 0
+    if (agent === undefined || this.#heartbeatTimers.has(agent.id)) return
+    const lastHeartbeatAt = leaseGroups.lastHeartbeatAt(agent.id)
+    const ttl = catalog.livenessMarkers.get(agent.id)?.ttl ?? 0
     // Skip an agent that sends its heartbeats to another server, or whose TTL is already the shortest.
-    if (lastHeartbeatAt === undefined || ttl <= shortTtl) return
-    const timer = clock.after(markerTtl(shortTtl), () => {
-      this.#suspected.delete(agent.id)
-      if (groups.lastHeartbeatAt(agent.id) === lastHeartbeatAt) groups.expireEarly(agent.id)
+    if (lastHeartbeatAt === undefined || ttl <= shortestTtl) return
+    const timer = clock.after(markerTtl(shortestTtl), () => {
+      this.#heartbeatTimers.delete(agent.id)
+      if (leaseGroups.lastHeartbeatAt(agent.id) === lastHeartbeatAt) leaseGroups.expireEarly(agent.id)
     })
-    this.#suspected.set(agent.id, timer)
+    this.#heartbeatTimers.set(agent.id, timer)
   }
 
   close(): void {
-    for (const timer of this.#suspected.values()) timer.cancel()
-    this.#suspected.clear()
+    for (const timer of this.#heartbeatTimers.values()) timer.cancel()
+    this.#heartbeatTimers.clear()
   }
 }

@@ -2,7 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { hostPort } from '../../../lib/net/host-port.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import { MessageReader, type RpcClient, type RpcRequirements, type RpcServer } from '../../rpc/index.js'
-import { openRpc } from '../../rpc-requirements.js'
+import { openToAgents } from '../../rpc-requirements.js'
 import type { Member } from '../../types.js'
 import { probeMethods, probeTimeoutMs, proofOfLife, proofOfServer, readIds } from './probe-messages.js'
 
@@ -24,7 +24,7 @@ export async function probe(rpc: Pick<RpcClient, 'call'>, address: string, nonce
 
 /** @param isLeaving an agent that leaves must not be counted as alive, even if no server learned of the leave */
 export function registerProbeHandler(server: RpcServer, probeKey: string, isLeaving: () => boolean): void {
-  server.handle(probeMethods.probe, openRpc, body => {
+  server.handle(probeMethods.probe, openToAgents, body => {
     const nonce = new MessageReader(body, 'a probe').text('nonce')
     return Promise.resolve({ proof: isLeaving() ? '' : proofOfLife(probeKey, nonce) })
   })

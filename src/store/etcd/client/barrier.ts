@@ -58,8 +58,8 @@ export class Barrier {
    * Waits until watchers have seen everything committed before this call, and returns their revision.
    * @param requireQuorum query an etcd quorum even if a server holds the read lease
    */
-  wait(ofMajority: boolean): Promise<Revision> {
-    if (ofMajority || this.#lease === undefined) return this.#quorumRead.run()
+  wait(requireQuorum: boolean): Promise<Revision> {
+    if (requireQuorum || this.#lease === undefined) return this.#quorumRead.run()
     if (this.#lease.readRevision() !== undefined) return Promise.resolve(this.#feed.hub.revision)
     return this.#lease.isHeldRemotely ? this.#holderRead.run() : this.#quorumRead.run()
   }

@@ -1,4 +1,4 @@
-import { checkFormat, formatMarker } from '../../data-format.js'
+import { markerNeedsWriting, formatMarker } from '../../data-format.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { EtcdClient } from './etcd-client.js'
 import { compareResult, compareTarget } from './protocol/etcd-messages.js'
@@ -43,7 +43,7 @@ export class FormatGuard {
 
   #check(marker: Buffer | undefined): 'current' | 'outdated' | MusterError {
     try {
-      return checkFormat(marker?.toString(), 'the catalog in etcd') ? 'outdated' : 'current'
+      return markerNeedsWriting(marker?.toString(), 'the catalog in etcd') ? 'outdated' : 'current'
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       this.#onIncompatible(error)

@@ -1,6 +1,6 @@
 import type { Duration } from '../../../lib/time/duration.js'
 import { addTo } from '../../../lib/data/grouped.js'
-import { invalid, leaseLost, storeClosed } from '../../errors.js'
+import { invalidRequestError, leaseLost, storeClosed } from '../../errors.js'
 import type { Lease, LeaseId } from '../../store.js'
 import { AttemptBackoff, type EtcdClient } from './etcd-client.js'
 import type { EtcdStream } from './channel.js'
@@ -41,7 +41,7 @@ export class EtcdLeases {
    * @throws MusterError STORE_INVALID
    */
   async grant(ttl: Duration): Promise<Lease> {
-    if (!(ttl > 0)) throw invalid(`a lease's ttl must be above 0, not ${ttl}ms`)
+    if (!(ttl > 0)) throw invalidRequestError(`a lease's ttl must be above 0, not ${ttl}ms`)
     const { ID } = await this.#client.call(methods.leaseGrant, { TTL: Math.ceil(ttl / 1000) })
     return this.handle(ID as LeaseId, ttl)
   }
@@ -63,7 +63,8 @@ export class EtcdLeases {
         methods.leaseRevoke,
         { ID: id },
         {
-          mapError: error => (isLeaseNotFound(error) ? lostError : invalid(`lease ${id} cannot be revoked`)),
+          mapError: error =>
+            isLeaseNotFound(error) ? lostError : invalidRequestError(`lease ${id} cannot be revoked`),
         },
       )
       await this.#feedSync.waitFor(Number(header.revision))

@@ -77,7 +77,7 @@ interface Components {
   /** etcd's leases, which expire keys. Unrelated to the read lease. */
   readonly leases: EtcdLeases
   readonly barrier: Barrier
-  readonly lease: ReadLease | undefined
+  readonly readLease: ReadLease | undefined
 }
 
 class EtcdStore implements Store {
@@ -113,7 +113,7 @@ class EtcdStore implements Store {
     await this.#starting
     if (local) return await load(this.#client, this.#keys, { local })
     const snapshot = await load(this.#client, this.#keys, { holdTimeoutMs: Infinity })
-    await this.#components?.lease?.waitUntilVisible(snapshot.revision)
+    await this.#components?.readLease?.waitUntilVisible(snapshot.revision)
     return snapshot
   }
 
@@ -135,9 +135,9 @@ class EtcdStore implements Store {
     return await (this.#components ?? (await this.#ready())).batcher.submit(transaction)
   }
 
-  async barrier({ ofMajority = false }: { readonly ofMajority?: boolean } = {}): Promise<Revision> {
+  async barrier({ requireQuorum = false }: { readonly requireQuorum?: boolean } = {}): Promise<Revision> {
     if (this.#closing !== undefined) throw storeClosed()
-    return await (this.#components ?? (await this.#ready())).barrier.wait(ofMajority)
+    return await (this.#components ?? (await this.#ready())).barrier.wait(requireQuorum)
   }
 
   async lease(ttl: Duration): Promise<Lease> {
@@ -165,7 +165,8 @@ class EtcdStore implements Store {
     const [status, members] = await Promise.all([this.#admin.status(), this.#admin.members(false)])
     return {
       engine: 'etcd',
-      writable: status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#components?.batcher.full !== true,
+      writable:
+        status.leader !== '' && !status.alarms.includes('NOSPACE') && this.#components?.batcher.isOverQuota !== true,
       revision: this.#components?.feed.hub.revision ?? revision(1),
       term: status.term,
       members: members.map(({ id, name, peerUrls }) => ({
@@ -183,7 +184,7 @@ class EtcdStore implements Store {
   async #close(): Promise<void> {
     await Promise.allSettled(this.#waitingForStart)
     await this.#components?.batcher.close()
-    await this.#components?.lease?.close()
+    await this.#components?.readLease?.close()
     this.#client.closed = true
     this.#components?.feed.close()
     this.#components?.leases.close()
@@ -200,8 +201,8 @@ class EtcdStore implements Store {
         // The watch does not report a format upgrade that happened during the load.
         await this.#format.ensure()
         const components = this.#createComponents(snapshot)
-        await components.lease?.loadRecord()
-        await components.lease?.waitUntilVisible(snapshot.revision)
+        await components.readLease?.loadRecord()
+        await components.readLease?.waitUntilVisible(snapshot.revision)
         this.#components = components
         // Keep no reference to the snapshot, so that its memory is freed after use.
         this.#starting = Promise.resolve({ revision: snapshot.revision, entries: [] })
@@ -216,16 +217,16 @@ class EtcdStore implements Store {
   #createComponents(snapshot: Snapshot): Components {
     const [client, keys] = [this.#client, this.#keys]
     const { peers, instance = randomUUID() } = this.#options
-    const lease = peers && new ReadLease({ client, keys, peers, self: { instance, runId: randomUUID() } })
+    const readLease = peers && new ReadLease({ client, keys, peers, self: { instance, runId: randomUUID() } })
     const feed = new WatchFeed(client, keys, snapshot, {
       history: this.#options.history,
       silenceTimeoutMs: this.#options.silenceTimeout ?? 5000,
       format: this.#format,
-      lease,
+      lease: readLease,
     })
     const feedSync = new FeedSync(client, feed, keys)
     const fence = new Fence(client, keys, instance)
-    lease?.attach({
+    readLease?.attach({
       published: feed.published,
       waitFor: at => feedSync.waitFor(at),
       publishWithheld: () => {
@@ -234,10 +235,10 @@ class EtcdStore implements Store {
     })
     return {
       feed,
-      lease,
+      readLease,
       batcher: new CommitBatcher({ client, keys, feed, feedSync, fence }),
       leases: new EtcdLeases(client, feedSync),
-      barrier: new Barrier({ client, feed, feedSync, keys, lease }),
+      barrier: new Barrier({ client, feed, feedSync, keys, lease: readLease }),
     }
   }
 

@@ -282,7 +282,7 @@ export class WatchFeed {
   publishWithheld(): void {
     for (let next = this.#withheld[0]; next !== undefined; next = this.#withheld[0]) {
       if (next.changes.length > 0 && this.#lease?.allows(next.revision) === false) {
-        this.#lease.wait(next.revision)
+        this.#lease.notifyWhenAllowed(next.revision)
         return
       }
       this.#withheld.shift()

@@ -124,7 +124,7 @@ export function initialArguments(
  * Whether a running etcd matches the `desired` flags. Ignores extra listen addresses, initial cluster flags and TLS
  * flags; servers change their TLS settings one at a time.
  */
-export const isSameEtcd = (running: readonly string[], desired: readonly string[]): boolean =>
+export const hasSameFlags = (running: readonly string[], desired: readonly string[]): boolean =>
   comparableArguments(running) === comparableArguments(desired)
 
 const comparableArguments = (args: readonly string[]): string =>

@@ -2,7 +2,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import type { EtcdAdmin } from '../../index.js'
 import { flagValue } from './arguments.js'
 import { queryPeerPort, servesClients, type PeerResponse } from './http-probes.js'
-import type { ChildProcess } from './state-machine/phases.js'
+import type { SupervisedProcess } from './state-machine/phases.js'
 import { probeTimeoutMs, pollIntervalMs } from './state-machine/timing.js'
 import type { FoundEtcd } from './etcd-processes.js'
 import type { LockedDirectory } from './data/locked-directory.js'
@@ -37,7 +37,7 @@ export class EtcdProbes {
    * Whether etcd responds to peers or clients. A process that a previous agent started (`isAdopted`) is queried on its
    * peer port, since that agent consumed the log line that shows its readiness.
    */
-  async isUp({ isAdopted }: ChildProcess): Promise<boolean> {
+  async isUp({ isAdopted }: SupervisedProcess): Promise<boolean> {
     const servesPeers = isAdopted
       ? (await this.fetchPeerMembers()) !== undefined
       : this.#deps.lockedDirectory.logParser?.servesPeers === true
@@ -53,7 +53,7 @@ export class EtcdProbes {
    * and corrects this member's peer URL in the cluster. Returns true if the cluster has a leader and no stored address
    * is known to be outdated. Never rejects.
    */
-  async readMembers(isCurrent: () => boolean): Promise<boolean> {
+  async syncMembers(isCurrent: () => boolean): Promise<boolean> {
     const { admin, compactor, members, relocation, options } = this.#deps
     const peerUrl = this.#deps.peerUrl()
     try {
@@ -77,7 +77,7 @@ export class EtcdProbes {
    * whether this etcd was started without the agent's proxy, which it needs to reach members whose addresses have
    * changed.
    */
-  async readPeers(isCurrent: () => boolean): Promise<boolean> {
+  async readPeerPortMembers(isCurrent: () => boolean): Promise<boolean> {
     const { members, relocation } = this.#deps
     const response = await this.fetchPeerMembers()
     if (response === undefined || !isCurrent()) return false
@@ -89,14 +89,14 @@ export class EtcdProbes {
   }
 
   /** Records this member's new address through the etcd that is about to be stopped, which may still have a quorum. */
-  async announceAddress({ args }: FoundEtcd): Promise<void> {
+  async updatePeerUrl({ args }: FoundEtcd): Promise<void> {
     const { admin, options } = this.#deps
     const peerUrl = this.#deps.peerUrl()
     if (flagValue(args, '--initial-advertise-peer-urls') === peerUrl) return
     try {
       const { member, leader } = await admin.status()
       if (leader !== '') await admin.update(member, [peerUrl])
-      await this.readMembers(() => true)
+      await this.syncMembers(() => true)
     } catch (error) {
       options.log.debug('failed to record the new peer address before starting etcd', { reason: errorMessage(error) })
     }

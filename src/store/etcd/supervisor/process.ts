@@ -6,11 +6,11 @@ import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { openEtcdAdmin, type PauseWrites, type EtcdAdmin } from '../../index.js'
 import { peerUrlOf } from './arguments.js'
 import { queryPeerPort, clusterVersion } from './http-probes.js'
-import { EtcdChildEffects } from './child-effects.js'
-import { ChildReports } from './child-reports.js'
+import { EtcdSupervisorEffects } from './supervisor-effects.js'
+import { LifecycleLog } from './lifecycle-log.js'
 import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
-import { ChildRunner } from './state-machine/runner.js'
+import { SupervisorRunner } from './state-machine/runner.js'
 import { probeTimeoutMs } from './state-machine/timing.js'
 import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data-directory.js'
 import { restartFromSnapshot } from './data/first-revision.js'
@@ -49,8 +49,8 @@ class EtcdSupervisor implements EtcdProcess {
   readonly #credentials: PeerCredentials
   readonly #members: KnownMembers
   readonly #relocation: PeerRelocation
-  readonly #reports: ChildReports
-  readonly #runner: ChildRunner
+  readonly #reports: LifecycleLog
+  readonly #runner: SupervisorRunner
   readonly #listeners: ((state: EtcdState) => void)[] = []
   #writePauser: PauseWrites = () => Promise.resolve(() => undefined)
   #securityChange: Promise<void> | undefined
@@ -79,7 +79,7 @@ class EtcdSupervisor implements EtcdProcess {
     const connection = { endpoints: [this.endpoint] }
     const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaiting: () => this.state === 'starting',
-      restored: () => lockedDirectory.logParser?.restored,
+      startupPosition: () => lockedDirectory.logParser?.startupPosition,
       fetchPeerMembers: () => probes.fetchPeerMembers(),
       version: () => effects.version,
       directory,
@@ -97,13 +97,13 @@ class EtcdSupervisor implements EtcdProcess {
       credentials,
       compactor,
     })
-    const effects = new EtcdChildEffects({
+    const effects = new EtcdSupervisorEffects({
       options,
       probes,
       lockedDirectory,
       relocation,
       credentials,
-      reports: (this.#reports = new ChildReports(log, clock)),
+      reports: (this.#reports = new LifecycleLog(log, clock)),
       stateChanged: state => {
         if (state === 'running') this.#reports.lastFailure = undefined
         if (state !== 'starting') this.#resumeWrites?.()
@@ -115,7 +115,7 @@ class EtcdSupervisor implements EtcdProcess {
     this.#members = members
     this.#credentials = credentials
     this.#relocation = relocation
-    this.#runner = new ChildRunner(effects, clock)
+    this.#runner = new SupervisorRunner(effects, clock)
   }
 
   get peerUrl(): string {
@@ -212,7 +212,7 @@ class EtcdSupervisor implements EtcdProcess {
       throw error
     }
     await this.#pauseWrites()
-    this.#runner.dispatch({ on: 'change-planned' })
+    this.#runner.dispatch({ on: 'peer-tls-changed' })
   }
 
   /**

@@ -5,7 +5,7 @@ import { dataFolder } from './arguments.js'
 import type { PeerResponse } from './http-probes.js'
 
 /** A member's Raft log position, as it logs when starting from its data. */
-export interface RestoredPosition {
+export interface StartupPosition {
   readonly member: string
   readonly term: number
   readonly index: number
@@ -13,7 +13,7 @@ export interface RestoredPosition {
 }
 
 /** Parses Raft's `newRaft` startup line; undefined for any other line. */
-export function readRestored(message: string): RestoredPosition | undefined {
+export function parseStartupPosition(message: string): StartupPosition | undefined {
   const found =
     /^newRaft ([0-9a-f]+) \[.*\], term: (\d+), commit: \d+, applied: (\d+), lastindex: (\d+), lastterm: \d+\]/.exec(
       message,
@@ -27,7 +27,7 @@ export function readRestored(message: string): RestoredPosition | undefined {
 export interface WaitingEtcd {
   /** False as soon as it serves clients. */
   readonly isWaiting: () => boolean
-  readonly restored: () => RestoredPosition | undefined
+  readonly startupPosition: () => StartupPosition | undefined
   readonly fetchPeerMembers: () => Promise<PeerResponse | undefined>
   readonly version: () => string
   readonly directory: string
@@ -60,18 +60,18 @@ export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): Etc
 }
 
 async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
-  const restored = waiting.restored()
+  const startupPosition = waiting.startupPosition()
   const response = await waiting.fetchPeerMembers()
-  if (restored === undefined || response === undefined || !waiting.isWaiting()) return undefined
+  if (startupPosition === undefined || response === undefined || !waiting.isWaiting()) return undefined
   const size = sizeOf(join(dataFolder(waiting.directory), 'member', 'snap', 'db'))
   return {
-    member: restored.member,
+    member: startupPosition.member,
     cluster: response.cluster,
     leader: '',
-    learner: response.members.find(({ id }) => id === restored.member)?.learner ?? false,
-    term: restored.term,
-    raftIndex: restored.index,
-    appliedIndex: restored.applied,
+    learner: response.members.find(({ id }) => id === startupPosition.member)?.learner ?? false,
+    term: startupPosition.term,
+    raftIndex: startupPosition.index,
+    appliedIndex: startupPosition.applied,
     revision: revision(1),
     version: waiting.version(),
     size,

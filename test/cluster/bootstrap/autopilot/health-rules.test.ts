@@ -40,27 +40,35 @@ t.test('failure tolerance is the number of healthy voters beyond the quorum', as
   t.strictSame([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3])
 })
 
-t.test('autopilot can always remove a dead learner, but a dead voter only if a majority responds and minQuorum holds', async t => {
-  const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): RemovalCandidate => ({
-    id,
-    voter: kind !== 'dead learner',
-    dead: kind.startsWith('dead'),
-    responds: kind === 'well',
-  })
-  const rows: readonly (readonly [string, readonly RemovalCandidate[], number, readonly string[]])[] = [
-    ['one of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
-    ['never of two', [server('a', 'well'), server('b', 'dead')], 0, []],
-    ['not below the minimum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],
-    [
-      'two of five',
-      ['a', 'b', 'c'].map(id => server(id, 'well')).concat([server('d', 'dead'), server('e', 'dead')]),
-      0,
-      ['d', 'e'],
-    ],
-    ['not while a majority does not answer', [server('a', 'well'), server('b', 'silent'), server('c', 'dead')], 0, []],
-    ['a learner always', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
-    ['nobody is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
-  ]
-  for (const [name, servers, minQuorum, expected] of rows)
-    t.strictSame(removableServers(servers, minQuorum), expected, name)
-})
+t.test(
+  'autopilot can always remove a dead learner, but a dead voter only if a majority responds and minQuorum holds',
+  async t => {
+    const server = (id: string, kind: 'well' | 'dead' | 'silent' | 'dead learner'): RemovalCandidate => ({
+      id,
+      voter: kind !== 'dead learner',
+      dead: kind.startsWith('dead'),
+      responds: kind === 'well',
+    })
+    const rows: readonly (readonly [string, readonly RemovalCandidate[], number, readonly string[]])[] = [
+      ['one of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
+      ['never of two', [server('a', 'well'), server('b', 'dead')], 0, []],
+      ['not below the minimum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],
+      [
+        'two of five',
+        ['a', 'b', 'c'].map(id => server(id, 'well')).concat([server('d', 'dead'), server('e', 'dead')]),
+        0,
+        ['d', 'e'],
+      ],
+      [
+        'not while a majority does not answer',
+        [server('a', 'well'), server('b', 'silent'), server('c', 'dead')],
+        0,
+        [],
+      ],
+      ['a learner always', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
+      ['nobody is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
+    ]
+    for (const [name, servers, minQuorum, expected] of rows)
+      t.strictSame(removableServers(servers, minQuorum), expected, name)
+  },
+)

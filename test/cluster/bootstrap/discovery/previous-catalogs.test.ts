@@ -9,7 +9,9 @@ async function bootstrap(plans: readonly { readonly records?: number; readonly e
   const servers = plans.map(({ records, expect = 3 }, i) =>
     world.make({
       expect,
-      ...(records !== undefined && { previous: previousCatalog({ summary: { records, revision: 900 - i } }) }),
+      ...(records !== undefined && {
+        singleServerCatalog: previousCatalog({ summary: { records, revision: 900 - i } }),
+      }),
     }),
   )
   for (const server of servers) server.start()
@@ -46,20 +48,23 @@ void t.test(
   },
 )
 
-void t.test("a failed import of a single server's catalog at bootstrap stops etcd, deletes its data and is reported", async t => {
-  const world = new MemoryServers()
-  const reported: unknown[] = []
-  const error = new Error('the disk is full')
-  const server: MemoryServer = world.make({
-    expect: 1,
-    previous: previousCatalog({ read: () => Promise.reject(error) }),
-    onBootstrapFailed: cause =>
-      reported.push([cause, server.etcd.state, server.etcd.hasData, server.persisted.cluster]),
-  })
-  server.start()
-  await world.until('it has failed', () => reported.length > 0)
-  t.strictSame(reported, [[error, 'stopped', false, undefined]])
-})
+void t.test(
+  "a failed import of a single server's catalog at bootstrap stops etcd, deletes its data and is reported",
+  async t => {
+    const world = new MemoryServers()
+    const reported: unknown[] = []
+    const error = new Error('the disk is full')
+    const server: MemoryServer = world.make({
+      expect: 1,
+      singleServerCatalog: previousCatalog({ read: () => Promise.reject(error) }),
+      onBootstrapFailed: cause =>
+        reported.push([cause, server.etcd.state, server.etcd.hasData, server.persisted.cluster]),
+    })
+    server.start()
+    await world.until('it has failed', () => reported.length > 0)
+    t.strictSame(reported, [[error, 'stopped', false, undefined]])
+  },
+)
 
 void t.test('a bootstrap attempt fails if etcd does not start within 20 s', async t => {
   const world = new MemoryServers()

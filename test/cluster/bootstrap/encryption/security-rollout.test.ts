@@ -1,5 +1,5 @@
 import t from 'tap'
-import { nextSecurityStep, type SecuredServer } from '../../../../src/cluster/bootstrap/encryption/security-rollout.js'
+import { nextSecurityStep, type RolloutServer } from '../../../../src/cluster/bootstrap/encryption/security-rollout.js'
 import type { PeerSecurity } from '../../../../src/store/etcd/supervisor/index.js'
 
 const inClear: PeerSecurity = { encrypted: false, trustedKeys: [], signingKey: '' }
@@ -13,8 +13,8 @@ const server = (
   id: string,
   current: PeerSecurity,
   target: PeerSecurity,
-  more: Partial<SecuredServer> = {},
-): SecuredServer => ({
+  more: Partial<RolloutServer> = {},
+): RolloutServer => ({
   id,
   voter: true,
   leader: id === 'a',
@@ -24,7 +24,7 @@ const server = (
 })
 
 /** Runs the rollout to its end and describes each step. Throws if a step leaves two servers unable to connect. */
-function run(from: readonly SecuredServer[]): readonly string[] {
+function run(from: readonly RolloutServer[]): readonly string[] {
   const steps: string[] = []
   let servers = from
   for (let step = nextSecurityStep(servers); step !== undefined; step = nextSecurityStep(servers)) {
@@ -47,20 +47,23 @@ function run(from: readonly SecuredServer[]): readonly string[] {
   return steps
 }
 
-function requireTalk(caller: SecuredServer, called: SecuredServer): void {
+function requireTalk(caller: RolloutServer, called: RolloutServer): void {
   const [from, to] = [caller.security?.current, called.security?.current]
   if (from === undefined || to?.encrypted !== true) return
   if (!to.trustedKeys.includes(from.signingKey) || !from.trustedKeys.includes(to.signingKey))
     throw new Error(`${caller.id} cannot call ${called.id}`)
 }
 
-const three = (current: PeerSecurity, target: PeerSecurity): readonly SecuredServer[] =>
+const three = (current: PeerSecurity, target: PeerSecurity): readonly RolloutServer[] =>
   ['a', 'b', 'c'].map(id => server(id, current, target))
 
-void t.test('the rollout of Raft encryption does nothing when all servers already have the wanted settings', async t => {
-  t.strictSame(run(three(inClear, inClear)), [])
-  t.strictSame(run(three(by('k1'), by('k1'))), [])
-})
+void t.test(
+  'the rollout of Raft encryption does nothing when all servers already have the wanted settings',
+  async t => {
+    t.strictSame(run(three(inClear, inClear)), [])
+    t.strictSame(run(three(by('k1'), by('k1'))), [])
+  },
+)
 
 void t.test('Raft encryption is enabled on one server at a time, the leader last', async t => {
   t.strictSame(run(three(by('k1', ['k1'], false), by('k1'))), [
@@ -102,7 +105,7 @@ void t.test(
 
 void t.test('a Raft key change waits while the agent of one server does not respond', async t => {
   const away = server('c', by('k1'), by('k1'), { healthy: false, security: undefined })
-  const others = (current: PeerSecurity, target: PeerSecurity): readonly SecuredServer[] => [
+  const others = (current: PeerSecurity, target: PeerSecurity): readonly RolloutServer[] => [
     server('a', current, target),
     server('b', current, target),
     away,
@@ -111,15 +114,18 @@ void t.test('a Raft key change waits while the agent of one server does not resp
   t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
 })
 
-void t.test('the rollout of Raft encryption waits for a restarted etcd to be healthy before it restarts the next etcd', async t => {
-  const servers = three(by('k1'), by('k1', ['k1', 'k2']))
-  const [a, , c] = servers
-  if (a === undefined || c === undefined) throw new Error('three servers')
-  const done = server('b', by('k1', ['k1', 'k2']), by('k1', ['k1', 'k2']), { healthy: false })
-  t.strictSame(nextSecurityStep([a, done, c]), undefined)
-  t.strictSame(
-    nextSecurityStep([a]),
-    { do: 'secure', server: 'a', next: by('k1', ['k1', 'k2']) },
-    'a lone one just does it',
-  )
-})
+void t.test(
+  'the rollout of Raft encryption waits for a restarted etcd to be healthy before it restarts the next etcd',
+  async t => {
+    const servers = three(by('k1'), by('k1', ['k1', 'k2']))
+    const [a, , c] = servers
+    if (a === undefined || c === undefined) throw new Error('three servers')
+    const done = server('b', by('k1', ['k1', 'k2']), by('k1', ['k1', 'k2']), { healthy: false })
+    t.strictSame(nextSecurityStep([a, done, c]), undefined)
+    t.strictSame(
+      nextSecurityStep([a]),
+      { do: 'reconfigure', server: 'a', next: by('k1', ['k1', 'k2']) },
+      'a lone one just does it',
+    )
+  },
+)

@@ -34,15 +34,18 @@ for (const code of ['EROFS', 'EBUSY'])
     t.strictSame(server.starts, [])
   })
 
-void t.test('etcd data left by an interrupted bootstrap is not recovered by raft/peers.json; the bootstrap is repeated', async t => {
-  const world = new MemoryServers()
-  const server = world.make({ expect: 1 }).start()
-  await world.until('etcd has data', () => server.etcd.hasData)
-  await server.kill()
-  // As if the kill had come before the bootstrap was recorded as complete.
-  server.files.texts.set('servers.json', JSON.stringify({ ...server.persisted, cluster: undefined }))
-  server.files.texts.set('raft/peers.json', `["${server.host}:8300"]`)
-  await world.waitForCluster([server.start()])
-  t.strictSame(server.starts, ['restart', 'bootstrap'])
-  t.equal(server.files.read('raft/peers.json'), undefined)
-})
+void t.test(
+  'etcd data left by an interrupted bootstrap is not recovered by raft/peers.json; the bootstrap is repeated',
+  async t => {
+    const world = new MemoryServers()
+    const server = world.make({ expect: 1 }).start()
+    await world.until('etcd has data', () => server.etcd.hasData)
+    await server.kill()
+    // As if the kill had come before the bootstrap was recorded as complete.
+    server.files.texts.set('servers.json', JSON.stringify({ ...server.persisted, cluster: undefined }))
+    server.files.texts.set('raft/peers.json', `["${server.host}:8300"]`)
+    await world.waitForCluster([server.start()])
+    t.strictSame(server.starts, ['restart', 'bootstrap'])
+    t.equal(server.files.read('raft/peers.json'), undefined)
+  },
+)

@@ -62,80 +62,99 @@ async function open() {
 
 const names = (catalog: CatalogReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
 
-void t.test("a client agent's cached catalog view is filtered by ACL token, and tokens with equal permissions share it", async t => {
-  const { hub, views, fingerprintOf, close } = await open()
-  t.teardown(close)
-  const [one, two, other] = ['red1', 'red2', 'blue'].map(token =>
-    views.exact('node-entries', 'n1', fingerprintOf(token), token),
-  )
-  for (const view of [one, two, other]) t.equal(await view?.ready, true)
-  t.equal(one?.catalog, two?.catalog)
-  t.strictSame(
-    [one, other].map(view => view && names(view.catalog)),
-    [['red'], ['blue']],
-  )
-  t.equal(one?.catalog.isFiltered, true)
-  t.equal(hub.size.views, 2)
-})
+void t.test(
+  "a client agent's cached catalog view is filtered by ACL token, and tokens with equal permissions share it",
+  async t => {
+    const { hub, views, fingerprintOf, close } = await open()
+    t.teardown(close)
+    const [one, two, other] = ['red1', 'red2', 'blue'].map(token =>
+      views.exact('node-entries', 'n1', fingerprintOf(token), token),
+    )
+    for (const view of [one, two, other]) t.equal(await view?.ready, true)
+    t.equal(one?.catalog, two?.catalog)
+    t.strictSame(
+      [one, other].map(view => view && names(view.catalog)),
+      [['red'], ['blue']],
+    )
+    t.equal(one?.catalog.isFiltered, true)
+    t.equal(hub.size.views, 2)
+  },
+)
 
-void t.test('a subscription to a catalog view is denied if the permissions hash that it claims is not that of its token', async t => {
-  const { views, fingerprintOf, close } = await open()
-  t.teardown(close)
-  for (const [fingerprint, token] of [
-    [fingerprintOf('blue'), 'red1'],
-    [fingerprintOf('blue'), 'nobody'],
-    ['', 'red1'],
-    ['', ''],
-  ] as const)
-    t.equal(await views.exact('node-entries', 'n1', fingerprint, token).ready, false)
-  t.equal(await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue').ready, true, 'the right token gets it')
-})
+void t.test(
+  'a subscription to a catalog view is denied if the permissions hash that it claims is not that of its token',
+  async t => {
+    const { views, fingerprintOf, close } = await open()
+    t.teardown(close)
+    for (const [fingerprint, token] of [
+      [fingerprintOf('blue'), 'red1'],
+      [fingerprintOf('blue'), 'nobody'],
+      ['', 'red1'],
+      ['', ''],
+    ] as const)
+      t.equal(await views.exact('node-entries', 'n1', fingerprint, token).ready, false)
+    t.equal(
+      await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue').ready,
+      true,
+      'the right token gets it',
+    )
+  },
+)
 
-void t.test('a server stops streaming catalog changes to a client agent once the token is deleted or loses permissions', async t => {
-  const { catalog, holders, views, fingerprintOf, close } = await open()
-  t.teardown(close)
-  const seen = await Catalog.open({ store: views.store, clock: systemClock })
-  t.teardown(() => {
-    seen.close()
-  })
-  const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
-  t.equal(await view.ready, true)
-  for (const name of ['red', 'blue']) t.equal(await views.ready('service', name), true)
-  t.strictSame(names(seen), ['red'], 'DNS sees what the own token may')
-  holders.delete('red1')
-  holders.set('own', callerWith('own', blue))
-  await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
-  await until(
-    'the view of whole entries is given up',
-    () => view.catalog.source(view.catalog.topics.all()).index === -1,
-  )
-  t.equal(view.catalog.services.get('n1', 'red')?.port, 80, 'without having heard of the change')
-  await until('DNS sees red no more', () => !names(seen).includes('red'))
-  views.reopen()
-  await until('and blue, once its views are wanted anew', () => names(seen).join() === 'blue')
-})
+void t.test(
+  'a server stops streaming catalog changes to a client agent once the token is deleted or loses permissions',
+  async t => {
+    const { catalog, holders, views, fingerprintOf, close } = await open()
+    t.teardown(close)
+    const seen = await Catalog.open({ store: views.store, clock: systemClock })
+    t.teardown(() => {
+      seen.close()
+    })
+    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    t.equal(await view.ready, true)
+    for (const name of ['red', 'blue']) t.equal(await views.ready('service', name), true)
+    t.strictSame(names(seen), ['red'], 'DNS sees what the own token may')
+    holders.delete('red1')
+    holders.set('own', callerWith('own', blue))
+    await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
+    await until(
+      'the view of whole entries is given up',
+      () => view.catalog.source(view.catalog.topics.all()).index === -1,
+    )
+    t.equal(view.catalog.services.get('n1', 'red')?.port, 80, 'without having heard of the change')
+    await until('DNS sees red no more', () => !names(seen).includes('red'))
+    views.reopen()
+    await until('and blue, once its views are wanted anew', () => names(seen).join() === 'blue')
+  },
+)
 
-void t.test('a server delays streaming a catalog change to a client agent while it cannot resolve the ACL token', async t => {
-  const { catalog, holders, resolvedTokens, views, fingerprintOf, close } = await open()
-  t.teardown(close)
-  const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
-  t.equal(await view.ready, true)
-  const port = (): number | undefined => view.catalog.services.get('n1', 'red')?.port
-  holders.set('red1', new MusterError('STORE_NO_LEADER', 'No cluster leader'))
-  const { length } = resolvedTokens
-  await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
-  await until('the server has looked at the token', () => resolvedTokens.length > length)
-  t.equal(port(), 80)
-  holders.set('red1', callerWith('red1', red))
-  await until('it is told once that is known again', () => port() === 81)
-})
+void t.test(
+  'a server delays streaming a catalog change to a client agent while it cannot resolve the ACL token',
+  async t => {
+    const { catalog, holders, resolvedTokens, views, fingerprintOf, close } = await open()
+    t.teardown(close)
+    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    t.equal(await view.ready, true)
+    const port = (): number | undefined => view.catalog.services.get('n1', 'red')?.port
+    holders.set('red1', new MusterError('STORE_NO_LEADER', 'No cluster leader'))
+    const { length } = resolvedTokens
+    await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
+    await until('the server has looked at the token', () => resolvedTokens.length > length)
+    t.equal(port(), 80)
+    holders.set('red1', callerWith('red1', red))
+    await until('it is told once that is known again', () => port() === 81)
+  },
+)
 
-void t.test('a cached catalog view is revoked when its ACL token loses the permission, even if the data does not change', async t => {
-  const { holders, hub, views, fingerprintOf, close } = await open()
-  t.teardown(close)
-  const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
-  t.equal(await ready, true)
-  holders.set('red1', callerWith('red1', blue))
-  await until('the view is retired', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
-  t.equal(hub.size.views, 0)
-})
+void t.test(
+  'a cached catalog view is revoked when its ACL token loses the permission, even if the data does not change',
+  async t => {
+    const { holders, hub, views, fingerprintOf, close } = await open()
+    t.teardown(close)
+    const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    t.equal(await ready, true)
+    holders.set('red1', callerWith('red1', blue))
+    await until('the view is retired', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
+    t.equal(hub.size.views, 0)
+  },
+)

@@ -74,38 +74,47 @@ for (const [name, before, after, expected] of [
   )
 }
 
-void t.test("a client agent's DNS cache file is written while the agent runs, is private, and contains no token secret", async t => {
-  const { clock, file } = await agentWithView(t)
-  await until('the view is on disk', async () => {
-    await clock.advance(1000)
-    return fs.readFileSync(file, 'utf8').includes('10.0.0.1')
-  })
-  t.equal(fs.statSync(file).mode & 0o777, 0o600)
-  t.notMatch(fs.readFileSync(file, 'utf8'), secret)
-})
+void t.test(
+  "a client agent's DNS cache file is written while the agent runs, is private, and contains no token secret",
+  async t => {
+    const { clock, file } = await agentWithView(t)
+    await until('the view is on disk', async () => {
+      await clock.advance(1000)
+      return fs.readFileSync(file, 'utf8').includes('10.0.0.1')
+    })
+    t.equal(fs.statSync(file).mode & 0o777, 0o600)
+    t.notMatch(fs.readFileSync(file, 'utf8'), secret)
+  },
+)
 
-void t.test("DNS data restored from a client agent's cache file retains its age across restarts, and expires after 24 hours", async t => {
-  const { clock, agent, start, outage } = await agentWithView(t)
-  outage()
-  await agent.stop()
-  await clock.advance(12 * hour)
-  await (await start({ token: secret })).stop()
-  await clock.advance(12 * hour - 20_000)
-  const third = await start({ token: secret })
-  t.equal(await third.resolveDb(), '10.0.0.1')
-  t.ok(third.views.age() > 23.9 * hour)
-  await pass(clock, 20_000)
-  t.equal(await third.resolveDb(), undefined)
-  await third.stop()
-  t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
-})
+void t.test(
+  "DNS data restored from a client agent's cache file retains its age across restarts, and expires after 24 hours",
+  async t => {
+    const { clock, agent, start, outage } = await agentWithView(t)
+    outage()
+    await agent.stop()
+    await clock.advance(12 * hour)
+    await (await start({ token: secret })).stop()
+    await clock.advance(12 * hour - 20_000)
+    const third = await start({ token: secret })
+    t.equal(await third.resolveDb(), '10.0.0.1')
+    t.ok(third.views.age() > 23.9 * hour)
+    await pass(clock, 20_000)
+    t.equal(await third.resolveDb(), undefined)
+    await third.stop()
+    t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
+  },
+)
 
-void t.test("with a reachable server, a restarted client agent's first DNS lookup returns current data, not the saved cache", async t => {
-  const { agent, start, a } = await agentWithView(t)
-  await agent.stop()
-  await a.move('10.0.0.2')
-  t.equal(await (await start({ token: secret })).resolveDb(), '10.0.0.2')
-})
+void t.test(
+  "with a reachable server, a restarted client agent's first DNS lookup returns current data, not the saved cache",
+  async t => {
+    const { agent, start, a } = await agentWithView(t)
+    await agent.stop()
+    await a.move('10.0.0.2')
+    t.equal(await (await start({ token: secret })).resolveDb(), '10.0.0.2')
+  },
+)
 
 for (const reason of ['a token denial', 'a graceful leave'] as const) {
   void t.test(`${reason} deletes a client agent's DNS cache file`, async t => {

@@ -34,39 +34,48 @@ void t.test(
   },
 )
 
-void t.test('when its catalog stream goes silent, a client agent counts the age of its cache from the last message', async t => {
-  const { clock, network, client } = await viewServers(t)
-  const { views, resolveDb } = await client()
-  await resolveDb()
-  for (const host of ['a', 'b']) network.cut('client', host)
-  await pass(clock, 30_000)
-  t.ok(views.age() >= 30_000 && views.age() <= 31_200, `age ${views.age()}`)
-  t.equal(await resolveDb(), '10.0.0.1')
-})
+void t.test(
+  'when its catalog stream goes silent, a client agent counts the age of its cache from the last message',
+  async t => {
+    const { clock, network, client } = await viewServers(t)
+    const { views, resolveDb } = await client()
+    await resolveDb()
+    for (const host of ['a', 'b']) network.cut('client', host)
+    await pass(clock, 30_000)
+    t.ok(views.age() >= 30_000 && views.age() <= 31_200, `age ${views.age()}`)
+    t.equal(await resolveDb(), '10.0.0.1')
+  },
+)
 
-void t.test("data from a stale server does not replace a client agent's newer cached data until that server has caught up", async t => {
-  const { clock, network, a, b, client } = await viewServers(t)
-  b.state.staleSince = clock.monotonic()
-  const { views, resolveDb } = await client()
-  await a.move('10.0.0.2')
-  t.equal(await resolveDb(), '10.0.0.2')
-  network.cut('client', 'a')
-  await pass(clock, 20_000)
-  t.strictSame([b.hub.size.streams, await resolveDb()], [1, '10.0.0.2'])
-  t.ok(views.age() >= 20_000)
-  for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
-  b.state.staleSince = undefined
-  await pass(clock, 5000)
-  t.strictSame([await resolveDb(), views.age()], ['10.0.0.3', 0])
-})
+void t.test(
+  "data from a stale server does not replace a client agent's newer cached data until that server has caught up",
+  async t => {
+    const { clock, network, a, b, client } = await viewServers(t)
+    b.state.staleSince = clock.monotonic()
+    const { views, resolveDb } = await client()
+    await a.move('10.0.0.2')
+    t.equal(await resolveDb(), '10.0.0.2')
+    network.cut('client', 'a')
+    await pass(clock, 20_000)
+    t.strictSame([b.hub.size.streams, await resolveDb()], [1, '10.0.0.2'])
+    t.ok(views.age() >= 20_000)
+    for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
+    b.state.staleSince = undefined
+    await pass(clock, 5000)
+    t.strictSame([await resolveDb(), views.age()], ['10.0.0.3', 0])
+  },
+)
 
-void t.test('catalog data that a client agent first fetches from a stale server has the age that the server reports', async t => {
-  const { clock, a, b, client } = await viewServers(t)
-  a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
-  const { views, resolveDb } = await client()
-  t.equal(await resolveDb(), '10.0.0.1')
-  t.ok(views.age() >= 3_600_000)
-})
+void t.test(
+  'catalog data that a client agent first fetches from a stale server has the age that the server reports',
+  async t => {
+    const { clock, a, b, client } = await viewServers(t)
+    a.state.staleSince = b.state.staleSince = clock.monotonic() - 3_600_000
+    const { views, resolveDb } = await client()
+    t.equal(await resolveDb(), '10.0.0.1')
+    t.ok(views.age() >= 3_600_000)
+  },
+)
 
 void t.test('after an ACL denial, a client agent requests the catalog data again at the next lookup', async t => {
   const token = { exists: false }
@@ -97,15 +106,18 @@ void t.test('a client agent retains its cached catalog data when the server cann
   t.ok(views.age() >= 10_000, 'and the view is not called current')
 })
 
-void t.test("a flood of lookups for unknown services during an outage does not evict a client agent's cached services", async t => {
-  const { clock, network, client } = await viewServers(t)
-  const { views, resolveDb } = await client({ maxViews: 5 })
-  await resolveDb()
-  for (const host of ['a', 'b']) network.cut('client', host)
-  await pass(clock, 5000)
-  for (let i = 0; i < 20; i++) void views.ready('service', `made-up-${i}`)
-  t.equal(await resolveDb(), '10.0.0.1')
-})
+void t.test(
+  "a flood of lookups for unknown services during an outage does not evict a client agent's cached services",
+  async t => {
+    const { clock, network, client } = await viewServers(t)
+    const { views, resolveDb } = await client({ maxViews: 5 })
+    await resolveDb()
+    for (const host of ['a', 'b']) network.cut('client', host)
+    await pass(clock, 5000)
+    for (let i = 0; i < 20; i++) void views.ready('service', `made-up-${i}`)
+    t.equal(await resolveDb(), '10.0.0.1')
+  },
+)
 
 void t.test('a client agent can switch its catalog stream back to a server that was unreachable earlier', async t => {
   const { clock, network, a, b, client } = await viewServers(t)

@@ -92,62 +92,71 @@ const web = (node: string, status = 'passing') =>
     ],
   })
 
-void t.test("a client agent's cached view of a service matches the server's catalog and tracks its changes", async t => {
-  const catalog = await catalogOf(t)
-  await catalog.execute(web('n1'))
-  await catalog.execute(register({ node: 'n9', address: '192.0.2.9', service: { name: 'other', port: 1 } }))
-  const server = await serverOf(t, catalog)
-  const { views, seen } = await client(t, () => [server.address])
-  const first = views.ready('service', 'web')
-  t.ok(first instanceof Promise, 'it is not there yet')
-  t.equal(await first, true)
-  t.equal(views.ready('service', 'web'), true, 'now it is')
-  t.match(seen.health.instances('web'), [
-    {
-      node: { node: 'n1', address: '192.0.2.1' },
-      service: { port: 80 },
-      checks: [{ status: 'passing' }, { id: 'up', status: 'passing' }],
-    },
-  ])
-  t.strictSame(seen.health.instances('other'), [], 'nothing else is held')
-  await catalog.execute(web('n2'))
-  await until('the new instance is seen', () => seen.health.instances('web').length === 2)
-  await catalog.execute(web('n2', 'critical'))
-  await until('its health is seen', () =>
-    seen.health.instances('web').some(({ checks }) => checks.some(({ status }) => status === 'critical')),
-  )
-  await catalog.execute(deregister({ node: 'n1' }))
-  await until('the end of a node is seen', () => seen.health.instances('web').length === 1)
-  t.equal(seen.nodes.find('n1'), undefined)
-})
+void t.test(
+  "a client agent's cached view of a service matches the server's catalog and tracks its changes",
+  async t => {
+    const catalog = await catalogOf(t)
+    await catalog.execute(web('n1'))
+    await catalog.execute(register({ node: 'n9', address: '192.0.2.9', service: { name: 'other', port: 1 } }))
+    const server = await serverOf(t, catalog)
+    const { views, seen } = await client(t, () => [server.address])
+    const first = views.ready('service', 'web')
+    t.ok(first instanceof Promise, 'it is not there yet')
+    t.equal(await first, true)
+    t.equal(views.ready('service', 'web'), true, 'now it is')
+    t.match(seen.health.instances('web'), [
+      {
+        node: { node: 'n1', address: '192.0.2.1' },
+        service: { port: 80 },
+        checks: [{ status: 'passing' }, { id: 'up', status: 'passing' }],
+      },
+    ])
+    t.strictSame(seen.health.instances('other'), [], 'nothing else is held')
+    await catalog.execute(web('n2'))
+    await until('the new instance is seen', () => seen.health.instances('web').length === 2)
+    await catalog.execute(web('n2', 'critical'))
+    await until('its health is seen', () =>
+      seen.health.instances('web').some(({ checks }) => checks.some(({ status }) => status === 'critical')),
+    )
+    await catalog.execute(deregister({ node: 'n1' }))
+    await until('the end of a node is seen', () => seen.health.instances('web').length === 1)
+    t.equal(seen.nodes.find('n1'), undefined)
+  },
+)
 
-void t.test("a client agent's cached view of a missing service or node is filled once the service or node is registered", async t => {
-  const catalog = await catalogOf(t)
-  const server = await serverOf(t, catalog)
-  const { views, seen } = await client(t, () => [server.address])
-  t.equal(await views.ready('service', 'web'), true)
-  t.equal(await views.ready('node', 'n1'), true)
-  const before = seen.services.topics.names().index
-  await catalog.execute(web('n1'))
-  await until('both see it', () => seen.health.instances('web').length === 1 && seen.nodes.find('n1') !== undefined)
-  t.ok(seen.services.topics.names().index > before, 'and who kept an answer without it knows')
-})
+void t.test(
+  "a client agent's cached view of a missing service or node is filled once the service or node is registered",
+  async t => {
+    const catalog = await catalogOf(t)
+    const server = await serverOf(t, catalog)
+    const { views, seen } = await client(t, () => [server.address])
+    t.equal(await views.ready('service', 'web'), true)
+    t.equal(await views.ready('node', 'n1'), true)
+    const before = seen.services.topics.names().index
+    await catalog.execute(web('n1'))
+    await until('both see it', () => seen.health.instances('web').length === 1 && seen.nodes.find('n1') !== undefined)
+    t.ok(seen.services.topics.names().index > before, 'and who kept an answer without it knows')
+  },
+)
 
-void t.test("a client agent's cached catalog views find a node by ID prefix, and nodes and services by address", async t => {
-  const catalog = await catalogOf(t)
-  await catalog.execute(web('n7'))
-  await catalog.execute(
-    register({ node: 'n8', address: '192.0.2.8', service: { name: 'db', port: 1, address: '198.51.100.1' } }),
-  )
-  const server = await serverOf(t, catalog)
-  const { views, seen } = await client(t, () => [server.address])
-  t.equal(await views.ready('node', '00000007'), true)
-  t.equal(seen.nodes.find('00000007')?.node, 'n7')
-  t.equal(await views.ready('address', '192.0.2.8'), true)
-  t.match(seen.nodes.at('192.0.2.8'), [{ node: 'n8' }])
-  t.equal(await views.ready('address', '198.51.100.1'), true)
-  t.match(seen.services.at('198.51.100.1'), [{ name: 'db' }])
-})
+void t.test(
+  "a client agent's cached catalog views find a node by ID prefix, and nodes and services by address",
+  async t => {
+    const catalog = await catalogOf(t)
+    await catalog.execute(web('n7'))
+    await catalog.execute(
+      register({ node: 'n8', address: '192.0.2.8', service: { name: 'db', port: 1, address: '198.51.100.1' } }),
+    )
+    const server = await serverOf(t, catalog)
+    const { views, seen } = await client(t, () => [server.address])
+    t.equal(await views.ready('node', '00000007'), true)
+    t.equal(seen.nodes.find('00000007')?.node, 'n7')
+    t.equal(await views.ready('address', '192.0.2.8'), true)
+    t.match(seen.nodes.at('192.0.2.8'), [{ node: 'n8' }])
+    t.equal(await views.ready('address', '198.51.100.1'), true)
+    t.match(seen.services.at('198.51.100.1'), [{ name: 'db' }])
+  },
+)
 
 void t.test('a client agent subscribes to thousands of services over one stream', async t => {
   const catalog = await catalogOf(t)
@@ -169,24 +178,27 @@ void t.test('a client agent subscribes to thousands of services over one stream'
   t.equal(seen.health.instances('s19').length, 1)
 })
 
-void t.test('cached catalog views are served while no server is reachable, and are updated again by the next server', async t => {
-  const catalog = await catalogOf(t)
-  await catalog.execute(web('n1'))
-  const [first, second] = [await serverOf(t, catalog), await serverOf(t, catalog)]
-  let addresses = [first.address]
-  const { views, seen } = await client(t, () => addresses)
-  t.equal(await views.ready('service', 'web'), true)
-  await first.stop()
-  await catalog.execute(web('n2'))
-  t.equal(views.ready('service', 'web'), true, 'what was seen is still there')
-  t.equal(seen.health.instances('web').length, 1)
-  t.equal(await views.ready('service', 'new'), false, 'what was never seen is not')
-  await until('it knows that it is cut off', () => views.age() > 0)
-  addresses = [first.address, second.address]
-  await until('it has caught up', () => seen.health.instances('web').length === 2)
-  await until('the new name is there', () => views.ready('service', 'new') === true)
-  t.equal(views.age(), 0)
-})
+void t.test(
+  'cached catalog views are served while no server is reachable, and are updated again by the next server',
+  async t => {
+    const catalog = await catalogOf(t)
+    await catalog.execute(web('n1'))
+    const [first, second] = [await serverOf(t, catalog), await serverOf(t, catalog)]
+    let addresses = [first.address]
+    const { views, seen } = await client(t, () => addresses)
+    t.equal(await views.ready('service', 'web'), true)
+    await first.stop()
+    await catalog.execute(web('n2'))
+    t.equal(views.ready('service', 'web'), true, 'what was seen is still there')
+    t.equal(seen.health.instances('web').length, 1)
+    t.equal(await views.ready('service', 'new'), false, 'what was never seen is not')
+    await until('it knows that it is cut off', () => views.age() > 0)
+    addresses = [first.address, second.address]
+    await until('it has caught up', () => seen.health.instances('web').length === 2)
+    await until('the new name is there', () => views.ready('service', 'new') === true)
+    t.equal(views.age(), 0)
+  },
+)
 
 void t.test("a client agent's lookup of uncached catalog data fails at once if no server is known", async t => {
   const { views } = await client(t, () => [])
@@ -256,37 +268,40 @@ void t.test('a catalog row is streamed to client agents as its store key and its
   rpc.close()
 })
 
-void t.test('a client agent parses a valid update of a cached catalog view, and rejects an update in another format', t => {
-  const view = { kind: 'service', name: 'web', index: 1 }
-  const rows = [['node/n1', '{}']]
-  t.strictSame(readUpdate({ ...view, rows }), {
-    ...view,
-    fingerprint: '',
-    isFiltered: false,
-    from: undefined,
-    isDenied: false,
-    rows,
-    remove: [],
-  })
-  t.strictSame(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
-    ...view,
-    fingerprint: '',
-    isFiltered: true,
-    from: 1,
-    isDenied: false,
-    rows,
-    remove: ['a'],
-  })
-  t.throws(() => readUpdate({ ...view, kind: 'instances', rows }), { code: 'CLUSTER_MESSAGE' }, 'without revisions')
-  for (const bad of [
-    { nodes: [], services: [], checks: [] },
-    { rows: [['node/n1']] },
-    { rows: [{}] },
-    { rows: [[1, '']] },
-    { from: 'x', rows: [] },
-    { from: 1, rows: [], remove: [1] },
-    { rows: [], rights: 1 },
-  ])
-    t.throws(() => readUpdate({ ...view, ...bad }), { code: 'CLUSTER_MESSAGE' })
-  t.end()
-})
+void t.test(
+  'a client agent parses a valid update of a cached catalog view, and rejects an update in another format',
+  t => {
+    const view = { kind: 'service', name: 'web', index: 1 }
+    const rows = [['node/n1', '{}']]
+    t.strictSame(readUpdate({ ...view, rows }), {
+      ...view,
+      fingerprint: '',
+      isFiltered: false,
+      from: undefined,
+      isDenied: false,
+      rows,
+      remove: [],
+    })
+    t.strictSame(readUpdate({ ...view, filtered: true, from: 1, rows, remove: ['a'] }), {
+      ...view,
+      fingerprint: '',
+      isFiltered: true,
+      from: 1,
+      isDenied: false,
+      rows,
+      remove: ['a'],
+    })
+    t.throws(() => readUpdate({ ...view, kind: 'instances', rows }), { code: 'CLUSTER_MESSAGE' }, 'without revisions')
+    for (const bad of [
+      { nodes: [], services: [], checks: [] },
+      { rows: [['node/n1']] },
+      { rows: [{}] },
+      { rows: [[1, '']] },
+      { from: 'x', rows: [] },
+      { from: 1, rows: [], remove: [1] },
+      { rows: [], rights: 1 },
+    ])
+      t.throws(() => readUpdate({ ...view, ...bad }), { code: 'CLUSTER_MESSAGE' })
+    t.end()
+  },
+)

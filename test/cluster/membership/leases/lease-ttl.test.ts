@@ -3,35 +3,41 @@ import { heartbeatInterval, leaseTtl } from '../../../../src/cluster/index.js'
 import { shouldReuseLease } from '../../../../src/cluster/membership/leases/lease-ttl.js'
 import { seconds } from '../../../../src/lib/time/duration.js'
 
-void t.test("the TTL of a member's liveness lease grows by 8 s each time the cluster doubles beyond 128 members", async t => {
-  for (const [members, seconds] of [
-    [0, 8],
-    [1, 8],
-    [128, 8],
-    [129, 16],
-    [256, 16],
-    [257, 24],
-    [512, 24],
-    [1024, 32],
-    [5000, 56],
-  ] as const) {
-    t.equal(leaseTtl(members), seconds * 1000, `${members} members`)
-  }
-  t.equal(heartbeatInterval(leaseTtl(1)), 8000 / 3)
-})
+void t.test(
+  "the TTL of a member's liveness lease grows by 8 s each time the cluster doubles beyond 128 members",
+  async t => {
+    for (const [members, seconds] of [
+      [0, 8],
+      [1, 8],
+      [128, 8],
+      [129, 16],
+      [256, 16],
+      [257, 24],
+      [512, 24],
+      [1024, 32],
+      [5000, 56],
+    ] as const) {
+      t.equal(leaseTtl(members), seconds * 1000, `${members} members`)
+    }
+    t.equal(heartbeatInterval(leaseTtl(1)), 8000 / 3)
+  },
+)
 
-void t.test('members replace a liveness lease at a random time if its TTL is near the target, and at once if far from it', async t => {
-  const stays = (ttl: number, due: number, random: number): boolean =>
-    shouldReuseLease(seconds(ttl), seconds(due), random)
-  for (const random of [0, 0.5]) {
-    t.ok(stays(16, 16, random))
-    for (const [ttl, due] of [
-      [8, 16],
-      [16, 8],
-      [24, 40],
-    ] as const)
-      t.equal(stays(ttl, due, random), random > 0, `${ttl} s for ${due} s`)
-    t.notOk(stays(8, 24, random))
-    t.notOk(stays(40, 16, random))
-  }
-})
+void t.test(
+  'members replace a liveness lease at a random time if its TTL is near the target, and at once if far from it',
+  async t => {
+    const stays = (ttl: number, due: number, random: number): boolean =>
+      shouldReuseLease(seconds(ttl), seconds(due), random)
+    for (const random of [0, 0.5]) {
+      t.ok(stays(16, 16, random))
+      for (const [ttl, due] of [
+        [8, 16],
+        [16, 8],
+        [24, 40],
+      ] as const)
+        t.equal(stays(ttl, due, random), random > 0, `${ttl} s for ${due} s`)
+      t.notOk(stays(8, 24, random))
+      t.notOk(stays(40, 16, random))
+    }
+  },
+)

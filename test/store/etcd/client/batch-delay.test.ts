@@ -31,16 +31,19 @@ void t.test('the etcd commits of a single writer are never delayed for batching'
   t.equal(batchDelay.shouldWait(1), false)
 })
 
-void t.test("an etcd write batch is delayed until 90% of the previous batch's writers have committed again", async t => {
-  const { clock, batchDelay, readyCalls } = newBatchDelay()
-  batchDelay.onComplete(30, 10)
-  batchDelay.onSubmit()
-  t.equal(batchDelay.shouldWait(11), true)
-  t.equal(batchDelay.shouldWait(35), true)
-  t.equal(batchDelay.shouldWait(36), false, 'nine of ten are enough')
-  await clock.advance(1)
-  t.equal(readyCalls(), 1)
-})
+void t.test(
+  "an etcd write batch is delayed until 90% of the previous batch's writers have committed again",
+  async t => {
+    const { clock, batchDelay, readyCalls } = newBatchDelay()
+    batchDelay.onComplete(30, 10)
+    batchDelay.onSubmit()
+    t.equal(batchDelay.shouldWait(11), true)
+    t.equal(batchDelay.shouldWait(35), true)
+    t.equal(batchDelay.shouldWait(36), false, 'nine of ten are enough')
+    await clock.advance(1)
+    t.equal(readyCalls(), 1)
+  },
+)
 
 void t.test('a delayed etcd write batch is sent after 1 ms without a new commit', async t => {
   const { clock, batchDelay, readyCalls } = newBatchDelay()

@@ -85,27 +85,30 @@ void t.test('the store adapts its batches to low etcd limits and rejects only ov
   t.equal(follower.entries.size, 1000 + 2 + 4)
 })
 
-void t.test('when commits are batched into one etcd transaction, only those that use a revoked lease are rejected', async t => {
-  const etcd = await startEtcd(t)
-  const { store } = opened(t, [etcd.socket])
-  const follower = await loadAndWatch(store)
-  const leases = await Promise.all(Array.from({ length: 30 }, () => store.lease(seconds(60))))
-  await leases[11]?.revoke()
-  await leases[23]?.revoke()
-  const outcomes = await Promise.allSettled(
-    leases.map(({ id }, i) =>
-      store.commit(always({ kind: 'put', key: `alive/${i}`, value: Buffer.alloc(0), lease: id })),
-    ),
-  )
-  t.strictSame(
-    outcomes.flatMap(({ status }, i) => (status === 'rejected' ? [i] : [])),
-    [11, 23],
-  )
-  t.match(outcomes[11], { reason: { code: 'STORE_LEASE_LOST' } })
-  t.equal(follower.entries.size, 28)
-  await Promise.all(
-    leases.map((lease, i) =>
-      i === 11 || i === 23 ? t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' }) : lease.keepAlive(),
-    ),
-  )
-})
+void t.test(
+  'when commits are batched into one etcd transaction, only those that use a revoked lease are rejected',
+  async t => {
+    const etcd = await startEtcd(t)
+    const { store } = opened(t, [etcd.socket])
+    const follower = await loadAndWatch(store)
+    const leases = await Promise.all(Array.from({ length: 30 }, () => store.lease(seconds(60))))
+    await leases[11]?.revoke()
+    await leases[23]?.revoke()
+    const outcomes = await Promise.allSettled(
+      leases.map(({ id }, i) =>
+        store.commit(always({ kind: 'put', key: `alive/${i}`, value: Buffer.alloc(0), lease: id })),
+      ),
+    )
+    t.strictSame(
+      outcomes.flatMap(({ status }, i) => (status === 'rejected' ? [i] : [])),
+      [11, 23],
+    )
+    t.match(outcomes[11], { reason: { code: 'STORE_LEASE_LOST' } })
+    t.equal(follower.entries.size, 28)
+    await Promise.all(
+      leases.map((lease, i) =>
+        i === 11 || i === 23 ? t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' }) : lease.keepAlive(),
+      ),
+    )
+  },
+)

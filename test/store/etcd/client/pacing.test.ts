@@ -41,11 +41,14 @@ void t.test('small write batches are spaced out only while etcd round-trip times
   for (const [what, stretches, ms] of cases) t.equal(Math.round(after(stretches).intervalBefore(1)), ms, what)
 })
 
-void t.test('under overload, an etcd write batch is not held back if it has all pending commits, or at least 16', async t => {
-  const few = after([calm, overload])
-  t.not(few.intervalBefore(4), 0)
-  t.equal(few.intervalBefore(5), 0)
-  const many = after([calm, { ...overload, pending: 500 }])
-  t.not(many.intervalBefore(15), 0)
-  t.equal(many.intervalBefore(16), 0)
-})
+void t.test(
+  'under overload, an etcd write batch is not held back if it has all pending commits, or at least 16',
+  async t => {
+    const few = after([calm, overload])
+    t.not(few.intervalBefore(4), 0)
+    t.equal(few.intervalBefore(5), 0)
+    const many = after([calm, { ...overload, pending: 500 }])
+    t.not(many.intervalBefore(15), 0)
+    t.equal(many.intervalBefore(16), 0)
+  },
+)

@@ -46,63 +46,66 @@ const acquireLease = ({ store, events }: Server): Promise<boolean> =>
 
 const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
-void t.test('a quorum-free read on the read lease holder sees every write that another server acknowledged or exposed', async t => {
-  const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
-  t.comment(`LEASE_SEED=${seed}`)
-  const random = seeded(seed)
-  const etcd = await startEtcd(t)
-  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
-  const peers = new MemoryPeers(random)
-  const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
-  const never = { takesLease: false }
-  const others = [await server(t, etcd.socket, peers, 'b', never), await server(t, etcd.socket, peers, 'c', never)]
-  await acquireLease(holder)
-  let [shown, running, stalled] = [0, true, false]
-  const show = (at: number): void => {
-    shown = Math.max(shown, at)
-  }
-  for (const { store } of others)
-    store.watch(await store.barrier(), batch => {
-      show(batch.revision)
+void t.test(
+  'a quorum-free read on the read lease holder sees every write that another server acknowledged or exposed',
+  async t => {
+    const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
+    t.comment(`LEASE_SEED=${seed}`)
+    const random = seeded(seed)
+    const etcd = await startEtcd(t)
+    const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+    const peers = new MemoryPeers(random)
+    const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
+    const never = { takesLease: false }
+    const others = [await server(t, etcd.socket, peers, 'b', never), await server(t, etcd.socket, peers, 'c', never)]
+    await acquireLease(holder)
+    let [shown, running, stalled] = [0, true, false]
+    const show = (at: number): void => {
+      shown = Math.max(shown, at)
+    }
+    for (const { store } of others)
+      store.watch(await store.barrier(), batch => {
+        show(batch.revision)
+      })
+    const counts = { writes: 0, reads: 0, stalledReads: 0, missed: 0 }
+    const ends = performance.now() + 4000
+    // A busy machine takes longer for as much.
+    const isEnough = (): boolean => performance.now() > ends && counts.writes > 100 && counts.stalledReads > 0
+    const writers = others.map(async ({ store }, writer) => {
+      for (let i = 0; running; i++) {
+        const { ok, revision } = await store.commit({ when: [], then: [put(`w/${writer}`, String(i))] })
+        if (ok) show(revision)
+        counts.writes++
+        await pause(random() * 3)
+      }
     })
-  const counts = { writes: 0, reads: 0, stalledReads: 0, missed: 0 }
-  const ends = performance.now() + 4000
-  // A busy machine takes longer for as much.
-  const isEnough = (): boolean => performance.now() > ends && counts.writes > 100 && counts.stalledReads > 0
-  const writers = others.map(async ({ store }, writer) => {
-    for (let i = 0; running; i++) {
-      const { ok, revision } = await store.commit({ when: [], then: [put(`w/${writer}`, String(i))] })
-      if (ok) show(revision)
-      counts.writes++
-      await pause(random() * 3)
+    const readers = [holder, ...others].map(async ({ store }) => {
+      while (running) {
+        const before = shown
+        const wasStalled = stalled
+        const at = await store.barrier()
+        if (at < before) counts.missed++
+        if (store !== holder.store) show(at)
+        counts.reads++
+        if (wasStalled && stalled) counts.stalledReads++
+        await pause(random() * 4)
+      }
+    })
+    while (!isEnough()) {
+      await pause(random() * 400)
+      proxy.stall()
+      stalled = true
+      // Longer ones cost it the lease.
+      await pause(random() * 220)
+      stalled = false
+      proxy.resume()
     }
-  })
-  const readers = [holder, ...others].map(async ({ store }) => {
-    while (running) {
-      const before = shown
-      const wasStalled = stalled
-      const at = await store.barrier()
-      if (at < before) counts.missed++
-      if (store !== holder.store) show(at)
-      counts.reads++
-      if (wasStalled && stalled) counts.stalledReads++
-      await pause(random() * 4)
-    }
-  })
-  while (!isEnough()) {
-    await pause(random() * 400)
-    proxy.stall()
-    stalled = true
-    // Longer ones cost it the lease.
-    await pause(random() * 220)
-    stalled = false
-    proxy.resume()
-  }
-  running = false
-  await Promise.all([...writers, ...readers])
-  t.comment(JSON.stringify(counts))
-  t.equal(counts.missed, 0)
-})
+    running = false
+    await Promise.all([...writers, ...readers])
+    t.comment(JSON.stringify(counts))
+    t.equal(counts.missed, 0)
+  },
+)
 
 void t.test(
   'writes continue after the holder of the lease for quorum-free reads is cut off, and another server acquires it',
@@ -124,55 +127,64 @@ void t.test(
   },
 )
 
-void t.test('a server that its peers cannot reach loses the lease for quorum-free reads, and their writes continue', async t => {
-  const etcd = await startEtcd(t)
-  const peers = new MemoryPeers(seeded(2))
-  const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
-  await acquireLease(slow)
-  // It renews the lease, but nobody hears from it.
-  peers.cut('a')
-  const committed = other.store.commit({ when: [], then: [put('k', '1')] })
-  const reading = until('it is told', async () => {
-    await slow.store.barrier()
-    return slow.events.some(message => message.includes('revoked the read lease'))
-  })
-  t.ok((await committed).ok)
-  await reading
-})
+void t.test(
+  'a server that its peers cannot reach loses the lease for quorum-free reads, and their writes continue',
+  async t => {
+    const etcd = await startEtcd(t)
+    const peers = new MemoryPeers(seeded(2))
+    const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
+    await acquireLease(slow)
+    // It renews the lease, but nobody hears from it.
+    peers.cut('a')
+    const committed = other.store.commit({ when: [], then: [put('k', '1')] })
+    const reading = until('it is told', async () => {
+      await slow.store.barrier()
+      return slow.events.some(message => message.includes('revoked the read lease'))
+    })
+    t.ok((await committed).ok)
+    await reading
+  },
+)
 
-void t.test('a starting server loads no change that the holder of the lease for quorum-free reads could still miss', async t => {
-  const etcd = await startEtcd(t)
-  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
-  const peers = new MemoryPeers(seeded(3))
-  const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
-  const writer = await server(t, etcd.socket, peers, 'b')
-  await acquireLease(holder)
-  proxy.stall()
-  const written = writer.store.commit({ when: [], then: [put('k', '1')] })
-  const late = await server(t, etcd.socket, peers, 'c')
-  const shown = await late.store.load()
-  const reading = holder.store.barrier()
-  proxy.resume()
-  t.ok((await written).ok)
-  t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
-})
+void t.test(
+  'a starting server loads no change that the holder of the lease for quorum-free reads could still miss',
+  async t => {
+    const etcd = await startEtcd(t)
+    const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+    const peers = new MemoryPeers(seeded(3))
+    const holder = await server(t, `http://127.0.0.1:${proxy.port}`, peers, 'a')
+    const writer = await server(t, etcd.socket, peers, 'b')
+    await acquireLease(holder)
+    proxy.stall()
+    const written = writer.store.commit({ when: [], then: [put('k', '1')] })
+    const late = await server(t, etcd.socket, peers, 'c')
+    const shown = await late.store.load()
+    const reading = holder.store.barrier()
+    proxy.resume()
+    t.ok((await written).ok)
+    t.ok((await reading) >= (shown.entries[0]?.modified ?? 1))
+  },
+)
 
-void t.test('a read barrier that demands a quorum waits for etcd, even on the holder of the lease for quorum-free reads', async t => {
-  const etcd = await startEtcd(t)
-  const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
-  const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
-  await acquireLease({ store, events })
-  proxy.stall()
-  let isResolved = false
-  const ofMajority = store.barrier({ ofMajority: true }).then(at => {
-    isResolved = true
-    return at
-  })
-  const underLease = await store.barrier()
-  t.notOk(isResolved)
-  proxy.resume()
-  t.ok((await ofMajority) >= underLease)
-})
+void t.test(
+  'a read barrier that demands a quorum waits for etcd, even on the holder of the lease for quorum-free reads',
+  async t => {
+    const etcd = await startEtcd(t)
+    const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
+    const { store, events } = await server(t, `http://127.0.0.1:${proxy.port}`, new MemoryPeers(seeded(5)), 'a')
+    await acquireLease({ store, events })
+    proxy.stall()
+    let isResolved = false
+    const ofMajority = store.barrier({ requireQuorum: true }).then(at => {
+      isResolved = true
+      return at
+    })
+    const underLease = await store.barrier()
+    t.notOk(isResolved)
+    proxy.resume()
+    t.ok((await ofMajority) >= underLease)
+  },
+)
 
 void t.test('the lease for quorum-free reads is released when reads stop, and when its holder shuts down', async t => {
   const etcd = await startEtcd(t)

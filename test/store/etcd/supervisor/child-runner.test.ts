@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import t from 'tap'
 import { mayStart } from '../../../../src/store/etcd/supervisor/state-machine/next.js'
-import { ChildRunner } from '../../../../src/store/etcd/supervisor/state-machine/runner.js'
+import { SupervisorRunner } from '../../../../src/store/etcd/supervisor/state-machine/runner.js'
 import { backOff } from '../../../../src/store/etcd/supervisor/state-machine/timing.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { FakeEtcds } from './support/fake-etcds.js'
@@ -11,7 +11,7 @@ import { FakeEtcds } from './support/fake-etcds.js'
 function opened(left = 0) {
   const etcds = new FakeEtcds(left)
   const clock = new FakeClock()
-  const runner = new ChildRunner(etcds, clock)
+  const runner = new SupervisorRunner(etcds, clock)
   /** Lets each of these come out well, one after the other. */
   const complete = async (...whats: readonly Parameters<FakeEtcds['complete']>[0][]): Promise<void> => {
     for (const what of whats) {
@@ -251,54 +251,57 @@ async function runStep(all: ReturnType<typeof opened>, calls: { value: unknown }
   await clock.advance(0)
 }
 
-t.test('for any event order, the supervisor runs at most one etcd, settles all calls and releases everything on stop', async t => {
-  const seen = new Set<string>()
-  await fc.assert(
-    fc.asyncProperty(fc.nat(2), fc.array(step, { maxLength: 60, size: 'max' }), async (left, steps) => {
-      const all = opened(left)
-      const { etcds, clock, runner, outcome } = all
-      const calls: { value: unknown }[] = []
-      for (const one of steps) {
-        await runStep(all, calls, one)
-        seen.add(runner.phase.kind)
-        if (etcds.ours.length > 1) etcds.violations.push('two at once')
-        if (clock.pending > 1) etcds.violations.push('two timers')
-      }
-      const stop = outcome(runner.stop())
-      // What is under way comes out, and what does not end by itself is killed in time.
-      for (let round = 0; round < 20 && stop.value === 'pending'; round++) {
-        for (const one of etcds.pending.splice(0)) one.succeed(true)
-        await clock.advance(3000)
-      }
-      const delays = etcds.reports.flatMap(report => (report.what === 'crashed' ? [report.delayMs] : []))
-      assert.deepEqual(
-        {
-          stop: stop.value,
-          pending: calls.filter(({ value }) => value === 'pending').length,
-          ours: etcds.ours,
-          isHeld: etcds.isHeld,
-          phase: runner.phase.kind,
-          timers: clock.pending,
-          violations: etcds.violations,
-          outOfBounds: delays.filter(ms => ms < backOff.firstMs || ms > backOff.maxMs),
-        },
-        {
-          stop: 'done',
-          pending: 0,
-          ours: [],
-          isHeld: false,
-          phase: 'stopped',
-          timers: 0,
-          violations: [],
-          outOfBounds: [],
-        },
-      )
-      // Nothing comes back by itself.
-      const launches = etcds.launches.length
-      await clock.advance(120_000)
-      assert.equal(etcds.launches.length, launches)
-    }),
-    { numRuns: 500 },
-  )
-  t.equal(seen.size, 13, `every phase was met, and not only ${[...seen].join(' ')}`)
-})
+t.test(
+  'for any event order, the supervisor runs at most one etcd, settles all calls and releases everything on stop',
+  async t => {
+    const seen = new Set<string>()
+    await fc.assert(
+      fc.asyncProperty(fc.nat(2), fc.array(step, { maxLength: 60, size: 'max' }), async (left, steps) => {
+        const all = opened(left)
+        const { etcds, clock, runner, outcome } = all
+        const calls: { value: unknown }[] = []
+        for (const one of steps) {
+          await runStep(all, calls, one)
+          seen.add(runner.phase.kind)
+          if (etcds.ours.length > 1) etcds.violations.push('two at once')
+          if (clock.pending > 1) etcds.violations.push('two timers')
+        }
+        const stop = outcome(runner.stop())
+        // What is under way comes out, and what does not end by itself is killed in time.
+        for (let round = 0; round < 20 && stop.value === 'pending'; round++) {
+          for (const one of etcds.pending.splice(0)) one.succeed(true)
+          await clock.advance(3000)
+        }
+        const delays = etcds.reports.flatMap(report => (report.what === 'crashed' ? [report.delayMs] : []))
+        assert.deepEqual(
+          {
+            stop: stop.value,
+            pending: calls.filter(({ value }) => value === 'pending').length,
+            ours: etcds.ours,
+            isHeld: etcds.isHeld,
+            phase: runner.phase.kind,
+            timers: clock.pending,
+            violations: etcds.violations,
+            outOfBounds: delays.filter(ms => ms < backOff.firstMs || ms > backOff.maxMs),
+          },
+          {
+            stop: 'done',
+            pending: 0,
+            ours: [],
+            isHeld: false,
+            phase: 'stopped',
+            timers: 0,
+            violations: [],
+            outOfBounds: [],
+          },
+        )
+        // Nothing comes back by itself.
+        const launches = etcds.launches.length
+        await clock.advance(120_000)
+        assert.equal(etcds.launches.length, launches)
+      }),
+      { numRuns: 500 },
+    )
+    t.equal(seen.size, 13, `every phase was met, and not only ${[...seen].join(' ')}`)
+  },
+)

@@ -1,12 +1,12 @@
 import t, { type Test } from 'tap'
-import type { ChildAction } from '../../../../src/store/etcd/supervisor/state-machine/actions.js'
-import type { ChildEvent } from '../../../../src/store/etcd/supervisor/state-machine/events.js'
+import type { SupervisorAction } from '../../../../src/store/etcd/supervisor/state-machine/actions.js'
+import type { SupervisorEvent } from '../../../../src/store/etcd/supervisor/state-machine/events.js'
 import { next } from '../../../../src/store/etcd/supervisor/state-machine/next.js'
 import {
   initialState,
   publicState,
   type AfterExit,
-  type ChildPhase,
+  type SupervisorPhase,
 } from '../../../../src/store/etcd/supervisor/state-machine/phases.js'
 import type { FoundEtcd } from '../../../../src/store/etcd/supervisor/etcd-processes.js'
 import { parseLine } from '../../../../src/store/etcd/supervisor/logs/log-line.js'
@@ -18,9 +18,9 @@ const error = new Error('no')
 
 const phases = {
   stopped: { kind: 'stopped', isDamaged: false },
-  opening: { kind: 'opening', start },
+  locking: { kind: 'locking', start },
   adopting: { kind: 'adopting', start, found: left(3) },
-  announcing: { kind: 'announcing', start, found: [left(3), left(4)] },
+  updatingPeerUrl: { kind: 'updating-peer-url', start, found: [left(3), left(4)] },
   launching: { kind: 'launching', start },
   booting: { kind: 'booting', child },
   waiting: { kind: 'up', child, hasServed: false, since: 0, backOffMs: 400 },
@@ -30,16 +30,21 @@ const phases = {
   relaunching: { kind: 'relaunching', reportedState: 'restarting', backOffMs: 400 },
   cancelling: { kind: 'cancelling', reportedState: 'starting', isStarting: true, found: [left(3)] },
   failed: { kind: 'halted', as: 'failed', isDamaged: true },
-} as const satisfies Readonly<Record<string, ChildPhase>>
+} as const satisfies Readonly<Record<string, SupervisorPhase>>
 
-const terminating = (then: AfterExit): ChildPhase => ({ kind: 'terminating', child, reportedState: 'running', then })
+const terminating = (then: AfterExit): SupervisorPhase => ({
+  kind: 'terminating',
+  child,
+  reportedState: 'running',
+  then,
+})
 const stopAfter = (isStarting: boolean, ...found: readonly FoundEtcd[]): AfterExit => ({
   do: 'stop',
   isStarting,
   found,
 })
 
-const exited = (line = '', at = 1000): ChildEvent => ({
+const exited = (line = '', at = 1000): SupervisorEvent => ({
   on: 'exited',
   at,
   code: 2,
@@ -51,7 +56,7 @@ const damage = '{"level":"fatal","msg":"discovery failed","error":"walpb: crc mi
 const removal = '{"level":"warn","msg":"data-dir used by this member must be removed"}'
 
 /** An action in a word or two. */
-function inWords(action: ChildAction): string {
+function inWords(action: SupervisorAction): string {
   switch (action.do) {
     case 'probe':
       return `probe ${action.about}`
@@ -61,18 +66,24 @@ function inWords(action: ChildAction): string {
       return `timer ${action.ms}`
     case 'report':
       return action.report.what
-    case 'settle-start':
+    case 'finish-start-call':
       return action.failure === undefined ? 'started' : `not started: ${action.failure.why}`
     case 'await-exit':
       return `await ${action.child.pid}`
-    case 'announce':
-      return `announce ${action.found.pid}`
+    case 'update-peer-url':
+      return `update-peer-url ${action.found.pid}`
     default:
       return action.do
   }
 }
 
-type Line = readonly [name: string, phase: ChildPhase, event: ChildEvent, kind: ChildPhase['kind'], actions: string]
+type Line = readonly [
+  name: string,
+  phase: SupervisorPhase,
+  event: SupervisorEvent,
+  kind: SupervisorPhase['kind'],
+  actions: string,
+]
 
 function check(t: Test, lines: readonly Line[]): void {
   for (const [name, phase, event, kind, actions] of lines) {
@@ -81,150 +92,198 @@ function check(t: Test, lines: readonly Line[]): void {
   }
 }
 
-t.test('at its first start, the supervisor adopts or replaces leftover etcd processes, and waits until etcd responds', async t => {
-  check(t, [
-    ['asked for', phases.stopped, { on: 'start', start }, 'opening', 'open'],
-    ['nothing is found', phases.opening, { on: 'opened', found: [] }, 'launching', 'cancel-timer, launch'],
-    ['one is found', phases.opening, { on: 'opened', found: [left(3)] }, 'adopting', 'adopt'],
-    [
-      'one is found where another cluster is wanted',
-      { kind: 'opening', start: { how: 'force-new-cluster' } },
-      { on: 'opened', found: [left(3)] },
-      'announcing',
-      'cancel-timer, announce 3',
-    ],
-    [
-      'two are found',
-      phases.opening,
-      { on: 'opened', found: [left(3), left(4)] },
-      'announcing',
-      'cancel-timer, announce 3',
-    ],
-    [
-      'no program, or no lock',
-      phases.opening,
-      { on: 'failed', error, hasData: true },
-      'halted',
-      'cancel-timer, release, not started: error',
-    ],
-    ['it is what is wanted', phases.adopting, { on: 'adopted' }, 'booting', 'await 3, probe booting'],
-    ['it is not', phases.adopting, { on: 'not-adopted' }, 'announcing', 'cancel-timer, announce 3'],
-    [
-      'the first is told',
-      phases.announcing,
-      { on: 'announced' },
-      'terminating',
-      'replaced, SIGTERM 3, timer 3000, await 3',
-    ],
-    [
-      'the first has ended',
-      terminating({ do: 'continue-start', start, found: [left(4)] }),
-      exited(),
-      'announcing',
-      'cancel-timer, announce 4',
-    ],
-    [
-      'the last has ended',
-      terminating({ do: 'continue-start', start, found: [] }),
-      exited(),
-      'launching',
-      'cancel-timer, launch',
-    ],
-    ['it runs', phases.launching, { on: 'launched', child, at: 5 }, 'booting', 'probe booting'],
-    ['not up yet', phases.booting, { on: 'boot-probed', probeId: 0, isUp: false, at: 5 }, 'booting', 'timer 50'],
-    ['asked again', phases.booting, { on: 'timer' }, 'booting', 'probe booting'],
-    ['up', phases.booting, { on: 'boot-probed', probeId: 0, isUp: true, at: 5 }, 'up', 'started, probe serving'],
-    ['it ends', phases.booting, exited(), 'halted', 'cancel-timer, release, not started: exited'],
-    [
-      'its log cannot be read',
-      phases.booting,
-      { on: 'boot-probe-failed', probeId: 0, error },
-      'terminating',
-      'SIGTERM 7, timer 3000',
-    ],
-    [
-      'and it has ended',
-      terminating({ do: 'fail-start', error }),
-      exited(),
-      'halted',
-      'cancel-timer, release, not started: error',
-    ],
-  ])
-})
+t.test(
+  'at its first start, the supervisor adopts or replaces leftover etcd processes, and waits until etcd responds',
+  async t => {
+    check(t, [
+      ['asked for', phases.stopped, { on: 'start', start }, 'locking', 'lock-directory'],
+      ['nothing is found', phases.locking, { on: 'directory-locked', found: [] }, 'launching', 'cancel-timer, launch'],
+      ['one is found', phases.locking, { on: 'directory-locked', found: [left(3)] }, 'adopting', 'adopt'],
+      [
+        'one is found where another cluster is wanted',
+        { kind: 'locking', start: { how: 'force-new-cluster' } },
+        { on: 'directory-locked', found: [left(3)] },
+        'updating-peer-url',
+        'cancel-timer, update-peer-url 3',
+      ],
+      [
+        'two are found',
+        phases.locking,
+        { on: 'directory-locked', found: [left(3), left(4)] },
+        'updating-peer-url',
+        'cancel-timer, update-peer-url 3',
+      ],
+      [
+        'no program, or no lock',
+        phases.locking,
+        { on: 'action-failed', error, hasData: true },
+        'halted',
+        'cancel-timer, release, not started: error',
+      ],
+      ['it is what is wanted', phases.adopting, { on: 'adopted' }, 'booting', 'await 3, probe booting'],
+      ['it is not', phases.adopting, { on: 'not-adopted' }, 'updating-peer-url', 'cancel-timer, update-peer-url 3'],
+      [
+        'the first is told',
+        phases.updatingPeerUrl,
+        { on: 'peer-url-update-finished' },
+        'terminating',
+        'replaced, SIGTERM 3, timer 3000, await 3',
+      ],
+      [
+        'the first has ended',
+        terminating({ do: 'continue-start', start, found: [left(4)] }),
+        exited(),
+        'updating-peer-url',
+        'cancel-timer, update-peer-url 4',
+      ],
+      [
+        'the last has ended',
+        terminating({ do: 'continue-start', start, found: [] }),
+        exited(),
+        'launching',
+        'cancel-timer, launch',
+      ],
+      ['it runs', phases.launching, { on: 'launched', child, at: 5 }, 'booting', 'probe booting'],
+      ['not up yet', phases.booting, { on: 'boot-probed', probeId: 0, isUp: false, at: 5 }, 'booting', 'timer 50'],
+      ['asked again', phases.booting, { on: 'timer' }, 'booting', 'probe booting'],
+      ['up', phases.booting, { on: 'boot-probed', probeId: 0, isUp: true, at: 5 }, 'up', 'started, probe serving'],
+      ['it ends', phases.booting, exited(), 'halted', 'cancel-timer, release, not started: exited'],
+      [
+        'its log cannot be read',
+        phases.booting,
+        { on: 'boot-probe-failed', probeId: 0, error },
+        'terminating',
+        'SIGTERM 7, timer 3000',
+      ],
+      [
+        'and it has ended',
+        terminating({ do: 'fail-start', error }),
+        exited(),
+        'halted',
+        'cancel-timer, release, not started: error',
+      ],
+    ])
+  },
+)
 
-t.test('the supervisor polls etcd and restarts it after a crash, unless its data is damaged or its member was removed', async t => {
-  check(t, [
-    ['it serves', phases.waiting, { on: 'clients-probed', probeId: 0, serves: true }, 'up', 'probe members'],
-    ['it waits for a quorum', phases.waiting, { on: 'clients-probed', probeId: 0, serves: false }, 'up', 'probe peers'],
-    ['it is slow', phases.serving, { on: 'clients-probed', probeId: 0, serves: false }, 'up', 'timer 50'],
-    ['settled', phases.serving, { on: 'members-read', probeId: 0, isSettled: true }, 'up', 'timer 2000'],
-    ['not settled', phases.serving, { on: 'members-read', probeId: 0, isSettled: false }, 'up', 'timer 300'],
-    ['an answer to an earlier question', phases.serving, { on: 'members-read', probeId: 9, isSettled: true }, 'up', ''],
-    ['peers as they were', phases.waiting, { on: 'peers-read', probeId: 0, needsProxy: false }, 'up', 'timer 50'],
-    [
-      'peers that have moved',
-      phases.waiting,
-      { on: 'peers-read', probeId: 0, needsProxy: true },
-      'terminating',
-      'SIGTERM 7, timer 3000',
-    ],
-    ['a peer is told to have moved', phases.waiting, { on: 'proxy-needed' }, 'terminating', 'SIGTERM 7, timer 3000'],
-    ['the cluster can be told itself', phases.serving, { on: 'proxy-needed' }, 'up', ''],
-    ['a look is due', phases.serving, { on: 'timer' }, 'up', 'probe serving'],
-    [
-      'its directory was moved',
-      phases.serving,
-      { on: 'displaced', probeId: 0 },
-      'terminating',
-      'SIGTERM 7, timer 3000',
-    ],
-    ['it crashes', phases.serving, exited(), 'backing-off', 'crashed, timer 400'],
-    ['it crashes after a minute', phases.serving, exited('', 60_001), 'backing-off', 'crashed, timer 100'],
-    ['its data is damaged', phases.serving, exited(damage), 'halted', 'cancel-timer, given-up'],
-    ['it was removed', phases.serving, exited(removal), 'halted', 'cancel-timer, removed'],
-    ['the wait is over', phases.backingOff, { on: 'timer' }, 'relaunching', 'cancel-timer, count-restart, launch'],
-    ['it runs again', phases.relaunching, { on: 'launched', child, at: 5 }, 'up', 'probe serving'],
-    [
-      'it cannot be started',
-      phases.relaunching,
-      { on: 'failed', error, hasData: true },
-      'backing-off',
-      'not-launched, timer 10000',
-    ],
-    ['its data is gone', phases.relaunching, { on: 'failed', error, hasData: false }, 'halted', 'not-launched'],
-    [
-      'ended to be started again',
-      terminating({ do: 'relaunch', since: 0, backOffMs: 400 }),
-      exited(),
-      'relaunching',
-      'cancel-timer, count-restart, launch',
-    ],
-    [
-      'ended in a directory that was moved',
-      terminating({ do: 'handle-exit', since: 0, backOffMs: 400 }),
-      { on: 'exited', at: 1000, lines: [], isDiskFull: false, isDirectoryIntact: false },
-      'halted',
-      'cancel-timer, given-up',
-    ],
-  ])
-})
+t.test(
+  'the supervisor polls etcd and restarts it after a crash, unless its data is damaged or its member was removed',
+  async t => {
+    check(t, [
+      [
+        'it serves',
+        phases.waiting,
+        { on: 'clients-probed', probeId: 0, servesClients: true },
+        'up',
+        'probe client-api-members',
+      ],
+      [
+        'it waits for a quorum',
+        phases.waiting,
+        { on: 'clients-probed', probeId: 0, servesClients: false },
+        'up',
+        'probe peer-port-members',
+      ],
+      ['it is slow', phases.serving, { on: 'clients-probed', probeId: 0, servesClients: false }, 'up', 'timer 50'],
+      [
+        'settled',
+        phases.serving,
+        { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: true },
+        'up',
+        'timer 2000',
+      ],
+      [
+        'not settled',
+        phases.serving,
+        { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: false },
+        'up',
+        'timer 300',
+      ],
+      [
+        'an answer to an earlier question',
+        phases.serving,
+        { on: 'client-api-members-read', probeId: 9, areAddressesCurrent: true },
+        'up',
+        '',
+      ],
+      [
+        'peers as they were',
+        phases.waiting,
+        { on: 'peer-port-members-read', probeId: 0, needsProxy: false },
+        'up',
+        'timer 50',
+      ],
+      [
+        'peers that have moved',
+        phases.waiting,
+        { on: 'peer-port-members-read', probeId: 0, needsProxy: true },
+        'terminating',
+        'SIGTERM 7, timer 3000',
+      ],
+      ['a peer is told to have moved', phases.waiting, { on: 'proxy-needed' }, 'terminating', 'SIGTERM 7, timer 3000'],
+      ['the cluster can be told itself', phases.serving, { on: 'proxy-needed' }, 'up', ''],
+      ['a look is due', phases.serving, { on: 'timer' }, 'up', 'probe serving'],
+      [
+        'its directory was moved',
+        phases.serving,
+        { on: 'directory-lost', probeId: 0 },
+        'terminating',
+        'SIGTERM 7, timer 3000',
+      ],
+      ['it crashes', phases.serving, exited(), 'backing-off', 'crashed, timer 400'],
+      ['it crashes after a minute', phases.serving, exited('', 60_001), 'backing-off', 'crashed, timer 100'],
+      ['its data is damaged', phases.serving, exited(damage), 'halted', 'cancel-timer, given-up'],
+      ['it was removed', phases.serving, exited(removal), 'halted', 'cancel-timer, removed'],
+      ['the wait is over', phases.backingOff, { on: 'timer' }, 'relaunching', 'cancel-timer, count-restart, launch'],
+      ['it runs again', phases.relaunching, { on: 'launched', child, at: 5 }, 'up', 'probe serving'],
+      [
+        'it cannot be started',
+        phases.relaunching,
+        { on: 'action-failed', error, hasData: true },
+        'backing-off',
+        'not-launched, timer 10000',
+      ],
+      [
+        'its data is gone',
+        phases.relaunching,
+        { on: 'action-failed', error, hasData: false },
+        'halted',
+        'not-launched',
+      ],
+      [
+        'ended to be started again',
+        terminating({ do: 'relaunch', since: 0, backOffMs: 400 }),
+        exited(),
+        'relaunching',
+        'cancel-timer, count-restart, launch',
+      ],
+      [
+        'ended in a directory that was moved',
+        terminating({ do: 'handle-exit', since: 0, backOffMs: 400 }),
+        { on: 'exited', at: 1000, lines: [], isDiskFull: false, isDirectoryIntact: false },
+        'halted',
+        'cancel-timer, given-up',
+      ],
+    ])
+  },
+)
 
 t.test('a stop request is handled in every phase of the etcd supervisor', async t => {
-  const stop: ChildEvent = { on: 'stop' }
+  const stop: SupervisorEvent = { on: 'stop' }
   check(t, [
     ['nothing runs', phases.stopped, stop, 'stopped', 'resolve-stop'],
-    ['opening', phases.opening, stop, 'cancelling', ''],
+    ['locking', phases.locking, stop, 'cancelling', ''],
     ['adopting', phases.adopting, stop, 'cancelling', ''],
-    ['announcing', phases.announcing, stop, 'cancelling', ''],
+    ['updating-peer-url', phases.updatingPeerUrl, stop, 'cancelling', ''],
     ['launching', phases.launching, stop, 'cancelling', ''],
     ['booting', phases.booting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
     ['waiting for a quorum', phases.waiting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
-    ['serving', phases.serving, stop, 'pre-stop', 'timer 1000, probe members'],
+    ['serving', phases.serving, stop, 'pre-stop', 'timer 1000, probe client-api-members'],
     ['asked for again', phases.preStop, stop, 'pre-stop', ''],
     [
       'read',
       phases.preStop,
-      { on: 'members-read', probeId: 0, isSettled: true },
+      { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: true },
       'terminating',
       'SIGTERM 7, timer 3000',
     ],
@@ -273,26 +332,29 @@ t.test('a stop request is handled in every phase of the etcd supervisor', async 
     [
       'a step that was under way has found none',
       phases.cancelling,
-      { on: 'opened', found: [] },
+      { on: 'directory-locked', found: [] },
       'stopped',
       'cancel-timer, release, not started: stopped, resolve-stop',
     ],
   ])
 })
 
-t.test('each internal phase of the etcd supervisor maps to a public state, such as starting, running or restarting', async t => {
-  const reportedAfter = (phase: ChildPhase, event: ChildEvent): string => {
-    const { state } = next({ ...initialState, phase }, event)
-    return publicState(state.phase)
-  }
-  t.equal(reportedAfter(phases.waiting, { on: 'clients-probed', probeId: 0, serves: true }), 'running')
-  t.equal(reportedAfter(phases.waiting, { on: 'proxy-needed' }), 'starting', 'a bridge is no restart')
-  t.equal(reportedAfter(phases.serving, { on: 'stop' }), 'running', 'until it has ended')
-  t.equal(reportedAfter(phases.serving, exited()), 'restarting')
-  t.equal(reportedAfter(phases.backingOff, { on: 'timer' }), 'restarting', 'until it runs')
-  t.equal(reportedAfter(phases.serving, exited(removal)), 'removed')
-  t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true }, 'kept')
-})
+t.test(
+  'each internal phase of the etcd supervisor maps to a public state, such as starting, running or restarting',
+  async t => {
+    const reportedAfter = (phase: SupervisorPhase, event: SupervisorEvent): string => {
+      const { state } = next({ ...initialState, phase }, event)
+      return publicState(state.phase)
+    }
+    t.equal(reportedAfter(phases.waiting, { on: 'clients-probed', probeId: 0, servesClients: true }), 'running')
+    t.equal(reportedAfter(phases.waiting, { on: 'proxy-needed' }), 'starting', 'a bridge is no restart')
+    t.equal(reportedAfter(phases.serving, { on: 'stop' }), 'running', 'until it has ended')
+    t.equal(reportedAfter(phases.serving, exited()), 'restarting')
+    t.equal(reportedAfter(phases.backingOff, { on: 'timer' }), 'restarting', 'until it runs')
+    t.equal(reportedAfter(phases.serving, exited(removal)), 'removed')
+    t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true }, 'kept')
+  },
+)
 
 t.test('an etcd that crashed on a full disk is started once more before its data counts as damaged', async t => {
   const cut = '{"level":"fatal","msg":"failed to repair WAL","error":"unexpected EOF"}'
@@ -307,10 +369,10 @@ t.test('an etcd that crashed on a full disk is started once more before its data
 })
 
 t.test('a stopped or failed etcd supervisor ignores late events', async t => {
-  const strays: readonly ChildEvent[] = [
-    { on: 'opened', found: [] },
+  const strays: readonly SupervisorEvent[] = [
+    { on: 'directory-locked', found: [] },
     { on: 'launched', child, at: 0 },
-    { on: 'failed', error, hasData: true },
+    { on: 'action-failed', error, hasData: true },
     { on: 'timer' },
     { on: 'proxy-needed' },
     exited(),

@@ -5,7 +5,7 @@ import t, { type Test } from 'tap'
 import {
   etcdEnvironment,
   initialArguments,
-  isSameEtcd,
+  hasSameFlags,
   raftTiming,
   baseArguments,
 } from '../../../../src/store/etcd/supervisor/arguments.js'
@@ -16,7 +16,7 @@ import { lineText, parseLine } from '../../../../src/store/etcd/supervisor/logs/
 import { PeerProxy } from '../../../../src/store/etcd/supervisor/peers/peer-proxy.js'
 import { plaintextSecurity, securityOf } from '../../../../src/store/etcd/supervisor/peers/peer-security.js'
 import { etcdVersion } from '../../../../src/store/etcd/supervisor/version.js'
-import { readRestored } from '../../../../src/store/etcd/supervisor/startup-fallback.js'
+import { parseStartupPosition } from '../../../../src/store/etcd/supervisor/startup-fallback.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
@@ -57,62 +57,70 @@ void t.test('etcd is reachable in a directory whose path is too long for a Unix 
   t.match(await child.process.admin.status(), { leader: /./ })
 })
 
-void t.test("etcd's flags reflect the options, and a running etcd is reused even if its TLS or initial cluster flags differ", async t => {
-  const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
-  const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')
-  t.notOk(
-    steady.some(arg => /http:.*client/.test(arg)),
-    'no port for clients',
-  )
-  t.ok(
-    isSameEtcd(
-      [...baseArguments(options, plaintextSecurity, ['http://10.0.0.9:2380'], '3.4.23'), '--force-new-cluster'],
-      steady,
-    ),
-  )
-  t.notOk(isSameEtcd(baseArguments({ ...options, quotaBytes: 1 }, plaintextSecurity, [], '3.4.23'), steady))
-  t.notOk(isSameEtcd(baseArguments({ ...options, bindAddress: '10.0.0.2' }, plaintextSecurity, [], '3.4.23'), steady))
-  const secured = { encrypted: true, trustedKeys: ['0a1b2c3d', '99887766'], signingKey: '0a1b2c3d' }
-  const encrypted = baseArguments(options, secured, [], '3.4.23')
-  for (const [version, prefix] of Object.entries({ '3.5.30': 'experimental-', '3.6.0': '', '3.7.0-rc.1': '' })) {
-    const args = baseArguments(options, secured, [], version)
-    t.strictSame(
-      args.filter(arg => arg.includes('san-verification')),
-      [`--${prefix}peer-skip-client-san-verification`],
+void t.test(
+  "etcd's flags reflect the options, and a running etcd is reused even if its TLS or initial cluster flags differ",
+  async t => {
+    const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
+    const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')
+    t.notOk(
+      steady.some(arg => /http:.*client/.test(arg)),
+      'no port for clients',
     )
-    t.ok(isSameEtcd(args, encrypted), `an etcd that was started as ${version} is adopted`)
-  }
-  t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
-  t.ok(isSameEtcd(encrypted, steady), 'servers change how they talk one after the other, and not when an agent starts')
-  t.strictSame(securityOf(encrypted), { encrypted: true, trustedKeys: secured.trustedKeys })
-  t.strictSame(securityOf(steady), { encrypted: false, trustedKeys: [] })
-  t.ok(
-    baseArguments({ ...options, advertiseAddress: 'fd00::1' }, plaintextSecurity, [], '3.4.23').includes(
-      '--initial-advertise-peer-urls=http://[fd00::1]:2380',
-    ),
-  )
-  t.strictSame(
-    initialArguments(
-      options,
-      plaintextSecurity,
-      {
-        how: 'join',
-        members: [
-          { name: 'n2', peerUrl: 'http://10.0.0.2:2380' },
-          { name: '', peerUrl: 'http://10.0.0.1:2380' },
-          { name: '', peerUrl: 'http://10.0.0.3:2380' },
-        ],
-      },
-      'token',
-    )[0],
-    '--initial-cluster=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,unstarted-1=http://10.0.0.3:2380',
-  )
-  for (let multiplier = 1; multiplier <= 10; multiplier++) {
-    const { heartbeat, election } = raftTiming(multiplier)
-    t.ok(election >= 5 * heartbeat, 'etcd refuses less')
-  }
-  t.ok(2 * raftTiming(5).election < 2000, 'a leader is replaced within two seconds')
-})
+    t.ok(
+      hasSameFlags(
+        [...baseArguments(options, plaintextSecurity, ['http://10.0.0.9:2380'], '3.4.23'), '--force-new-cluster'],
+        steady,
+      ),
+    )
+    t.notOk(hasSameFlags(baseArguments({ ...options, quotaBytes: 1 }, plaintextSecurity, [], '3.4.23'), steady))
+    t.notOk(
+      hasSameFlags(baseArguments({ ...options, bindAddress: '10.0.0.2' }, plaintextSecurity, [], '3.4.23'), steady),
+    )
+    const secured = { encrypted: true, trustedKeys: ['0a1b2c3d', '99887766'], signingKey: '0a1b2c3d' }
+    const encrypted = baseArguments(options, secured, [], '3.4.23')
+    for (const [version, prefix] of Object.entries({ '3.5.30': 'experimental-', '3.6.0': '', '3.7.0-rc.1': '' })) {
+      const args = baseArguments(options, secured, [], version)
+      t.strictSame(
+        args.filter(arg => arg.includes('san-verification')),
+        [`--${prefix}peer-skip-client-san-verification`],
+      )
+      t.ok(hasSameFlags(args, encrypted), `an etcd that was started as ${version} is adopted`)
+    }
+    t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
+    t.ok(
+      hasSameFlags(encrypted, steady),
+      'servers change how they talk one after the other, and not when an agent starts',
+    )
+    t.strictSame(securityOf(encrypted), { encrypted: true, trustedKeys: secured.trustedKeys })
+    t.strictSame(securityOf(steady), { encrypted: false, trustedKeys: [] })
+    t.ok(
+      baseArguments({ ...options, advertiseAddress: 'fd00::1' }, plaintextSecurity, [], '3.4.23').includes(
+        '--initial-advertise-peer-urls=http://[fd00::1]:2380',
+      ),
+    )
+    t.strictSame(
+      initialArguments(
+        options,
+        plaintextSecurity,
+        {
+          how: 'join',
+          members: [
+            { name: 'n2', peerUrl: 'http://10.0.0.2:2380' },
+            { name: '', peerUrl: 'http://10.0.0.1:2380' },
+            { name: '', peerUrl: 'http://10.0.0.3:2380' },
+          ],
+        },
+        'token',
+      )[0],
+      '--initial-cluster=n1=http://10.0.0.1:2380,n2=http://10.0.0.2:2380,unstarted-1=http://10.0.0.3:2380',
+    )
+    for (let multiplier = 1; multiplier <= 10; multiplier++) {
+      const { heartbeat, election } = raftTiming(multiplier)
+      t.ok(election >= 5 * heartbeat, 'etcd refuses less')
+    }
+    t.ok(2 * raftTiming(5).election < 2000, 'a leader is replaced within two seconds')
+  },
+)
 
 void t.test(
   "etcd's environment drops ETCD_* and proxy variables, and defaults GOMAXPROCS to half the cores",
@@ -187,7 +195,9 @@ void t.test('etcd log lines are parsed, and expected warnings are lowered to deb
       < 1100,
   )
   t.strictSame(
-    readRestored('newRaft 6e17ecdbf0f4600 [peers: [], term: 7, commit: 4, applied: 0, lastindex: 9, lastterm: 7]'),
+    parseStartupPosition(
+      'newRaft 6e17ecdbf0f4600 [peers: [], term: 7, commit: 4, applied: 0, lastindex: 9, lastterm: 7]',
+    ),
     { member: '6e17ecdbf0f4600', term: 7, applied: 0, index: 9 },
   )
 })
@@ -301,66 +311,69 @@ void t.test("tailing etcd's log file delivers each line once across restarts, an
   t.strictSame(received, written)
 })
 
-void t.test("the etcd peer proxy streams requests to a member's current address, and returns 502 if it cannot route them", async t => {
-  const responses: http.ServerResponse[] = []
-  const member = http.createServer((request, response) => {
-    if (request.url === '/stream') {
-      responses.push(response)
-      response.write('first')
-      return
+void t.test(
+  "the etcd peer proxy streams requests to a member's current address, and returns 502 if it cannot route them",
+  async t => {
+    const responses: http.ServerResponse[] = []
+    const member = http.createServer((request, response) => {
+      if (request.url === '/stream') {
+        responses.push(response)
+        response.write('first')
+        return
+      }
+      request.pipe(response)
+    })
+    await new Promise<void>(resolve => {
+      member.listen(0, '127.0.0.1', resolve)
+    })
+    t.teardown(() => {
+      member.closeAllConnections()
+      member.close()
+    })
+    const { port } = member.address() as { port: number }
+    const proxy = await PeerProxy.open(0, new RecordingLog())
+    t.teardown(() => {
+      proxy.close()
+    })
+    proxy.setRoutes(
+      new Map([
+        ['10.0.0.1:2380', `127.0.0.1:${port}`],
+        ['10.0.0.2:2380', '127.0.0.1:1'],
+      ]),
+    )
+    const post = (
+      url: string,
+      body = '',
+    ): Promise<{ readonly status: number | undefined; readonly response: http.IncomingMessage }> =>
+      new Promise((resolve, reject) => {
+        const request = http.request(
+          { host: '127.0.0.1', port: proxy.port, path: url, method: 'POST', agent: false },
+          response => {
+            resolve({ status: response.statusCode, response })
+          },
+        )
+        request.once('error', reject)
+        request.end(body)
+      })
+    const text = async (response: http.IncomingMessage): Promise<string> => {
+      let all = ''
+      for await (const chunk of response) all += String(chunk)
+      return all
     }
-    request.pipe(response)
-  })
-  await new Promise<void>(resolve => {
-    member.listen(0, '127.0.0.1', resolve)
-  })
-  t.teardown(() => {
-    member.closeAllConnections()
-    member.close()
-  })
-  const { port } = member.address() as { port: number }
-  const proxy = await PeerProxy.open(0, new RecordingLog())
-  t.teardown(() => {
-    proxy.close()
-  })
-  proxy.route(
-    new Map([
-      ['10.0.0.1:2380', `127.0.0.1:${port}`],
-      ['10.0.0.2:2380', '127.0.0.1:1'],
-    ]),
-  )
-  const post = (
-    url: string,
-    body = '',
-  ): Promise<{ readonly status: number | undefined; readonly response: http.IncomingMessage }> =>
-    new Promise((resolve, reject) => {
-      const request = http.request(
-        { host: '127.0.0.1', port: proxy.port, path: url, method: 'POST', agent: false },
-        response => {
-          resolve({ status: response.statusCode, response })
-        },
-      )
-      request.once('error', reject)
-      request.end(body)
+    const echoed = await post('http://10.0.0.1:2380/raft', 'message')
+    t.equal(await text(echoed.response), 'message')
+    const stream = await post('http://10.0.0.1:2380/stream')
+    stream.response.setEncoding('utf8')
+    const [chunk] = await new Promise<string[]>(resolve => {
+      stream.response.once('data', (chunk: string) => {
+        resolve([chunk])
+      })
     })
-  const text = async (response: http.IncomingMessage): Promise<string> => {
-    let all = ''
-    for await (const chunk of response) all += String(chunk)
-    return all
-  }
-  const echoed = await post('http://10.0.0.1:2380/raft', 'message')
-  t.equal(await text(echoed.response), 'message')
-  const stream = await post('http://10.0.0.1:2380/stream')
-  stream.response.setEncoding('utf8')
-  const [chunk] = await new Promise<string[]>(resolve => {
-    stream.response.once('data', (chunk: string) => {
-      resolve([chunk])
-    })
-  })
-  t.equal(chunk, 'first', 'before the stream ends')
-  stream.response.destroy()
-  await until('the end reaches the member', () => responses[0]?.destroyed)
-  t.equal((await post('http://10.0.0.2:2380/raft')).status, 502)
-  t.equal((await post('http://10.9.9.9:80/')).status, 502)
-  t.equal((await post('/raft')).status, 502)
-})
+    t.equal(chunk, 'first', 'before the stream ends')
+    stream.response.destroy()
+    await until('the end reaches the member', () => responses[0]?.destroyed)
+    t.equal((await post('http://10.0.0.2:2380/raft')).status, 502)
+    t.equal((await post('http://10.9.9.9:80/')).status, 502)
+    t.equal((await post('/raft')).status, 502)
+  },
+)

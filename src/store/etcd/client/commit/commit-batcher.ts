@@ -60,7 +60,7 @@ type SendOutcome = { readonly response: TxnResponse } | { readonly error: unknow
  */
 export class CommitBatcher {
   /** Whether etcd is rejecting puts because its database has reached its quota. */
-  full = false
+  isOverQuota = false
   readonly #client: EtcdClient
   readonly #keys: Keyspace
   readonly #feed: WatchFeed
@@ -79,7 +79,7 @@ export class CommitBatcher {
   #closeWaiters: (() => void)[] = []
   #drainWaiters: (() => void)[] = []
   /** The number of batches that etcd has applied but whose changes have not reached the store's watchers yet. */
-  #unpublished = 0
+  #batchesAwaitingWatch = 0
 
   constructor(deps: { client: EtcdClient; keys: Keyspace; feed: WatchFeed; feedSync: FeedSync; fence: Fence }) {
     this.#client = deps.client
@@ -126,7 +126,7 @@ export class CommitBatcher {
   /** Resolves once no write is in flight. New writes wait until the returned function is called. */
   async pauseWrites(): Promise<() => void> {
     this.#pauseRequests++
-    if (this.#inFlight.size + this.#unpublished > 0)
+    if (this.#inFlight.size + this.#batchesAwaitingWatch > 0)
       await new Promise<void>(resolve => {
         this.#drainWaiters.push(resolve)
       })
@@ -159,8 +159,9 @@ export class CommitBatcher {
           this.#scheduleDispatch()
         })
     }
-    if (this.#inFlight.size + this.#unpublished === 0) for (const resolve of this.#drainWaiters.splice(0)) resolve()
-    if (this.#inFlight.size > 0 || this.#unpublished > 0 || this.#queue.length > 0) return
+    if (this.#inFlight.size + this.#batchesAwaitingWatch === 0)
+      for (const resolve of this.#drainWaiters.splice(0)) resolve()
+    if (this.#inFlight.size > 0 || this.#batchesAwaitingWatch > 0 || this.#queue.length > 0) return
     for (const resolve of this.#closeWaiters.splice(0)) resolve()
   }
 
@@ -196,7 +197,7 @@ export class CommitBatcher {
     if (isEndpointError(error)) this.#client.channel.failOver(endpoint)
     if (isSafeToRetry(error)) await this.#requeue(batch, error)
     else if (isLeaseNotFound(error)) this.#isolateLostLease(batch)
-    else if (isNoSpace(error)) this.#rejectFull(batch, error)
+    else if (isNoSpace(error)) this.#rejectOverQuota(batch, error)
     else if (isTooManyOperations(error)) await this.#handleTooManyOperations(batch, error)
     else if (isTooLarge(error)) this.#handleTooLarge(batch, error)
     else if (isUncertain(error)) await this.#resolveUncertain(batch, sent, error)
@@ -265,8 +266,8 @@ export class CommitBatcher {
       return
     }
     const accepted = commits.map((_, i) => responses[i]?.responseTxn?.succeeded === true)
-    if (this.full && commits.some((commit, i) => accepted[i] === true && hasPut(commit))) {
-      this.full = false
+    if (this.isOverQuota && commits.some((commit, i) => accepted[i] === true && hasPut(commit))) {
+      this.isOverQuota = false
       this.#client.report({ kind: 'writable', message: 'etcd is accepting writes again' })
     }
     // Wait so that callers whose commits resolve can join the next batch, but do not delay it for a slow watch.
@@ -279,7 +280,7 @@ export class CommitBatcher {
     accepted: readonly boolean[],
     at: number,
   ): Promise<void> {
-    this.#unpublished++
+    this.#batchesAwaitingWatch++
     try {
       await this.#feedSync.waitFor(at)
       // etcd's revision also counts writes to other prefixes; report one that watchers will reach.
@@ -292,7 +293,7 @@ export class CommitBatcher {
     } catch (error) {
       rejectAll(commits, uncertain(error))
     } finally {
-      this.#unpublished--
+      this.#batchesAwaitingWatch--
       if (this.#closing || this.#drainWaiters.length > 0) this.#scheduleDispatch()
     }
   }
@@ -318,14 +319,14 @@ export class CommitBatcher {
     this.#queue.requeue(commits.filter(commit => !leased.includes(commit)))
   }
 
-  #rejectFull({ commits }: CommitBatch, error: unknown): void {
-    if (!this.full)
+  #rejectOverQuota({ commits }: CommitBatch, error: unknown): void {
+    if (!this.isOverQuota)
       this.#client.report({
         kind: 'full',
         message: 'etcd is rejecting writes: its database has reached its quota',
         hint: noSpaceHint,
       })
-    this.full = true
+    this.isOverQuota = true
     // A full etcd still accepts deletions.
     rejectAll(commits.filter(hasPut), noSpace(error))
     this.#queue.requeue(commits.filter(commit => !hasPut(commit)))

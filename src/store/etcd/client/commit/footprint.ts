@@ -1,4 +1,4 @@
-import { isWithin } from '../../../key-order.js'
+import { isKeyInRange } from '../../../key-order.js'
 import type { Transaction } from '../../../store.js'
 
 /*
@@ -76,11 +76,12 @@ export class BatchFootprint {
 }
 
 const isInRanges = (key: string, ranges: readonly Range[]): boolean =>
-  ranges.length > 0 && ranges.some(({ from, to }) => isWithin(key, from, to))
+  ranges.length > 0 && ranges.some(({ from, to }) => isKeyInRange(key, from, to))
 
 function containsAny({ from, to }: Range, keys: ReadonlySet<string>): boolean {
-  for (const key of keys) if (isWithin(key, from, to)) return true
+  for (const key of keys) if (isKeyInRange(key, from, to)) return true
   return false
 }
 
-const rangesOverlap = (a: Range, b: Range): boolean => isWithin(a.from, b.from, b.to) || isWithin(b.from, a.from, a.to)
+const rangesOverlap = (a: Range, b: Range): boolean =>
+  isKeyInRange(a.from, b.from, b.to) || isKeyInRange(b.from, a.from, a.to)

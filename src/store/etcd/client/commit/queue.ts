@@ -55,11 +55,11 @@ export class CommitQueue {
       const commit = this.#waiting[index]
       if (commit === undefined) break
       const { footprint, encoded } = commit
-      const full =
+      const isBatchFull =
         selected.length > 0
         && (bytes + encoded.bytes > limits.bytes
           || selected.length + 1 + Math.max(largest, encoded.operations) > limits.operations)
-      if (full) break
+      if (isBatchFull) break
       if (
         blocked.conflictsWith(footprint)
         || batchFootprint.conflictsWith(footprint)

@@ -1,5 +1,5 @@
-import * as from from './read-messages.js'
-import * as to from './write-messages.js'
+import * as decoders from './read-messages.js'
+import * as encoders from './write-messages.js'
 import { decodeMessage, type MessageDecoder } from './read-messages.js'
 import { encodeMessage, type MessageEncoder } from './write-messages.js'
 
@@ -23,21 +23,21 @@ const method = <Request, Response>(
 
 /** The methods of etcd's gRPC API that muster calls. */
 export const methods = {
-  range: method('KV/Range', to.writeRange, from.readRange),
-  txn: method('KV/Txn', to.writeTxn, from.readTxn),
-  compact: method('KV/Compact', to.writeCompaction, from.readEmpty),
-  watch: method('Watch/Watch', to.writeWatch, from.readWatch),
-  leaseGrant: method('Lease/LeaseGrant', to.writeLeaseGrant, from.readLeaseGrant),
-  leaseRevoke: method('Lease/LeaseRevoke', to.writeId, from.readLeaseRevoke),
-  leaseKeepAlive: method('Lease/LeaseKeepAlive', to.writeId, from.readKeepAlive),
-  memberAdd: method('Cluster/MemberAdd', to.writeMemberAdd, from.readMemberAdd),
-  memberRemove: method('Cluster/MemberRemove', to.writeId, from.readEmpty),
-  memberUpdate: method('Cluster/MemberUpdate', to.writeMemberUpdate, from.readEmpty),
-  memberList: method('Cluster/MemberList', to.writeMemberList, from.readMemberList),
-  memberPromote: method('Cluster/MemberPromote', to.writeId, from.readEmpty),
-  alarm: method('Maintenance/Alarm', to.writeAlarm, from.readAlarm),
-  status: method('Maintenance/Status', to.writeEmpty, from.readStatus),
-  defragment: method('Maintenance/Defragment', to.writeEmpty, from.readEmpty),
-  moveLeader: method('Maintenance/MoveLeader', to.writeMoveLeader, from.readEmpty),
-  authenticate: method('Auth/Authenticate', to.writeAuthenticate, from.readAuthenticate),
+  range: method('KV/Range', encoders.writeRange, decoders.readRange),
+  txn: method('KV/Txn', encoders.writeTxn, decoders.readTxn),
+  compact: method('KV/Compact', encoders.writeCompaction, decoders.readEmpty),
+  watch: method('Watch/Watch', encoders.writeWatch, decoders.readWatch),
+  leaseGrant: method('Lease/LeaseGrant', encoders.writeLeaseGrant, decoders.readLeaseGrant),
+  leaseRevoke: method('Lease/LeaseRevoke', encoders.writeId, decoders.readLeaseRevoke),
+  leaseKeepAlive: method('Lease/LeaseKeepAlive', encoders.writeId, decoders.readKeepAlive),
+  memberAdd: method('Cluster/MemberAdd', encoders.writeMemberAdd, decoders.readMemberAdd),
+  memberRemove: method('Cluster/MemberRemove', encoders.writeId, decoders.readEmpty),
+  memberUpdate: method('Cluster/MemberUpdate', encoders.writeMemberUpdate, decoders.readEmpty),
+  memberList: method('Cluster/MemberList', encoders.writeMemberList, decoders.readMemberList),
+  memberPromote: method('Cluster/MemberPromote', encoders.writeId, decoders.readEmpty),
+  alarm: method('Maintenance/Alarm', encoders.writeAlarm, decoders.readAlarm),
+  status: method('Maintenance/Status', encoders.writeEmpty, decoders.readStatus),
+  defragment: method('Maintenance/Defragment', encoders.writeEmpty, decoders.readEmpty),
+  moveLeader: method('Maintenance/MoveLeader', encoders.writeMoveLeader, decoders.readEmpty),
+  authenticate: method('Auth/Authenticate', encoders.writeAuthenticate, decoders.readAuthenticate),
 }

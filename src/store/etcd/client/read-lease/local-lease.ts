@@ -23,7 +23,7 @@ interface LocalLeaseDeps {
    * once local watchers reach it, or to undefined on a conflict or an unknown outcome.
    */
   readonly put: (state: 'held' | 'released') => Promise<number | undefined>
-  readonly onHeld: (isHeld: boolean) => void
+  readonly onHeldChange: (isHeld: boolean) => void
 }
 
 /**
@@ -110,7 +110,7 @@ export class LocalLease {
   async #acquireOrRenew(): Promise<void> {
     const requestedAt = this.#deps.clock.monotonic()
     const revision = await this.#deps.put('held')
-    if (revision !== undefined && !this.#isHeld) this.#deps.onHeld(true)
+    if (revision !== undefined && !this.#isHeld) this.#deps.onHeldChange(true)
     this.#isHeld = revision !== undefined
     if (this.#isHeld && !this.#isClosed && this.#deps.status().kind === 'own') this.#validUntil = requestedAt + leaseMs
   }
@@ -118,7 +118,7 @@ export class LocalLease {
   async #release(): Promise<void> {
     if (!this.#isHeld) return
     this.#invalidate()
-    this.#deps.onHeld(false)
+    this.#deps.onHeldChange(false)
     await this.#deps.put('released')
   }
 

@@ -62,7 +62,7 @@ export class ReadLease implements ReadSource {
       clock: client.clock,
       status: () => this.#gate.status,
       isReachable: () => peers.address() !== '',
-      onHeld: isHeld => {
+      onHeldChange: isHeld => {
         client.report({
           kind: 'lease',
           message: isHeld
@@ -114,7 +114,7 @@ export class ReadLease implements ReadSource {
   /** Waits until data read outside the feed, such as by a load, may be exposed at this revision. */
   async waitUntilVisible(revision: number): Promise<void> {
     while (!this.allows(revision)) {
-      this.wait(revision)
+      this.notifyWhenAllowed(revision)
       await new Promise<void>(resolve => {
         this.#visibilityWaiters.push(resolve)
       })
@@ -127,8 +127,8 @@ export class ReadLease implements ReadSource {
   }
 
   /** Makes the feed release its withheld changes once this revision is allowed. */
-  wait(revision: number): void {
-    if (this.#isRecordLoaded) this.#gate.wait(revision)
+  notifyWhenAllowed(revision: number): void {
+    if (this.#isRecordLoaded) this.#gate.notifyWhenAllowed(revision)
   }
 
   /** Reports the local watchers' revision to other servers. */

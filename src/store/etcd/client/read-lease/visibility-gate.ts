@@ -71,7 +71,7 @@ export class VisibilityGate {
   }
 
   /** Arranges for `onOpen` to be called when the first withheld change may be allowed. */
-  wait(revision: number): void {
+  notifyWhenAllowed(revision: number): void {
     const first = this.#waiting?.revision
     if (first !== undefined && first <= revision && !this.allows(first)) return
     this.#waiting = { revision, since: this.#deps.clock.monotonic() }

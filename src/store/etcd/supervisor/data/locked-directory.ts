@@ -5,7 +5,7 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 import { EtcdLogParser } from '../logs/log-parser.js'
 import { MusterError, errorCode } from '../../../../lib/errors.js'
 import { readSmallFile } from '../../../../lib/fs/small-files.js'
-import { createOwner, isHeld, parseOwner, release, systemProcesses } from '../../../index.js'
+import { createOwner, isOwnerAlive, parseOwner, releaseOwner, systemProcesses } from '../../../index.js'
 
 /** Locks etcd's directory against other agents with an `owner.json` file, and tails etcd's log while it is locked. */
 export class LockedDirectory {
@@ -65,7 +65,7 @@ function lockDirectory(directory: string): DirectoryLock {
     while (!tryLink(temporary, file)) {
       const text = readOr(file, '')
       const holder = parseOwner(text)
-      if (holder !== undefined && isHeld(holder, systemProcesses)) {
+      if (holder !== undefined && isOwnerAlive(holder, systemProcesses)) {
         throw new MusterError('ETCD_LOCKED', `the directory ${directory} is in use by process ${holder.pid}`, {
           hint: `stop that agent (pid ${holder.pid}) first, or give this one its own -data-dir`,
         })
@@ -73,7 +73,7 @@ function lockDirectory(directory: string): DirectoryLock {
       discardStale(file, text, `${temporary}.old`)
     }
   } catch (error) {
-    release(owner)
+    releaseOwner(owner)
     throw error
   } finally {
     rmSync(temporary, { force: true })
@@ -87,7 +87,7 @@ function lockDirectory(directory: string): DirectoryLock {
     isIntact,
     release: () => {
       if (isIntact()) rmSync(file, { force: true })
-      release(owner)
+      releaseOwner(owner)
     },
   }
 }

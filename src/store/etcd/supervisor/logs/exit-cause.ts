@@ -19,7 +19,7 @@ export interface ExitCause {
  * The agent stopped etcd because its directory was moved or replaced: etcd would acknowledge writes that are lost at
  * the next start.
  */
-export const displacedCause: ExitCause = {
+export const directoryLostCause: ExitCause = {
   kind: 'permanent',
   reason: 'its directory was removed, moved away or replaced while it was running, so further writes would be lost',
   hint: 'put the directory back and restart the agent; if the directory is lost, restart the agent and the server rejoins its cluster as a new member',

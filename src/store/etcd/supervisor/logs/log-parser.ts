@@ -3,7 +3,7 @@ import type { Logger } from '../../../../lib/telemetry/index.js'
 import { indicatesRemoval } from './exit-cause.js'
 import { parseLine, type EtcdLine } from './log-line.js'
 import { LogTail, readLog } from './log-tail.js'
-import { readRestored, type RestoredPosition } from '../startup-fallback.js'
+import { parseStartupPosition, type StartupPosition } from '../startup-fallback.js'
 
 const maxRetainedLines = 200
 
@@ -13,7 +13,7 @@ export class EtcdLogParser {
   readonly #log: Logger
   readonly #directory: string
   #lines: EtcdLine[] = []
-  #restored: RestoredPosition | undefined
+  #startupPosition: StartupPosition | undefined
   #servesPeers = false
   /**
    * Whether the cluster removed this member. etcd then logs misleading errors as it exits, and the agent reports the
@@ -36,8 +36,8 @@ export class EtcdLogParser {
   }
 
   /** The Raft term and indexes that etcd logged when it started from its data; undefined until it has. */
-  get restored(): RestoredPosition | undefined {
-    return this.#restored
+  get startupPosition(): StartupPosition | undefined {
+    return this.#startupPosition
   }
 
   /** Whether etcd has started serving its peers. */
@@ -50,7 +50,7 @@ export class EtcdLogParser {
   reset(): void {
     this.#tail.drain()
     this.#lines = []
-    this.#restored = undefined
+    this.#startupPosition = undefined
     this.#servesPeers = false
     this.#isRemoved = false
   }
@@ -61,7 +61,7 @@ export class EtcdLogParser {
     const lines = readLog(this.#directory)
       .split('\n')
       .filter(line => line.includes('newRaft '))
-    this.#restored = readRestored(parseLine(lines.at(-1) ?? '').message)
+    this.#startupPosition = parseStartupPosition(parseLine(lines.at(-1) ?? '').message)
   }
 
   close(): void {
@@ -73,7 +73,7 @@ export class EtcdLogParser {
     this.#log[this.#isRemoved ? 'debug' : line.level](line.message, line.fields)
     this.#lines.push(line)
     if (this.#lines.length > maxRetainedLines) this.#lines.splice(0, this.#lines.length - maxRetainedLines)
-    this.#restored = readRestored(line.message) ?? this.#restored
+    this.#startupPosition = parseStartupPosition(line.message) ?? this.#startupPosition
     if (line.message === 'serving peer traffic') this.#servesPeers = true
   }
 }

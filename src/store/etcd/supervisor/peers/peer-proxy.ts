@@ -53,7 +53,7 @@ export class PeerProxy {
   }
 
   /** Replaces the routing table, which maps each `host:port` that etcd has stored for a member to its current one. */
-  route(routes: ReadonlyMap<string, string>): void {
+  setRoutes(routes: ReadonlyMap<string, string>): void {
     this.#routes = routes
   }
 

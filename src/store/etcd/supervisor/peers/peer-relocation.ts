@@ -110,7 +110,7 @@ export class PeerRelocation {
     }
     // A current address routes to itself, unless it is another member's stored address.
     for (const address of this.#current.values()) if (!routes.has(address)) routes.set(address, address)
-    this.#proxy?.route(routes)
+    this.#proxy?.setRoutes(routes)
   }
 }
 

@@ -1,17 +1,17 @@
-import { displacedCause, explainExit, type ExitCause } from '../logs/exit-cause.js'
+import { directoryLostCause, explainExit, type ExitCause } from '../logs/exit-cause.js'
 import type { ExitDetails } from './events.js'
-import type { ChildState } from './phases.js'
+import type { SupervisorState } from './phases.js'
 
 /**
  * Returns why the supervised etcd process exited, and the supervisor's state with `wasDiskFull` updated for the next
  * exit. etcd repairs writes cut off by a full disk once there is space, so it gets one more start before its data
  * counts as damaged.
  */
-export function causeOfExit<State extends ChildState>(
+export function causeOfExit<State extends SupervisorState>(
   current: State,
   { code, signal, lines, isDiskFull, isDirectoryIntact }: ExitDetails,
 ): { readonly cause: ExitCause; readonly state: State } {
-  if (!isDirectoryIntact) return { cause: displacedCause, state: current }
+  if (!isDirectoryIntact) return { cause: directoryLostCause, state: current }
   return {
     cause: explainExit(lines, code, signal, isDiskFull || current.wasDiskFull),
     state: { ...current, wasDiskFull: isDiskFull },

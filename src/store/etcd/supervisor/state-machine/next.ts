@@ -1,15 +1,15 @@
 import { terminating } from './stop-phases.js'
-import type { ChildEvent } from './events.js'
-import type { ChildState, ChildPhase } from './phases.js'
-import { adopting, announcing, cancelling, launching, opening, booting, stopped } from './start-phases.js'
-import type { PhaseHandlers, ChildTransition } from './transition.js'
+import type { SupervisorEvent } from './events.js'
+import type { SupervisorState, SupervisorPhase } from './phases.js'
+import { adopting, updatingPeerUrl, cancelling, launching, locking, booting, stopped } from './start-phases.js'
+import type { PhaseHandlers, SupervisorTransition } from './transition.js'
 import { backingOff, halted, preStop, relaunching, up } from './up-phases.js'
 
-const handlersByPhase: { readonly [Kind in ChildPhase['kind']]: PhaseHandlers<Kind> } = {
+const handlersByPhase: { readonly [Kind in SupervisorPhase['kind']]: PhaseHandlers<Kind> } = {
   stopped,
-  opening,
+  locking,
   adopting,
-  announcing,
+  'updating-peer-url': updatingPeerUrl,
   launching,
   booting,
   up,
@@ -26,12 +26,12 @@ const handlersByPhase: { readonly [Kind in ChildPhase['kind']]: PhaseHandlers<Ki
  * actions for an event. An event that the current phase does not handle is ignored. Pure: the caller performs the
  * actions and feeds their results back as events.
  */
-export function next(state: ChildState, event: ChildEvent): ChildTransition {
+export function next(state: SupervisorState, event: SupervisorEvent): SupervisorTransition {
   // The compiler cannot tell that the handler matches both this phase and this event.
   const handler = handlersByPhase[state.phase.kind][event.on] as
-    ((current: ChildState, event: ChildEvent) => ChildTransition) | undefined
+    ((current: SupervisorState, event: SupervisorEvent) => SupervisorTransition) | undefined
   return handler?.(state, event) ?? { state, actions: [] }
 }
 
 /** Whether a `start` request is allowed in this phase. */
-export const mayStart = ({ kind }: ChildPhase): boolean => kind === 'stopped' || kind === 'halted'
+export const mayStart = ({ kind }: SupervisorPhase): boolean => kind === 'stopped' || kind === 'halted'

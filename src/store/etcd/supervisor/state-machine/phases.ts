@@ -2,7 +2,7 @@ import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
 
 /** A supervised etcd process. `isAdopted` is whether a previous agent started it. */
-export interface ChildProcess {
+export interface SupervisedProcess {
   readonly pid: number
   /** The process start time, which distinguishes it from a later process with the same PID. */
   readonly started: string
@@ -16,33 +16,33 @@ export interface ChildProcess {
  * `found` lists etcd processes that a previous agent left running, and `backOffMs` is the delay before the restart
  * after the next crash.
  */
-export type ChildPhase =
+export type SupervisorPhase =
   /** No process runs and no directory is locked. `isDamaged` is retained from the previous run until the next start. */
   | { readonly kind: 'stopped'; readonly isDamaged: boolean }
   /** First start: checking the etcd version, locking the directory and opening the log. */
-  | { readonly kind: 'opening'; readonly start: EtcdStart }
+  | { readonly kind: 'locking'; readonly start: EtcdStart }
   /** First start: checking whether an etcd left running by a previous agent can be adopted (taken over). */
   | { readonly kind: 'adopting'; readonly start: EtcdStart; readonly found: FoundEtcd }
   /** First start: storing this member's new peer URL through the first etcd found, before stopping that process. */
-  | { readonly kind: 'announcing'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
+  | { readonly kind: 'updating-peer-url'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
   /** First start: the process is being started. */
   | { readonly kind: 'launching'; readonly start: EtcdStart }
   /** First start: the process runs but does not respond to peers or clients yet. */
-  | { readonly kind: 'booting'; readonly child: ChildProcess }
+  | { readonly kind: 'booting'; readonly child: SupervisedProcess }
   /** Started. `hasServed` is whether it has served clients since; `since` is monotonic milliseconds. */
   | {
       readonly kind: 'up'
-      readonly child: ChildProcess
+      readonly child: SupervisedProcess
       readonly hasServed: boolean
       readonly since: number
       readonly backOffMs: number
     }
   /** A stop was requested; the member list is read and persisted once more before the process is stopped. */
-  | { readonly kind: 'pre-stop'; readonly child: ChildProcess }
+  | { readonly kind: 'pre-stop'; readonly child: SupervisedProcess }
   /** The process was signaled to exit, and is killed if it takes too long. */
   | {
       readonly kind: 'terminating'
-      readonly child: ChildProcess
+      readonly child: SupervisedProcess
       readonly reportedState: EtcdState
       readonly then: AfterExit
     }
@@ -76,28 +76,28 @@ export type AfterExit =
   /** Handle the exit as if the process had exited on its own. */
   | { readonly do: 'handle-exit'; readonly since: number; readonly backOffMs: number }
 
-export interface ChildState {
-  readonly phase: ChildPhase
+export interface SupervisorState {
+  readonly phase: SupervisorPhase
   /** The ID of the latest probe (status query to etcd). The results of earlier probes are ignored. */
   readonly lastProbeId: number
   /** Whether the disk was full when etcd last exited. */
   readonly wasDiskFull: boolean
 }
 
-export const initialState: ChildState = {
+export const initialState: SupervisorState = {
   phase: { kind: 'stopped', isDamaged: false },
   lastProbeId: 0,
   wasDiskFull: false,
 }
 
 /** Returns the state that callers see in a phase. */
-export function publicState(phase: ChildPhase): EtcdState {
+export function publicState(phase: SupervisorPhase): EtcdState {
   switch (phase.kind) {
     case 'stopped':
       return 'stopped'
-    case 'opening':
+    case 'locking':
     case 'adopting':
-    case 'announcing':
+    case 'updating-peer-url':
     case 'launching':
     case 'booting':
       return 'starting'

@@ -2,10 +2,10 @@ import type { Clock, Timer } from '../../../../lib/async/clock.js'
 import { MachineRunner } from '../../../../lib/async/machine-runner.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
-import type { ChildAction, Probe, ChildReport, StartFailure } from './actions.js'
-import type { ChildEvent, ExitDetails } from './events.js'
+import type { SupervisorAction, Probe, LifecycleReport, StartFailure } from './actions.js'
+import type { SupervisorEvent, ExitDetails } from './events.js'
 import { next } from './next.js'
-import { initialState, publicState, type ChildProcess, type ChildPhase } from './phases.js'
+import { initialState, publicState, type SupervisedProcess, type SupervisorPhase } from './phases.js'
 
 /** How a process exited. Both fields are unknown for a process that a previous agent started. */
 export interface ProcessExit {
@@ -13,31 +13,31 @@ export interface ProcessExit {
   readonly signal?: string
 }
 
-export interface LaunchedProcess extends ChildProcess {
+export interface LaunchedProcess extends SupervisedProcess {
   readonly exited: Promise<ProcessExit>
 }
 
 /**
  * Performs the side effects of the etcd supervisor's state machine. Methods neither reject nor throw unless documented.
  */
-export interface ChildEffects {
+export interface SupervisorEffects {
   readonly hasData: boolean
   /** Checks the executable, locks the directory and finds the etcd processes that use it. Rejects with a hint. */
-  open(): Promise<readonly FoundEtcd[]>
+  lockDirectory(): Promise<readonly FoundEtcd[]>
   /**
    * Takes over a previous agent's etcd if it matches the current configuration, and returns whether it did. May reject.
    */
   adopt(found: FoundEtcd): Promise<boolean>
   /** Stores this member's new peer URL in the cluster through an etcd that is about to be stopped. */
-  announceAddress(found: FoundEtcd): Promise<void>
+  updatePeerUrl(found: FoundEtcd): Promise<void>
   /** Rejects if nothing was started. */
   launch(start: EtcdStart): Promise<LaunchedProcess>
   /** Resolves when a process that is not our child has exited. */
-  waitForExit(child: ChildProcess): Promise<void>
-  signal(child: ChildProcess, signal: NodeJS.Signals): void
+  waitForExit(child: SupervisedProcess): Promise<void>
+  signal(child: SupervisedProcess, signal: NodeJS.Signals): void
   exitDetails(exit: ProcessExit): ExitDetails
   /** Whether etcd responds to peers or clients. May reject. */
-  isUp(child: ChildProcess): Promise<boolean>
+  isUp(child: SupervisedProcess): Promise<boolean>
   /** Whether the directory is still the one that was locked. */
   isDirectoryIntact(): boolean
   servesClients(): Promise<boolean>
@@ -45,16 +45,16 @@ export interface ChildEffects {
    * Reads the members through the client API, persists them if `isCurrent` returns true, and corrects this member's
    * peer URL. Returns whether the cluster has a leader and no stored address is known to be outdated.
    */
-  readMembers(isCurrent: () => boolean): Promise<boolean>
+  syncMembers(isCurrent: () => boolean): Promise<boolean>
   /**
    * Reads and persists the members likewise, but through the peer port, which needs no quorum. Returns whether etcd
    * must restart with the agent's proxy to reach members whose addresses have changed.
    */
-  readPeers(isCurrent: () => boolean): Promise<boolean>
+  readPeerPortMembers(isCurrent: () => boolean): Promise<boolean>
   /** Releases the directory lock, the log tail and the proxy. */
   release(): void
   countRestart(): void
-  report(report: ChildReport): void
+  report(report: LifecycleReport): void
   startError(failure: StartFailure): unknown
   stateChanged(state: EtcdState): void
 }
@@ -68,8 +68,8 @@ interface StartCall {
  * Runs the state machine that supervises the etcd child process: performs the actions that `next` returns and feeds
  * their results back as events, one at a time.
  */
-export class ChildRunner {
-  readonly #effects: ChildEffects
+export class SupervisorRunner {
+  readonly #effects: SupervisorEffects
   readonly #clock: Clock
   readonly #machine = new MachineRunner(initialState, {
     next,
@@ -83,12 +83,12 @@ export class ChildRunner {
   #startCall: StartCall | undefined
   #stopCalls: (() => void)[] = []
 
-  constructor(effects: ChildEffects, clock: Clock) {
+  constructor(effects: SupervisorEffects, clock: Clock) {
     this.#effects = effects
     this.#clock = clock
   }
 
-  get phase(): ChildPhase {
+  get phase(): SupervisorPhase {
     return this.#machine.state.phase
   }
 
@@ -110,21 +110,21 @@ export class ChildRunner {
   }
 
   /** Handles an event after any that are already queued. */
-  dispatch(event: ChildEvent): void {
+  dispatch(event: SupervisorEvent): void {
     this.#machine.dispatch(event)
   }
 
-  #perform(action: ChildAction): void {
+  #perform(action: SupervisorAction): void {
     const effects = this.#effects
     switch (action.do) {
-      case 'open':
-        this.#dispatchResult(effects.open(), found => ({ on: 'opened', found }))
+      case 'lock-directory':
+        this.#dispatchResult(effects.lockDirectory(), found => ({ on: 'directory-locked', found }))
         return
       case 'adopt':
         this.#dispatchResult(effects.adopt(action.found), isAdopted => ({ on: isAdopted ? 'adopted' : 'not-adopted' }))
         return
-      case 'announce':
-        this.#dispatchResult(effects.announceAddress(action.found), () => ({ on: 'announced' }))
+      case 'update-peer-url':
+        this.#dispatchResult(effects.updatePeerUrl(action.found), () => ({ on: 'peer-url-update-finished' }))
         return
       case 'launch':
         this.#dispatchResult(effects.launch(action.start), ({ exited, ...child }) => {
@@ -161,7 +161,7 @@ export class ChildRunner {
       case 'report':
         effects.report(action.report)
         return
-      case 'settle-start':
+      case 'finish-start-call':
         this.#settleStart(action.failure)
         return
       case 'resolve-stop':
@@ -169,13 +169,13 @@ export class ChildRunner {
     }
   }
 
-  #dispatchResult<Outcome>(work: Promise<Outcome>, event: (outcome: Outcome) => ChildEvent): void {
+  #dispatchResult<Outcome>(work: Promise<Outcome>, event: (outcome: Outcome) => SupervisorEvent): void {
     void work.then(
       outcome => {
         this.dispatch(event(outcome))
       },
       (error: unknown) => {
-        this.dispatch({ on: 'failed', error, hasData: this.#effects.hasData })
+        this.dispatch({ on: 'action-failed', error, hasData: this.#effects.hasData })
       },
     )
   }
@@ -186,7 +186,7 @@ export class ChildRunner {
     })
   }
 
-  async #probe(about: Probe, probeId: number): Promise<ChildEvent> {
+  async #probe(about: Probe, probeId: number): Promise<SupervisorEvent> {
     const effects = this.#effects
     const { kind } = this.phase
     const isCurrent = (): boolean => this.#machine.state.lastProbeId === probeId && this.phase.kind === kind
@@ -198,12 +198,12 @@ export class ChildRunner {
           return { on: 'boot-probe-failed', probeId, error }
         }
       case 'serving':
-        if (!effects.isDirectoryIntact()) return { on: 'displaced', probeId }
-        return { on: 'clients-probed', probeId, serves: await effects.servesClients() }
-      case 'members':
-        return { on: 'members-read', probeId, isSettled: await effects.readMembers(isCurrent) }
-      case 'peers':
-        return { on: 'peers-read', probeId, needsProxy: await effects.readPeers(isCurrent) }
+        if (!effects.isDirectoryIntact()) return { on: 'directory-lost', probeId }
+        return { on: 'clients-probed', probeId, servesClients: await effects.servesClients() }
+      case 'client-api-members':
+        return { on: 'client-api-members-read', probeId, areAddressesCurrent: await effects.syncMembers(isCurrent) }
+      case 'peer-port-members':
+        return { on: 'peer-port-members-read', probeId, needsProxy: await effects.readPeerPortMembers(isCurrent) }
     }
   }
 

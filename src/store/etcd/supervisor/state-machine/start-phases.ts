@@ -1,19 +1,19 @@
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart } from '../types.js'
 import { causeOfExit } from './causes.js'
-import type { ChildState } from './phases.js'
+import type { SupervisorState } from './phases.js'
 import { backOff, pollIntervalMs } from './timing.js'
 import {
   probe,
   stopProcess,
-  stopFound,
+  stopLeftoverEtcd,
   failStart,
   moveTo,
   stay,
   toStopped,
   type PhaseHandlers,
   type StateIn,
-  type ChildTransition,
+  type SupervisorTransition,
 } from './transition.js'
 
 /*
@@ -23,20 +23,20 @@ import {
  */
 
 export const stopped: PhaseHandlers<'stopped'> = {
-  start: (current, { start }) => moveTo(current, { kind: 'opening', start }, { do: 'open' }),
+  start: (current, { start }) => moveTo(current, { kind: 'locking', start }, { do: 'lock-directory' }),
   stop: current => stay(current, { do: 'resolve-stop' }),
 }
 
-export const opening: PhaseHandlers<'opening'> = {
-  opened: (current, { found }) => {
+export const locking: PhaseHandlers<'locking'> = {
+  'directory-locked': (current, { found }) => {
     const { start } = current.phase
     const [only] = found
     if (only === undefined || found.length > 1 || start.how !== 'restart')
-      return stopFoundThenLaunch(current, start, found)
+      return stopLeftoversThenLaunch(current, start, found)
     return moveTo(current, { kind: 'adopting', start, found: only }, { do: 'adopt', found: only })
   },
-  failed: (current, { error }) => failStart(current, { why: 'error', error }),
-  stop: current => cancel(current, []),
+  'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'stop': current => cancel(current, []),
 }
 
 export const adopting: PhaseHandlers<'adopting'> = {
@@ -45,26 +45,30 @@ export const adopting: PhaseHandlers<'adopting'> = {
     const child = { pid, started, isAdopted: true }
     return probe(current, { kind: 'booting', child }, { about: 'booting', child }, { do: 'await-exit', child })
   },
-  'not-adopted': current => stopFoundThenLaunch(current, current.phase.start, [current.phase.found]),
-  'failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'not-adopted': current => stopLeftoversThenLaunch(current, current.phase.start, [current.phase.found]),
+  'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
   'stop': current => cancel(current, [current.phase.found]),
 }
 
-export const announcing: PhaseHandlers<'announcing'> = {
-  announced: current => {
+export const updatingPeerUrl: PhaseHandlers<'updating-peer-url'> = {
+  'peer-url-update-finished': current => {
     const { start, found } = current.phase
     const [first, ...others] = found
-    if (first === undefined) return stopFoundThenLaunch(current, start, [])
-    const { state, actions } = stopFound(current, first, 'starting', { do: 'continue-start', start, found: others })
+    if (first === undefined) return stopLeftoversThenLaunch(current, start, [])
+    const { state, actions } = stopLeftoverEtcd(current, first, 'starting', {
+      do: 'continue-start',
+      start,
+      found: others,
+    })
     return { state, actions: [{ do: 'report', report: { what: 'replaced', pid: first.pid } }, ...actions] }
   },
-  stop: current => cancel(current, current.phase.found),
+  'stop': current => cancel(current, current.phase.found),
 }
 
 export const launching: PhaseHandlers<'launching'> = {
-  launched: (current, { child }) => probe(current, { kind: 'booting', child }, { about: 'booting', child }),
-  failed: (current, { error }) => failStart(current, { why: 'error', error }),
-  stop: current => cancel(current, []),
+  'launched': (current, { child }) => probe(current, { kind: 'booting', child }, { about: 'booting', child }),
+  'action-failed': (current, { error }) => failStart(current, { why: 'error', error }),
+  'stop': current => cancel(current, []),
 }
 
 export const booting: PhaseHandlers<'booting'> = {
@@ -76,7 +80,7 @@ export const booting: PhaseHandlers<'booting'> = {
       current,
       { kind: 'up', child, hasServed: false, since: at, backOffMs: backOff.firstMs },
       { about: 'serving' },
-      { do: 'settle-start', failure: undefined },
+      { do: 'finish-start-call', failure: undefined },
     )
   },
   'boot-probe-failed': (current, { probeId, error }) =>
@@ -93,39 +97,44 @@ export const booting: PhaseHandlers<'booting'> = {
 
 /** A stop was requested during an action; any process that the action finds or starts is stopped. */
 export const cancelling: PhaseHandlers<'cancelling'> = {
-  'opened': (current, { found }) => finishCancel(current, found),
+  'directory-locked': (current, { found }) => finishCancel(current, found),
   'adopted': current => finishCancel(current, current.phase.found),
   'not-adopted': current => finishCancel(current, current.phase.found),
-  'announced': current => finishCancel(current, current.phase.found),
+  'peer-url-update-finished': current => finishCancel(current, current.phase.found),
   'launched': (current, { child }) =>
     stopProcess(current, child, current.phase.reportedState, {
       do: 'stop',
       isStarting: current.phase.isStarting,
       found: [],
     }),
-  'failed': current => finishCancel(current, current.phase.found),
+  'action-failed': current => finishCancel(current, current.phase.found),
 }
 
 /** Stops the etcd processes found, one at a time, then starts a new one. */
-export function stopFoundThenLaunch(
-  current: ChildState,
+export function stopLeftoversThenLaunch(
+  current: SupervisorState,
   start: EtcdStart,
   found: readonly FoundEtcd[],
-): ChildTransition {
+): SupervisorTransition {
   const [first] = found
   return first === undefined
     ? moveTo(current, { kind: 'launching', start }, { do: 'cancel-timer' }, { do: 'launch', start })
-    : moveTo(current, { kind: 'announcing', start, found }, { do: 'cancel-timer' }, { do: 'announce', found: first })
+    : moveTo(
+        current,
+        { kind: 'updating-peer-url', start, found },
+        { do: 'cancel-timer' },
+        { do: 'update-peer-url', found: first },
+      )
 }
 
 /** Cancels the start once the action in progress has finished. */
-const cancel = (current: ChildState, found: readonly FoundEtcd[]): ChildTransition =>
+const cancel = (current: SupervisorState, found: readonly FoundEtcd[]): SupervisorTransition =>
   moveTo(current, { kind: 'cancelling', reportedState: 'starting', isStarting: true, found })
 
-function finishCancel(current: StateIn<'cancelling'>, found: readonly FoundEtcd[]): ChildTransition {
+function finishCancel(current: StateIn<'cancelling'>, found: readonly FoundEtcd[]): SupervisorTransition {
   const { reportedState, isStarting } = current.phase
   const [first, ...others] = found
   return first === undefined
     ? toStopped(current, isStarting ? { why: 'stopped' } : undefined)
-    : stopFound(current, first, reportedState, { do: 'stop', isStarting, found: others })
+    : stopLeftoverEtcd(current, first, reportedState, { do: 'stop', isStarting, found: others })
 }

@@ -1,15 +1,15 @@
 import { causeOfExit } from './causes.js'
-import type { ChildEventOf } from './events.js'
-import { stopFoundThenLaunch } from './start-phases.js'
+import type { SupervisorEventOf } from './events.js'
+import { stopLeftoversThenLaunch } from './start-phases.js'
 import {
-  stopFound,
+  stopLeftoverEtcd,
   failStart,
   moveTo,
   stay,
   toStopped,
   type PhaseHandlers,
   type StateIn,
-  type ChildTransition,
+  type SupervisorTransition,
 } from './transition.js'
 import { handleExit, relaunchAfterChange } from './up-phases.js'
 
@@ -30,7 +30,7 @@ export const terminating: PhaseHandlers<'terminating'> = {
   },
 }
 
-function afterExit(current: StateIn<'terminating'>, exit: ChildEventOf<'exited'>): ChildTransition {
+function afterExit(current: StateIn<'terminating'>, exit: SupervisorEventOf<'exited'>): SupervisorTransition {
   const { then, reportedState } = current.phase
   switch (then.do) {
     case 'handle-exit':
@@ -38,12 +38,12 @@ function afterExit(current: StateIn<'terminating'>, exit: ChildEventOf<'exited'>
     case 'relaunch':
       return relaunchAfterChange(current, exit, then)
     case 'continue-start':
-      return stopFoundThenLaunch(current, then.start, then.found)
+      return stopLeftoversThenLaunch(current, then.start, then.found)
     case 'fail-start':
       return failStart(current, { why: 'error', error: then.error })
     case 'stop': {
       const [next, ...others] = then.found
-      if (next !== undefined) return stopFound(current, next, reportedState, { ...then, found: others })
+      if (next !== undefined) return stopLeftoverEtcd(current, next, reportedState, { ...then, found: others })
       if (!then.isStarting) return toStopped(current)
       const { cause, state } = causeOfExit(current, exit)
       return toStopped(state, { why: 'exited', cause })

@@ -1,6 +1,6 @@
-import type { ChildAction, Probe, StartFailure } from './actions.js'
-import type { ChildEvent, ChildEventOf } from './events.js'
-import type { AfterExit, ChildProcess, ChildState, ChildPhase } from './phases.js'
+import type { SupervisorAction, Probe, StartFailure } from './actions.js'
+import type { SupervisorEvent, SupervisorEventOf } from './events.js'
+import type { AfterExit, SupervisedProcess, SupervisorState, SupervisorPhase } from './phases.js'
 import type { EtcdState } from '../types.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import { stopTimeoutMs } from './timing.js'
@@ -10,42 +10,45 @@ import { stopTimeoutMs } from './timing.js'
  */
 
 /** The result of an event: the next state, and the actions in order. */
-export interface ChildTransition {
-  readonly state: ChildState
-  readonly actions: readonly ChildAction[]
+export interface SupervisorTransition {
+  readonly state: SupervisorState
+  readonly actions: readonly SupervisorAction[]
 }
 
-export type StateIn<Kind extends ChildPhase['kind']> = ChildState & {
-  readonly phase: Extract<ChildPhase, { readonly kind: Kind }>
+export type StateIn<Kind extends SupervisorPhase['kind']> = SupervisorState & {
+  readonly phase: Extract<SupervisorPhase, { readonly kind: Kind }>
 }
 
 /** The transitions of one kind of phase, by event. Unlisted events are ignored. */
-export type PhaseHandlers<Kind extends ChildPhase['kind']> = {
-  readonly [On in ChildEvent['on']]?: (current: StateIn<Kind>, event: ChildEventOf<On>) => ChildTransition
+export type PhaseHandlers<Kind extends SupervisorPhase['kind']> = {
+  readonly [On in SupervisorEvent['on']]?: (
+    current: StateIn<Kind>,
+    event: SupervisorEventOf<On>,
+  ) => SupervisorTransition
 }
 
 export const moveTo = (
-  current: ChildState,
-  phase: ChildPhase,
-  ...actions: readonly ChildAction[]
-): ChildTransition => ({
+  current: SupervisorState,
+  phase: SupervisorPhase,
+  ...actions: readonly SupervisorAction[]
+): SupervisorTransition => ({
   state: { ...current, phase },
   actions,
 })
 
 /** Stays in the current phase. */
-export const stay = (current: ChildState, ...actions: readonly ChildAction[]): ChildTransition => ({
+export const stay = (current: SupervisorState, ...actions: readonly SupervisorAction[]): SupervisorTransition => ({
   state: current,
   actions,
 })
 
 /** Moves to a phase and probes etcd, invalidating the results of earlier probes. */
 export function probe(
-  current: ChildState,
-  phase: ChildPhase,
+  current: SupervisorState,
+  phase: SupervisorPhase,
   target: Probe,
-  ...before: readonly ChildAction[]
-): ChildTransition {
+  ...before: readonly SupervisorAction[]
+): SupervisorTransition {
   const lastProbeId = current.lastProbeId + 1
   return {
     state: { ...current, phase, lastProbeId },
@@ -55,11 +58,11 @@ export function probe(
 
 /** Stops a process with SIGTERM and starts the timer for SIGKILL. */
 export const stopProcess = (
-  current: ChildState,
-  child: ChildProcess,
+  current: SupervisorState,
+  child: SupervisedProcess,
   reportedState: EtcdState,
   then: AfterExit,
-): ChildTransition =>
+): SupervisorTransition =>
   moveTo(
     current,
     { kind: 'terminating', child, reportedState, then },
@@ -68,30 +71,30 @@ export const stopProcess = (
   )
 
 /** Stops a process that a previous agent started and that this agent did not take over. */
-export function stopFound(
-  current: ChildState,
+export function stopLeftoverEtcd(
+  current: SupervisorState,
   { pid, started }: FoundEtcd,
   reportedState: EtcdState,
   then: AfterExit,
-): ChildTransition {
+): SupervisorTransition {
   const child = { pid, started, isAdopted: true }
   const { state, actions } = stopProcess(current, child, reportedState, then)
   return { state, actions: [...actions, { do: 'await-exit', child }] }
 }
 
 /** Moves to `stopped` and resolves the pending stop calls. `failure` is why a pending start failed. */
-export const toStopped = (current: ChildState, failure?: StartFailure): ChildTransition =>
+export const toStopped = (current: SupervisorState, failure?: StartFailure): SupervisorTransition =>
   moveTo(
     current,
     { kind: 'stopped', isDamaged: current.phase.kind === 'halted' && current.phase.isDamaged },
     { do: 'cancel-timer' },
     { do: 'release' },
-    ...(failure === undefined ? [] : [{ do: 'settle-start', failure } as const]),
+    ...(failure === undefined ? [] : [{ do: 'finish-start-call', failure } as const]),
     { do: 'resolve-stop' },
   )
 
 /** Moves to `halted`, releases the directory and rejects the pending start call. */
-export const failStart = (current: ChildState, failure: StartFailure): ChildTransition =>
+export const failStart = (current: SupervisorState, failure: StartFailure): SupervisorTransition =>
   moveTo(
     current,
     {
@@ -101,5 +104,5 @@ export const failStart = (current: ChildState, failure: StartFailure): ChildTran
     },
     { do: 'cancel-timer' },
     { do: 'release' },
-    { do: 'settle-start', failure },
+    { do: 'finish-start-call', failure },
   )

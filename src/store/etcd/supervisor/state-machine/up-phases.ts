@@ -1,6 +1,6 @@
 import { causeOfExit } from './causes.js'
-import type { ChildEventOf } from './events.js'
-import { publicState, type ChildState } from './phases.js'
+import type { SupervisorEventOf } from './events.js'
+import { publicState, type SupervisorState } from './phases.js'
 import { probeTimeoutMs, backOff, pollIntervalMs } from './timing.js'
 import {
   probe,
@@ -10,7 +10,7 @@ import {
   toStopped,
   type PhaseHandlers,
   type StateIn,
-  type ChildTransition,
+  type SupervisorTransition,
 } from './transition.js'
 
 /*
@@ -19,25 +19,27 @@ import {
  */
 
 export const up: PhaseHandlers<'up'> = {
-  'clients-probed': (current, { probeId, serves }) => {
+  'clients-probed': (current, { probeId, servesClients }) => {
     if (probeId !== current.lastProbeId) return stay(current)
     const { phase } = current
-    if (serves) return probe(current, { ...phase, hasServed: true }, { about: 'members' })
+    if (servesClients) return probe(current, { ...phase, hasServed: true }, { about: 'client-api-members' })
     // Without a quorum only the peer port lists the members.
-    return phase.hasServed ? schedulePoll(current, pollIntervalMs.starting) : probe(current, phase, { about: 'peers' })
+    return phase.hasServed
+      ? schedulePoll(current, pollIntervalMs.starting)
+      : probe(current, phase, { about: 'peer-port-members' })
   },
-  'members-read': (current, { probeId, isSettled }) =>
+  'client-api-members-read': (current, { probeId, areAddressesCurrent }) =>
     probeId === current.lastProbeId
-      ? schedulePoll(current, isSettled ? pollIntervalMs.settled : pollIntervalMs.settling)
+      ? schedulePoll(current, areAddressesCurrent ? pollIntervalMs.settled : pollIntervalMs.settling)
       : stay(current),
-  'peers-read': (current, { probeId, needsProxy }) => {
+  'peer-port-members-read': (current, { probeId, needsProxy }) => {
     if (probeId !== current.lastProbeId) return stay(current)
     return needsProxy ? restartWithChanges(current) : schedulePoll(current, pollIntervalMs.starting)
   },
   'timer': current => probe(current, current.phase, { about: 'serving' }),
   'proxy-needed': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
-  'change-planned': restartWithChanges,
-  'displaced': (current, { probeId }) => {
+  'peer-tls-changed': restartWithChanges,
+  'directory-lost': (current, { probeId }) => {
     if (probeId !== current.lastProbeId) return stay(current)
     const { child, since, backOffMs } = current.phase
     return stopProcess(current, child, publicState(current.phase), { do: 'handle-exit', since, backOffMs })
@@ -47,12 +49,17 @@ export const up: PhaseHandlers<'up'> = {
     const { child, hasServed } = current.phase
     if (!hasServed) return stopProcess(current, child, 'starting', { do: 'stop', isStarting: false, found: [] })
     // The next start must use the current list of members.
-    return probe(current, { kind: 'pre-stop', child }, { about: 'members' }, { do: 'start-timer', ms: probeTimeoutMs })
+    return probe(
+      current,
+      { kind: 'pre-stop', child },
+      { about: 'client-api-members' },
+      { do: 'start-timer', ms: probeTimeoutMs },
+    )
   },
 }
 
 export const preStop: PhaseHandlers<'pre-stop'> = {
-  'members-read': (current, { probeId }) =>
+  'client-api-members-read': (current, { probeId }) =>
     probeId === current.lastProbeId ? finishPreStop(current, current.phase) : stay(current),
   'timer': current => finishPreStop(current, current.phase),
   'exited': current => toStopped(current),
@@ -64,13 +71,13 @@ export const backingOff: PhaseHandlers<'backing-off'> = {
 }
 
 export const relaunching: PhaseHandlers<'relaunching'> = {
-  launched: (current, { child, at }) =>
+  'launched': (current, { child, at }) =>
     probe(
       current,
       { kind: 'up', child, hasServed: false, since: at, backOffMs: current.phase.backOffMs },
       { about: 'serving' },
     ),
-  failed: (current, { error, hasData }) => {
+  'action-failed': (current, { error, hasData }) => {
     const report = { do: 'report', report: { what: 'not-launched', error } } as const
     if (!hasData) return moveTo(current, { kind: 'halted', as: 'failed', isDamaged: false }, report)
     const { reportedState, backOffMs } = current.phase
@@ -79,7 +86,7 @@ export const relaunching: PhaseHandlers<'relaunching'> = {
       ms: backOff.maxMs,
     })
   },
-  stop: current =>
+  'stop': current =>
     moveTo(current, { kind: 'cancelling', reportedState: current.phase.reportedState, isStarting: false, found: [] }),
 }
 
@@ -96,7 +103,11 @@ interface FinishedRun {
 }
 
 /** Handles an exit: gives up, or schedules a restart with backoff. */
-export function handleExit(current: ChildState, exit: ChildEventOf<'exited'>, run: FinishedRun): ChildTransition {
+export function handleExit(
+  current: SupervisorState,
+  exit: SupervisorEventOf<'exited'>,
+  run: FinishedRun,
+): SupervisorTransition {
   const { cause, state } = causeOfExit(current, exit)
   const { lines } = exit
   const cancel = { do: 'cancel-timer' } as const
@@ -126,18 +137,18 @@ export function handleExit(current: ChildState, exit: ChildEventOf<'exited'>, ru
 
 /** Restarts a process that was stopped deliberately. This is not a crash, so the backoff does not grow. */
 export function relaunchAfterChange(
-  current: ChildState,
-  exit: ChildEventOf<'exited'>,
+  current: SupervisorState,
+  exit: SupervisorEventOf<'exited'>,
   run: FinishedRun,
-): ChildTransition {
+): SupervisorTransition {
   const { state } = causeOfExit(current, exit)
   return relaunch(state, { reportedState: 'starting', backOffMs: restartDelay(run, exit.at) })
 }
 
 const relaunch = (
-  current: ChildState,
+  current: SupervisorState,
   { reportedState, backOffMs }: Pick<StateIn<'relaunching'>['phase'], 'reportedState' | 'backOffMs'>,
-): ChildTransition =>
+): SupervisorTransition =>
   moveTo(
     current,
     { kind: 'relaunching', reportedState, backOffMs },
@@ -150,7 +161,7 @@ const relaunch = (
  * Restarts etcd with new settings: the proxy for servers that have moved, if it needs them for a quorum, or changed TLS
  * settings.
  */
-function restartWithChanges(current: StateIn<'up'>): ChildTransition {
+function restartWithChanges(current: StateIn<'up'>): SupervisorTransition {
   const { child, since, backOffMs } = current.phase
   return stopProcess(current, child, 'starting', { do: 'relaunch', since, backOffMs })
 }
@@ -158,7 +169,8 @@ function restartWithChanges(current: StateIn<'up'>): ChildTransition {
 const restartDelay = ({ since, backOffMs }: FinishedRun, at: number): number =>
   at - since > backOff.resetAfterMs ? backOff.firstMs : backOffMs
 
-const schedulePoll = (current: ChildState, ms: number): ChildTransition => stay(current, { do: 'start-timer', ms })
+const schedulePoll = (current: SupervisorState, ms: number): SupervisorTransition =>
+  stay(current, { do: 'start-timer', ms })
 
-const finishPreStop = (current: ChildState, { child }: StateIn<'pre-stop'>['phase']): ChildTransition =>
+const finishPreStop = (current: SupervisorState, { child }: StateIn<'pre-stop'>['phase']): SupervisorTransition =>
   stopProcess(current, child, 'running', { do: 'stop', isStarting: false, found: [] })

@@ -278,28 +278,34 @@ void t.test(
   },
 )
 
-void t.test('a gRPC call to an unreachable endpoint is reported as never sent, and the channel can fail over', async t => {
-  const endpoint = await node(t, {}, stream => {
-    respond(stream, prefixed(Buffer.from('here')))
-  })
-  const channel = channelTo(t, 'unix:///nonexistent/socket', endpoint)
-  await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent: false, details: /ENOENT/ })
-  channel.failOver('unix:///nonexistent/socket')
-  t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('here'))
-  channel.close()
-  await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
-})
+void t.test(
+  'a gRPC call to an unreachable endpoint is reported as never sent, and the channel can fail over',
+  async t => {
+    const endpoint = await node(t, {}, stream => {
+      respond(stream, prefixed(Buffer.from('here')))
+    })
+    const channel = channelTo(t, 'unix:///nonexistent/socket', endpoint)
+    await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 14, sent: false, details: /ENOENT/ })
+    channel.failOver('unix:///nonexistent/socket')
+    t.strictSame(await channel.call(echo, Buffer.alloc(0), { timeout }), Buffer.from('here'))
+    channel.close()
+    await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 'STORE_CLOSED' })
+  },
+)
 
-void t.test('a gRPC call that times out waiting for a free HTTP/2 stream fails, and is reported as never sent', async t => {
-  let requests = 0
-  const endpoint = await node(t, { maxConcurrentStreams: 1 }, () => {
-    requests++
-  })
-  const channel = channelTo(t, endpoint)
-  await channel.stream(echo, { data: () => undefined, end: () => undefined }, { timeout })
-  await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout: 50 }), { code: 14, sent: false })
-  t.ok(requests <= 1)
-})
+void t.test(
+  'a gRPC call that times out waiting for a free HTTP/2 stream fails, and is reported as never sent',
+  async t => {
+    let requests = 0
+    const endpoint = await node(t, { maxConcurrentStreams: 1 }, () => {
+      requests++
+    })
+    const channel = channelTo(t, endpoint)
+    await channel.stream(echo, { data: () => undefined, end: () => undefined }, { timeout })
+    await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout: 50 }), { code: 14, sent: false })
+    t.ok(requests <= 1)
+  },
+)
 
 void t.test('keep-alive pings close only a silent connection', async t => {
   const outcome = (target: DialTarget): Promise<string | undefined> =>

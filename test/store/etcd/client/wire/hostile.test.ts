@@ -29,15 +29,18 @@ void t.test('after a connection error, only calls above the last stream ID of a 
   }
 })
 
-void t.test('a gRPC call that fails with an HTTP/2 protocol error counts as possibly received by the server', async t => {
-  for (const response of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
-    const { endpoint } = await hostile(t, introduction, response)
-    await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {
-      name: 'GrpcError',
-      sent: true,
-    })
-  }
-})
+void t.test(
+  'a gRPC call that fails with an HTTP/2 protocol error counts as possibly received by the server',
+  async t => {
+    for (const response of [Buffer.from('004001000000000001', 'hex'), headers('80')]) {
+      const { endpoint } = await hostile(t, introduction, response)
+      await t.rejects(channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout: 500 }), {
+        name: 'GrpcError',
+        sent: true,
+      })
+    }
+  },
+)
 
 void t.test('an invalid gRPC message fails its call but leaves the connection usable', async t => {
   for (const [what, response, error] of [

@@ -27,32 +27,35 @@ for (const [mode, key] of [
   ['plaintext', undefined],
   ['encrypted', randomBytes(32).toString('base64')],
 ] as const) {
-  void t.test(`the etcd leader closes its backed-up ${mode} Raft stream to a frozen member that is being removed`, async t => {
-    const { leader, follower, target } = await cluster(t, key)
-    const store = openEtcdStore({ connection: { endpoints: [leader.process.endpoint] }, prefix: 'test/' })
-    t.teardown(() => store.close())
-    const write = (bytes: number) =>
-      store.commit({ when: [], then: [{ kind: 'put', key: 'k', value: Buffer.alloc(bytes) }] })
-    await write(1)
-    await target.child.process.admin.members(true)
+  void t.test(
+    `the etcd leader closes its backed-up ${mode} Raft stream to a frozen member that is being removed`,
+    async t => {
+      const { leader, follower, target } = await cluster(t, key)
+      const store = openEtcdStore({ connection: { endpoints: [leader.process.endpoint] }, prefix: 'test/' })
+      t.teardown(() => store.close())
+      const write = (bytes: number) =>
+        store.commit({ when: [], then: [{ kind: 'put', key: 'k', value: Buffer.alloc(bytes) }] })
+      await write(1)
+      await target.child.process.admin.members(true)
 
-    const logged = logOf(leader).length
-    const frozen = processesOf([target.child.directory], 'etcd')
-    killAll(frozen, 'SIGSTOP')
-    try {
-      // More than the send and receive buffers hold.
-      for (let megabytes = 0; megabytes < 16; megabytes++) await write(2 ** 20)
-      await follower.child.process.admin.remove(target.id)
-      await until('the leader has applied the removal', () => logOf(leader).includes('removed remote peer'))
-    } finally {
-      killAll(frozen)
-    }
+      const logged = logOf(leader).length
+      const frozen = processesOf([target.child.directory], 'etcd')
+      killAll(frozen, 'SIGSTOP')
+      try {
+        // More than the send and receive buffers hold.
+        for (let megabytes = 0; megabytes < 16; megabytes++) await write(2 ** 20)
+        await follower.child.process.admin.remove(target.id)
+        await until('the leader has applied the removal', () => logOf(leader).includes('removed remote peer'))
+      } finally {
+        killAll(frozen)
+      }
 
-    // etcd halts Raft from this message until the stream is closed.
-    const [beforeRemoval] = logOf(leader).slice(logged).split('stopping remote peer')
-    t.match(beforeRemoval, /"(lost|closed) TCP streaming connection[^\n]*"stream-writer-type":"stream MsgApp v2"/)
-    t.match(await write(1), { ok: true })
-  })
+      // etcd halts Raft from this message until the stream is closed.
+      const [beforeRemoval] = logOf(leader).slice(logged).split('stopping remote peer')
+      t.match(beforeRemoval, /"(lost|closed) TCP streaming connection[^\n]*"stream-writer-type":"stream MsgApp v2"/)
+      t.match(await write(1), { ok: true })
+    },
+  )
 }
 
 void t.test('an unreachable etcd member does not prevent the removal of another member', async t => {

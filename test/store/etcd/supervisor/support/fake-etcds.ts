@@ -1,8 +1,8 @@
-import type { ChildReport, StartFailure } from '../../../../../src/store/etcd/supervisor/state-machine/actions.js'
+import type { LifecycleReport, StartFailure } from '../../../../../src/store/etcd/supervisor/state-machine/actions.js'
 import type { ExitDetails } from '../../../../../src/store/etcd/supervisor/state-machine/events.js'
-import type { ChildProcess } from '../../../../../src/store/etcd/supervisor/state-machine/phases.js'
+import type { SupervisedProcess } from '../../../../../src/store/etcd/supervisor/state-machine/phases.js'
 import type {
-  ChildEffects,
+  SupervisorEffects,
   LaunchedProcess,
   ProcessExit,
 } from '../../../../../src/store/etcd/supervisor/state-machine/runner.js'
@@ -25,10 +25,10 @@ interface Process {
 }
 
 /** Fake etcd processes that record the supervisor's effects and let the test decide their results. */
-export class FakeEtcds implements ChildEffects {
+export class FakeEtcds implements SupervisorEffects {
   readonly pending: Pending[] = []
   readonly signals: NodeJS.Signals[] = []
-  readonly reports: ChildReport[] = []
+  readonly reports: LifecycleReport[] = []
   readonly states: EtcdState[] = []
   readonly launches: EtcdStart['how'][] = []
   /** Invariants that the supervisor has violated. */
@@ -75,7 +75,7 @@ export class FakeEtcds implements ChildEffects {
     return this.pending.map(({ what }) => what).join(' ')
   }
 
-  open(): Promise<readonly FoundEtcd[]> {
+  lockDirectory(): Promise<readonly FoundEtcd[]> {
     return this.#pend('open', true, () => {
       this.isHeld = true
       return this.alive.map(pid => ({ pid, started: '', args: [], proxyPort: undefined }))
@@ -88,7 +88,7 @@ export class FakeEtcds implements ChildEffects {
       return yes
     })
   }
-  announceAddress(): Promise<void> {
+  updatePeerUrl(): Promise<void> {
     return this.#pend('announce', false, () => undefined)
   }
   launch({ how }: EtcdStart): Promise<LaunchedProcess> {
@@ -101,10 +101,10 @@ export class FakeEtcds implements ChildEffects {
       return { pid, started: '', isAdopted: false, exited }
     })
   }
-  async waitForExit({ pid }: ChildProcess): Promise<void> {
+  async waitForExit({ pid }: SupervisedProcess): Promise<void> {
     await this.#processes.get(pid)?.exited
   }
-  signal({ pid }: ChildProcess, signal: NodeJS.Signals): void {
+  signal({ pid }: SupervisedProcess, signal: NodeJS.Signals): void {
     this.signals.push(signal)
     if (signal === 'SIGKILL') this.crash(pid, { signal })
   }
@@ -120,13 +120,13 @@ export class FakeEtcds implements ChildEffects {
   servesClients(): Promise<boolean> {
     return this.#pend('servesClients', false, yes => yes)
   }
-  readMembers(counts: () => boolean): Promise<boolean> {
+  syncMembers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readMembers', false, yes => {
       if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
       return yes
     })
   }
-  readPeers(counts: () => boolean): Promise<boolean> {
+  readPeerPortMembers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readPeers', false, yes => {
       if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
       return yes
@@ -139,7 +139,7 @@ export class FakeEtcds implements ChildEffects {
   countRestart(): void {
     this.restarts++
   }
-  report(report: ChildReport): void {
+  report(report: LifecycleReport): void {
     this.reports.push(report)
   }
   startError(failure: StartFailure): unknown {

@@ -1,9 +1,9 @@
-import type { Clock } from '../../../lib/async/clock.js'
-import type { Duration } from '../../../lib/time/duration.js'
-import { MusterError } from '../../../lib/errors.js'
-import type { RpcClient } from '../../rpc/index.js'
-import { pause } from '../../../lib/async/pause.js'
-import { memberMethods } from '../types.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { Duration } from '../../lib/time/duration.js'
+import { MusterError } from '../../lib/errors.js'
+import type { RpcClient } from '../rpc/index.js'
+import { pause } from '../../lib/async/pause.js'
+import { memberMethods } from './types.js'
 
 export interface RenewalDeps {
   readonly isLeader: () => boolean

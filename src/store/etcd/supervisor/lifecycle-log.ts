@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { DeduplicatingLog, type Logger } from '../../../lib/telemetry/index.js'
-import type { ChildReport, StartFailure } from './state-machine/actions.js'
+import type { LifecycleReport, StartFailure } from './state-machine/actions.js'
 import type { EtcdProcess } from './types.js'
 import { lineText, type EtcdLine } from './logs/log-line.js'
 
@@ -9,7 +9,7 @@ import { lineText, type EtcdLine } from './logs/log-line.js'
 const maxReportedLines = 10
 
 /** Logs the lifecycle events of the agent's etcd. */
-export class ChildReports {
+export class LifecycleLog {
   /** Why etcd last exited on its own or could not be started. */
   lastFailure: EtcdProcess['lastFailure']
   readonly #log: Logger
@@ -20,7 +20,7 @@ export class ChildReports {
     this.#failures = new DeduplicatingLog(log, clock)
   }
 
-  report(report: ChildReport): void {
+  report(report: LifecycleReport): void {
     switch (report.what) {
       case 'replaced':
         this.#log.info(

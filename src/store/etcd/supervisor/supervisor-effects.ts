@@ -1,10 +1,10 @@
 import type { Counter, Gauge } from '../../../lib/telemetry/index.js'
-import { isSameEtcd, baseArguments } from './arguments.js'
-import { startError, type ChildReports } from './child-reports.js'
-import type { ChildReport, StartFailure } from './state-machine/actions.js'
+import { hasSameFlags, baseArguments } from './arguments.js'
+import { startError, type LifecycleLog } from './lifecycle-log.js'
+import type { LifecycleReport, StartFailure } from './state-machine/actions.js'
 import type { ExitDetails } from './state-machine/events.js'
-import type { ChildProcess } from './state-machine/phases.js'
-import type { ChildEffects, LaunchedProcess, ProcessExit } from './state-machine/runner.js'
+import type { SupervisedProcess } from './state-machine/phases.js'
+import type { SupervisorEffects, LaunchedProcess, ProcessExit } from './state-machine/runner.js'
 import { hasEtcdData } from './data/data-directory.js'
 import { isDiskLow } from './data/disk-space.js'
 import type { EtcdProbes } from './etcd-probes.js'
@@ -21,14 +21,14 @@ import { etcdVersion } from './version.js'
 /** A package upgrade can replace the program while the agent runs, so its version is cached only briefly. */
 const versionTtlMs = 5000
 
-export interface ChildEffectsDeps {
+export interface SupervisorEffectsDeps {
   readonly options: EtcdProcessOptions
   readonly probes: EtcdProbes
   readonly lockedDirectory: LockedDirectory
   /** Connects members whose addresses have changed. */
   readonly relocation: PeerRelocation
   readonly credentials: PeerCredentials
-  readonly reports: ChildReports
+  readonly reports: LifecycleLog
   /** Called with each new state, after the metrics are updated. */
   readonly stateChanged: (state: EtcdState) => void
 }
@@ -37,15 +37,15 @@ export interface ChildEffectsDeps {
  * Performs the actions of the state machine that supervises the etcd child process. To "adopt" an etcd is to take over
  * one that a previous agent left running. `state-machine/runner.ts` documents each method.
  */
-export class EtcdChildEffects implements ChildEffects {
-  readonly #deps: ChildEffectsDeps
-  readonly #reports: ChildReports
+export class EtcdSupervisorEffects implements SupervisorEffects {
+  readonly #deps: SupervisorEffectsDeps
+  readonly #reports: LifecycleLog
   readonly #restarts: Counter
   readonly #up: Gauge
   #version = ''
   #versionReadAt = -Infinity
 
-  constructor(deps: ChildEffectsDeps) {
+  constructor(deps: SupervisorEffectsDeps) {
     const { metrics } = deps.options
     this.#deps = deps
     this.#reports = deps.reports
@@ -73,7 +73,7 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#version
   }
 
-  async open(): Promise<readonly FoundEtcd[]> {
+  async lockDirectory(): Promise<readonly FoundEtcd[]> {
     const { options, lockedDirectory } = this.#deps
     await this.programVersion()
     lockedDirectory.acquire()
@@ -83,7 +83,7 @@ export class EtcdChildEffects implements ChildEffects {
   async adopt(found: FoundEtcd): Promise<boolean> {
     const { options, lockedDirectory, relocation, credentials } = this.#deps
     if (
-      !isSameEtcd(found.args, baseArguments(options, plaintextSecurity, [], this.#version))
+      !hasSameFlags(found.args, baseArguments(options, plaintextSecurity, [], this.#version))
       || !(await relocation.adopt(found.proxyPort))
     )
       return false
@@ -93,19 +93,19 @@ export class EtcdChildEffects implements ChildEffects {
     return true
   }
 
-  announceAddress(found: FoundEtcd): Promise<void> {
-    return this.#deps.probes.announceAddress(found)
+  updatePeerUrl(found: FoundEtcd): Promise<void> {
+    return this.#deps.probes.updatePeerUrl(found)
   }
 
   async launch(start: EtcdStart): Promise<LaunchedProcess> {
     return launchEtcd(this.#deps.options, start, await this.programVersion(), this.#deps)
   }
 
-  waitForExit(child: ChildProcess): Promise<void> {
+  waitForExit(child: SupervisedProcess): Promise<void> {
     return waitForExit(child, this.#deps.options.clock)
   }
 
-  signal(child: ChildProcess, signal: NodeJS.Signals): void {
+  signal(child: SupervisedProcess, signal: NodeJS.Signals): void {
     signalEtcd(child, signal)
   }
 
@@ -119,7 +119,7 @@ export class EtcdChildEffects implements ChildEffects {
     }
   }
 
-  isUp(child: ChildProcess): Promise<boolean> {
+  isUp(child: SupervisedProcess): Promise<boolean> {
     return this.#deps.probes.isUp(child)
   }
 
@@ -132,12 +132,12 @@ export class EtcdChildEffects implements ChildEffects {
     return this.#deps.probes.servesClients()
   }
 
-  readMembers(isCurrent: () => boolean): Promise<boolean> {
-    return this.#deps.probes.readMembers(isCurrent)
+  syncMembers(isCurrent: () => boolean): Promise<boolean> {
+    return this.#deps.probes.syncMembers(isCurrent)
   }
 
-  readPeers(isCurrent: () => boolean): Promise<boolean> {
-    return this.#deps.probes.readPeers(isCurrent)
+  readPeerPortMembers(isCurrent: () => boolean): Promise<boolean> {
+    return this.#deps.probes.readPeerPortMembers(isCurrent)
   }
 
   release(): void {
@@ -150,7 +150,7 @@ export class EtcdChildEffects implements ChildEffects {
     this.#restarts.add()
   }
 
-  report(report: ChildReport): void {
+  report(report: LifecycleReport): void {
     this.#reports.report(report)
   }
 

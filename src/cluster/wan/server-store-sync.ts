@@ -3,16 +3,16 @@ import { errorMessage } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { ServerInfo } from '../types.js'
 import type { KnownServer, KnownServers } from './known-servers.js'
-import type { WanDirectory } from './types.js'
+import type { WanServerStore } from './types.js'
 
 /** Delay in ms before retrying failed writes, for example while there is no leader. */
 const retryMs = 5000
 
-interface DirectorySyncDeps {
-  readonly directory: WanDirectory
+interface ServerStoreSyncDeps {
+  readonly store: WanServerStore
   readonly known: KnownServers
   /** Checks whether a server is alive. */
-  readonly confirm: (server: KnownServer) => Promise<boolean>
+  readonly respondsToPing: (server: KnownServer) => Promise<boolean>
   /** Whether a server belongs to another datacenter. Local servers are members and need no record. */
   readonly isForeign: (server: ServerInfo) => boolean
   /** Renewal interval for the record of a live server, in ms. */
@@ -26,8 +26,8 @@ interface DirectorySyncDeps {
  * Synchronizes this server's in-memory list of other datacenters' servers (`known`) with their persisted records
  * (`store`), in both directions. All servers of this datacenter share those records, which expire unless renewed.
  */
-export class DirectorySync {
-  readonly #deps: DirectorySyncDeps
+export class ServerStoreSync {
+  readonly #deps: ServerStoreSyncDeps
   readonly #pendingWrites = new Map<string, () => Promise<void>>()
   /** When each record was last seen or written, for scheduling renewals. */
   readonly #refreshedAt = new Map<string, number>()
@@ -37,13 +37,13 @@ export class DirectorySync {
   #writing = false
   #closed = false
 
-  constructor(deps: DirectorySyncDeps) {
+  constructor(deps: ServerStoreSyncDeps) {
     this.#deps = deps
   }
 
   start(): void {
     this.#read()
-    this.#subscription = this.#deps.directory.watch(() => {
+    this.#subscription = this.#deps.store.watch(() => {
       this.#read()
     })
   }
@@ -55,23 +55,23 @@ export class DirectorySync {
   }
 
   persist(server: ServerInfo): void {
-    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.put(server))
+    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.store.put(server))
   }
 
   drop(server: ServerInfo): void {
-    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.directory.remove(server))
+    if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.store.remove(server))
   }
 
   /** Renews the records of live servers that are due. */
   renew(): void {
-    const { clock, directory, known, random, renewEvery } = this.#deps
+    const { clock, store, known, random, renewEvery } = this.#deps
     const now = clock.monotonic()
     for (const { info, status } of known.all()) {
       const since = this.#refreshedAt.get(info.id)
       if (status !== 'alive' || since === undefined || now - since < renewEvery) continue
       // Jitter, so that one server of the datacenter renews the record and the others see the result.
       this.#refreshedAt.set(info.id, now - (renewEvery * random()) / 2)
-      this.#write(info.id, () => directory.renew(info))
+      this.#write(info.id, () => store.renew(info))
     }
   }
 
@@ -80,10 +80,10 @@ export class DirectorySync {
    * unresponsive for a long time.
    */
   #read(): void {
-    const { clock, directory, known, isForeign, random, renewEvery } = this.#deps
+    const { clock, store, known, isForeign, random, renewEvery } = this.#deps
     const now = clock.monotonic()
     const recorded = new Map(
-      directory
+      store
         .servers()
         .filter(isForeign)
         .map(server => [server.id, server]),
@@ -105,10 +105,10 @@ export class DirectorySync {
 
   /** Forgets a failed server. Pings one that seems alive, then restores its record or marks it as left. */
   async #onRecordRemoved(server: KnownServer): Promise<void> {
-    const { clock, confirm, known } = this.#deps
+    const { clock, respondsToPing, known } = this.#deps
     if (server.status === 'failed') known.forget(server.info.id)
     if (server.status !== 'alive') return
-    if (await confirm(server)) this.persist(server.info)
+    if (await respondsToPing(server)) this.persist(server.info)
     else known.mark(server, 'left', clock.monotonic())
   }
 

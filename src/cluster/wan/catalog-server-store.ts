@@ -4,7 +4,7 @@ import { milliseconds, type Duration } from '../../lib/time/duration.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import type { ServerInfo } from '../types.js'
-import type { WanDirectory } from './types.js'
+import type { WanServerStore } from './types.js'
 
 /** Duration of each blocking wait, in ms. */
 const waitMs = 600_000
@@ -14,10 +14,10 @@ const waitMs = 600_000
  * all local servers share the list and still have it after a restart.
  * @param recordTtl TTL of a record: an unresponsive server is forgotten after this time
  */
-export function catalogDirectory(
+export function catalogServerStore(
   catalog: CatalogReads & Pick<CatalogWrites, 'execute'>,
   recordTtl: Duration,
-): WanDirectory {
+): WanServerStore {
   const ttl = milliseconds(Math.max(recordTtl, 60_000))
   return {
     servers: () =>
@@ -25,7 +25,7 @@ export function catalogDirectory(
         .all()
         .filter(({ info }) => info.server)
         .map(({ info }) => serverOf(info)),
-    watch: listener => untilClosed(closed => watchDirectory(catalog, listener, closed)),
+    watch: listener => untilClosed(closed => watchServers(catalog, listener, closed)),
     put: async server => {
       await catalog.execute(putWanServer(server, { ttl }))
     },
@@ -49,7 +49,7 @@ function serverOf(info: Omit<ServerInfo, 'server'> & { readonly server: boolean 
   return server
 }
 
-async function watchDirectory(catalog: CatalogReads, listener: () => void, closed: AbortSignal): Promise<void> {
+async function watchServers(catalog: CatalogReads, listener: () => void, closed: AbortSignal): Promise<void> {
   const topic = catalog.wanServers.topics.all()
   for (let seen = topic.index; !closed.aborted;) {
     const hasChanged = await catalog.wait(topic, seen, waitMs, closed)

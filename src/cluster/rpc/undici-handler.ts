@@ -11,14 +11,14 @@ export interface ResponseListener {
   data(chunk: Buffer, control: Dispatcher.DispatchController): void
   end(): void
   /** @param mayHaveBeenSent false if the request never got a connection and so had no effect */
-  failed(error: Error, sent: boolean): void
+  failed(error: Error, mayHaveBeenSent: boolean): void
 }
 
 /** A pending request; `cancel` aborts it without notifying its listener. */
 export interface InFlightRequest {
   cancel(): void
   /** Whether the request has been assigned a connection. */
-  readonly started: boolean
+  readonly hasConnection: boolean
 }
 
 /** Adapts a {@link ResponseListener} to undici's handler interface. */
@@ -32,7 +32,7 @@ export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightReques
   #isFinished = false
   #isCanceled = false
 
-  get started(): boolean {
+  get hasConnection(): boolean {
     return this.#control !== undefined
   }
 
@@ -68,7 +68,7 @@ export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightReques
   onResponseStart(control: Dispatcher.DispatchController, status: number): void {
     if (status < 200) return
     this.#onActivity()
-    if (!this.#isCanceled) this.#listener.head?.(status, rawOf(control.rawHeaders), control)
+    if (!this.#isCanceled) this.#listener.head?.(status, headerStrings(control.rawHeaders), control)
   }
 
   onResponseData(control: Dispatcher.DispatchController, chunk: Buffer): void {
@@ -92,5 +92,5 @@ export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightReques
   }
 }
 
-const rawOf = (raw: Dispatcher.DispatchController['rawHeaders']): readonly string[] =>
+const headerStrings = (raw: Dispatcher.DispatchController['rawHeaders']): readonly string[] =>
   Array.isArray(raw) ? raw.map(part => (typeof part === 'string' ? part : part.toString('latin1'))) : []
