@@ -4,7 +4,7 @@ import type { EventFeed, Membership, ServerCoordinates, ReadinessSource, Keyring
 import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
-import { CertificateReloader } from '../../lib/tls/index.js'
+import type { CertificateReloader } from '../../lib/tls/index.js'
 import type { LogHub, Metrics } from '../../lib/telemetry/index.js'
 import type { AccessDeps } from '../access/caller.js'
 import type { AclEndpointDeps, RouteDeps, DnsLookup, TemplateReports } from '../deps.js'
