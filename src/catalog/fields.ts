@@ -1,6 +1,8 @@
 import { MusterError } from '../lib/errors.js'
+import { number } from '../lib/data/field-values.js'
 import { isObject, type Fields } from '../lib/data/plain-data.js'
-import type { StoreEntry } from '../store/index.js'
+import type { FieldTable } from '../model/catalog/field-table.js'
+import { revision, type StoreEntry } from '../store/index.js'
 
 export { list, number, text, stringMap } from '../lib/data/field-values.js'
 
@@ -42,15 +44,39 @@ export const unreadable = (key: string, what: string, cause: unknown): MusterErr
     hint: "another program wrote to muster's store; register the entry again or delete the key",
   })
 
-export const revisionsOf = ({ created, modified }: StoreEntry): Pick<StoreEntry, 'created' | 'modified'> => ({
+type Revisions = Pick<StoreEntry, 'created' | 'modified'>
+
+export const revisionsOf = ({ created, modified }: StoreEntry): Revisions => ({
   created,
   modified,
 })
 
-export function withoutRevisions<Value extends Pick<StoreEntry, 'created' | 'modified'>>({
+export function withoutRevisions<Value extends Revisions>({
   created: _created,
   modified: _modified,
   ...data
 }: Value): Omit<Value, 'created' | 'modified'> {
   return data
 }
+
+interface EntryCodec<Data> {
+  readonly encode: (data: Data) => Uint8Array
+  /** @throws MusterError CATALOG_UNREADABLE */
+  readonly decode: (entry: StoreEntry) => Data & Revisions
+}
+
+/** Derives the store codec of a record type from the description of its fields. */
+export const entryCodec = <Data extends object>(table: FieldTable<Data>): EntryCodec<Data> => ({
+  encode: data => bytes(table.toStored(data)),
+  decode: entry => withRevisions(table.read(parse(entry)), entry),
+})
+
+/** Reads a record that another agent sent with its revisions. */
+export const readRemote = <Data extends object>(table: FieldTable<Data>, fields: Fields): Data & Revisions =>
+  withRevisions(table.read(fields), {
+    created: revision(number(fields.created, 1)),
+    modified: revision(number(fields.modified, 1)),
+  })
+
+const withRevisions = <Data extends object>(data: Data, { created, modified }: Revisions): Data & Revisions =>
+  Object.assign(data, { created, modified })

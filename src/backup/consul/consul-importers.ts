@@ -2,8 +2,16 @@ import { randomUUID } from 'node:crypto'
 import { isUtf8 } from 'node:buffer'
 import { readStoredRules } from '../../policy/index.js'
 import { replicateObjects } from '../../acl/replication/index.js'
-import { createBindingRule, putLegacyToken, setAuthMethod } from '../../acl/store/index.js'
-import { createQuery, createSession, kvCopy, register, setAutopilot, type CatalogCommand } from '../../catalog/index.js'
+import { bindingRuleFromApi, createBindingRule, putLegacyToken, setAuthMethod } from '../../acl/store/index.js'
+import {
+  createQuery,
+  queryFromApi,
+  createSession,
+  kvCopy,
+  register,
+  setAutopilot,
+  type CatalogCommand,
+} from '../../catalog/index.js'
 import { anonymousAccessor } from '../../model/acl/access.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { number, text } from '../../lib/data/field-values.js'
@@ -13,9 +21,7 @@ import { assertSelector } from '../../acl/auth/index.js'
 import {
   authMethodOf,
   autopilotOf,
-  bindingRuleOf,
   policyOf,
-  queryOf,
   queryProblem,
   registrationOf,
   roleOf,
@@ -109,7 +115,7 @@ export const recordImporters: ReadonlyMap<string, RecordImporter> = new Map<stri
     {
       typeName: 'prepared query',
       nameOf: byName,
-      toCommand: fields => queryProblem(fields) ?? createQuery(queryOf(fields)),
+      toCommand: fields => queryProblem(fields) ?? createQuery(queryFromApi(fields)),
     },
   ],
   [
@@ -142,7 +148,7 @@ export const recordImporters: ReadonlyMap<string, RecordImporter> = new Map<stri
     {
       typeName: 'binding rule',
       nameOf: ({ ID }) => text(ID),
-      toCommand: fields => createBindingRule(bindingRuleOf(fields), assertSelector),
+      toCommand: fields => createBindingRule(bindingRuleFromApi(fields), assertSelector),
     },
   ],
   ['ACLToken', token],

@@ -1,17 +1,18 @@
-import type {
-  RegisterCheck,
-  RegisterRequest,
-  RegisterService,
-  SessionRequest,
-  Policy,
-  QueryData,
-  Role,
-  Token,
+import {
+  policyFields,
+  type Grants,
+  type RegisterCheck,
+  type RegisterRequest,
+  type RegisterService,
+  type SessionRequest,
+  type Policy,
+  type Role,
+  type Token,
 } from '../../catalog/index.js'
-import type { AuthMethodRequest, BindingRuleRequest } from '../../acl/store/index.js'
+import { authMethodFromApi, identitiesFromApi, type AuthMethodRequest } from '../../acl/store/index.js'
 import type { AutopilotConfiguration } from '../../model/catalog/autopilot.js'
 import { milliseconds, type Duration } from '../../lib/time/duration.js'
-import { list, number, text, stringMap } from '../../lib/data/field-values.js'
+import { list, number, text } from '../../lib/data/field-values.js'
 import { objectsOf, fieldsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
 import { revision } from '../../store/index.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
@@ -90,53 +91,10 @@ export const sessionOf = (fields: Fields): SessionRequest => ({
   checks: list(fields.Checks),
 })
 
-/** Failover datacenters come from either `Targets` or `Datacenters`. */
-export function queryOf(fields: Fields): QueryData {
-  const [template, service] = [fieldsOf(fields.Template), fieldsOf(fields.Service)]
-  const failover = fieldsOf(service.Failover)
-  const targets = objectsOf(failover.Targets).map(({ Datacenter }) => text(Datacenter))
-  return {
-    id: text(fields.ID),
-    name: text(fields.Name),
-    session: text(fields.Session),
-    token: text(fields.Token),
-    template: {
-      type: text(template.Type),
-      regexp: text(template.Regexp),
-      removeEmptyTags: template.RemoveEmptyTags === true,
-    },
-    service: {
-      service: text(service.Service),
-      failover: {
-        nearestN: number(failover.NearestN, 0),
-        datacenters: targets.length > 0 ? targets : listOrNull(failover.Datacenters),
-        ...(targets.length > 0 && { asTargets: true }),
-      },
-      onlyPassing: service.OnlyPassing === true,
-      ignoreCheckIds: listOrNull(service.IgnoreCheckIDs),
-      near: text(service.Near),
-      tags: listOrNull(service.Tags),
-      nodeMeta: stringMap(service.NodeMeta),
-      serviceMeta: stringMap(service.ServiceMeta),
-      connect: service.Connect === true,
-    },
-    ttl: text(fieldsOf(fields.DNS).TTL),
-  }
-}
-
-const listOrNull = (value: unknown): readonly string[] | null => (Array.isArray(value) ? list(value) : null)
-
 /** Placeholder revisions for an object that has not been written yet. */
 const unwritten = { created: revision(1), modified: revision(1) }
 
-export const policyOf = (fields: Fields): Policy => ({
-  id: text(fields.ID),
-  name: text(fields.Name),
-  description: text(fields.Description),
-  rules: text(fields.Rules),
-  datacenters: list(fields.Datacenters),
-  ...unwritten,
-})
+export const policyOf = (fields: Fields): Policy => ({ ...policyFields.fromApi(fields), ...unwritten })
 
 export const roleOf = (fields: Fields): Role => ({
   id: text(fields.ID),
@@ -146,9 +104,6 @@ export const roleOf = (fields: Fields): Role => ({
   ...unwritten,
 })
 
-/** Returns a templated policy's name variable. Consul writes its key in lowercase, and muster capitalized. */
-export const nameVariable = (variables: unknown): string => text(fieldsOf(variables).Name ?? fieldsOf(variables).name)
-
 /** Returns why a prepared query cannot be imported, or undefined if it can. */
 export function queryProblem(fields: Fields): string | undefined {
   const { Peer, SamenessGroup, Failover } = fieldsOf(fields.Service)
@@ -156,22 +111,7 @@ export function queryProblem(fields: Fields): string | undefined {
   return scopes.some(name => text(name) !== '') ? 'uses cluster peering, which muster does not support' : undefined
 }
 
-const grantsOf = (fields: Fields) => ({
-  policies: ids(fields.Policies),
-  serviceIdentities: objectsOf(fields.ServiceIdentities).map(one => ({
-    service: text(one.ServiceName),
-    datacenters: list(one.Datacenters),
-  })),
-  nodeIdentities: objectsOf(fields.NodeIdentities).map(one => ({
-    node: text(one.NodeName),
-    datacenter: text(one.Datacenter),
-  })),
-  templatedPolicies: objectsOf(fields.TemplatedPolicies).map(one => ({
-    template: text(one.TemplateName),
-    name: nameVariable(one.TemplateVariables),
-    datacenters: list(one.Datacenters),
-  })),
-})
+const grantsOf = (fields: Fields): Grants => ({ policies: ids(fields.Policies), ...identitiesFromApi(fields) })
 
 /** Converts a token, including its secret. */
 export function tokenOf(fields: Fields): Token {
@@ -192,25 +132,8 @@ export function tokenOf(fields: Fields): Token {
   }
 }
 
-export const authMethodOf = (fields: Fields): AuthMethodRequest => ({
-  name: text(fields.Name),
-  type: text(fields.Type),
-  displayName: text(fields.DisplayName),
-  description: text(fields.Description),
-  maxTokenTtl: nanoseconds(fields.MaxTokenTTL),
-  tokenLocality: text(fields.TokenLocality),
-  config: fieldsOf(fields.Config),
-})
-
-export const bindingRuleOf = (fields: Fields): BindingRuleRequest => ({
-  id: text(fields.ID),
-  authMethod: text(fields.AuthMethod),
-  selector: text(fields.Selector),
-  bindType: text(fields.BindType),
-  bindName: text(fields.BindName),
-  ...(nameVariable(fields.BindVars) !== '' && { bindVars: { name: nameVariable(fields.BindVars) } }),
-  description: text(fields.Description),
-})
+export const authMethodOf = (fields: Fields): AuthMethodRequest =>
+  authMethodFromApi(fields, nanoseconds(fields.MaxTokenTTL))
 
 export const autopilotOf = (fields: Fields): AutopilotConfiguration => ({
   cleanupDeadServers: fields.CleanupDeadServers === true,

@@ -1,109 +1,71 @@
-import {
-  declaredAclKinds,
-  bindTypes,
-  type NodeIdentity,
-  type ServiceIdentity,
-  type TemplatedPolicy,
-} from '../../policy/index.js'
-import { milliseconds } from '../../lib/time/duration.js'
-import { objectsOf, isObject, type Fields } from '../../lib/data/plain-data.js'
+import { declaredAclKinds, bindTypes } from '../../policy/index.js'
+import { isObject } from '../../lib/data/plain-data.js'
+import { FieldTable, required, requiredOneOf, type FieldsOf } from '../../model/catalog/field-table.js'
 import type { StoreEntry } from '../../store/index.js'
-import { bytes, list, number, parse, revisionsOf, text, unreadable } from '../fields.js'
+import { bytes, entryCodec, parse, revisionsOf, text, unreadable } from '../fields.js'
 import type {
   AclOrigin,
   AclOriginData,
-  AuthMethod,
   AuthMethodData,
   BindingRule,
   BindingRuleData,
   Grants,
-  LoginSource,
-  Policy,
   PolicyData,
-  Role,
   RoleData,
-  Token,
   TokenData,
 } from './types.js'
 
-export const encodePolicy = ({ id, name, description, rules, datacenters }: PolicyData): Uint8Array =>
-  bytes({ id, name, description, rules, datacenters })
+export const policyFields = new FieldTable<PolicyData>({
+  id: required('string', 'ID'),
+  name: required('string', 'Name'),
+  description: required('string', 'Description'),
+  rules: required('string', 'Rules'),
+  datacenters: required('strings', 'Datacenters'),
+})
 
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodePolicy(entry: StoreEntry): Policy {
-  const fields = parse(entry)
-  return {
-    id: text(fields.id),
-    name: text(fields.name),
-    description: text(fields.description),
-    rules: text(fields.rules),
-    datacenters: list(fields.datacenters),
-    ...revisionsOf(entry),
-  }
+const grants: FieldsOf<Grants> = {
+  policies: required('strings'),
+  serviceIdentities: required({ structs: { service: 'string', datacenters: 'strings' } }),
+  nodeIdentities: required({ structs: { node: 'string', datacenter: 'string' } }),
+  templatedPolicies: required({ structs: { template: 'string', name: 'string', datacenters: 'strings' } }),
 }
 
-export const encodeRole = ({ id, name, description, ...grants }: RoleData): Uint8Array =>
-  bytes({ id, name, description, ...grantsOf(grants) })
+const roleFields = new FieldTable<RoleData>({
+  id: required('string'),
+  name: required('string'),
+  description: required('string'),
+  ...grants,
+})
 
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodeRole(entry: StoreEntry): Role {
-  const fields = parse(entry)
-  return {
-    id: text(fields.id),
-    name: text(fields.name),
-    description: text(fields.description),
-    ...readGrants(fields),
-    ...revisionsOf(entry),
-  }
-}
+const tokenFields = new FieldTable<TokenData>({
+  accessor: required('string'),
+  secret: required('string'),
+  description: required('string'),
+  ...grants,
+  roles: required('strings'),
+  local: required('boolean'),
+  createTime: required('number'),
+  expirationTime: { shape: 'number' },
+  login: { shape: { struct: { method: 'string', instance: 'string' } } },
+  type: requiredOneOf('', 'client', 'management'),
+  rules: required('string'),
+})
 
-export function encodeToken(data: TokenData): Uint8Array {
-  const { accessor, secret, description, roles, local, createTime, expirationTime, login, type, rules } = data
-  const times = { createTime, expirationTime }
-  return bytes({ accessor, secret, description, ...grantsOf(data), roles, local, ...times, login, type, rules })
-}
+const authMethodFields = new FieldTable<AuthMethodData>({
+  name: required('string'),
+  type: requiredOneOf('jwt', 'kubernetes'),
+  displayName: required('string'),
+  description: required('string'),
+  maxTokenTtl: required('number'),
+  tokenLocality: requiredOneOf('', 'local', 'global'),
+  config: required('object'),
+  instance: required('string'),
+})
 
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodeToken(entry: StoreEntry): Token {
-  const fields = parse(entry)
-  const login = isObject(fields.login) ? readLogin(fields.login) : undefined
-  return {
-    accessor: text(fields.accessor),
-    secret: text(fields.secret),
-    description: text(fields.description),
-    ...readGrants(fields),
-    roles: list(fields.roles),
-    local: fields.local === true,
-    createTime: number(fields.createTime, 0),
-    ...(typeof fields.expirationTime === 'number' && { expirationTime: fields.expirationTime }),
-    ...(login !== undefined && { login }),
-    type: fields.type === 'client' || fields.type === 'management' ? fields.type : '',
-    rules: text(fields.rules),
-    ...revisionsOf(entry),
-  }
-}
-
-export function encodeAuthMethod(data: AuthMethodData): Uint8Array {
-  const { name, type, displayName, description, maxTokenTtl, tokenLocality, config, instance } = data
-  return bytes({ name, type, displayName, description, maxTokenTtl, tokenLocality, config, instance })
-}
-
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodeAuthMethod(entry: StoreEntry): AuthMethod {
-  const fields = parse(entry)
-  const locality = fields.tokenLocality
-  return {
-    name: text(fields.name),
-    type: fields.type === 'kubernetes' ? 'kubernetes' : 'jwt',
-    displayName: text(fields.displayName),
-    description: text(fields.description),
-    maxTokenTtl: milliseconds(number(fields.maxTokenTtl, 0)),
-    tokenLocality: locality === 'local' || locality === 'global' ? locality : '',
-    config: isObject(fields.config) ? fields.config : {},
-    instance: text(fields.instance),
-    ...revisionsOf(entry),
-  }
-}
+export const { encode: encodePolicy, decode: decodePolicy } = entryCodec(policyFields)
+export const { encode: encodeRole, decode: decodeRole } = entryCodec(roleFields)
+export const { encode: encodeToken, decode: decodeToken } = entryCodec(tokenFields)
+export const { encode: encodeAuthMethod, decode: decodeAuthMethod } = entryCodec(authMethodFields)
 
 /**
  * Earlier releases read an unknown bind type as `service`, which would grant the wrong permissions. A rule that binds a
@@ -155,29 +117,3 @@ export function decodeAclOrigin(entry: StoreEntry): AclOrigin {
     ...revisionsOf(entry),
   }
 }
-
-const grantsOf = ({ policies, serviceIdentities, nodeIdentities, templatedPolicies }: Grants): Grants => ({
-  policies,
-  serviceIdentities,
-  nodeIdentities,
-  templatedPolicies,
-})
-
-const readGrants = (fields: Fields): Grants => ({
-  policies: list(fields.policies),
-  serviceIdentities: objectsOf(fields.serviceIdentities).map((one): ServiceIdentity => ({
-    service: text(one.service),
-    datacenters: list(one.datacenters),
-  })),
-  nodeIdentities: objectsOf(fields.nodeIdentities).map((one): NodeIdentity => ({
-    node: text(one.node),
-    datacenter: text(one.datacenter),
-  })),
-  templatedPolicies: objectsOf(fields.templatedPolicies).map((one): TemplatedPolicy => ({
-    template: text(one.template),
-    name: text(one.name),
-    datacenters: list(one.datacenters),
-  })),
-})
-
-const readLogin = (fields: Fields): LoginSource => ({ method: text(fields.method), instance: text(fields.instance) })

@@ -1,7 +1,5 @@
-import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { StoreEntry } from '../../store/index.js'
-import { bytes, number, parse, revisionsOf, text } from '../fields.js'
-import type { Revisions } from '../types.js'
+import { FieldTable, required } from '../../model/catalog/field-table.js'
+import { entryCodec } from '../fields.js'
 
 /** The kinds of ACL objects replicated from the primary datacenter. Local tokens are excluded. */
 export const replicatedKinds = ['policies', 'roles', 'tokens'] as const
@@ -21,37 +19,15 @@ export interface ReplicationStateData {
   readonly reason: string
 }
 
-export interface ReplicationState extends ReplicationStateData, Revisions {}
-
-export const initialReplicationState = (source: string): ReplicationStateData => ({
-  source,
-  isRunning: false,
-  copiedTo: { policies: 0, roles: 0, tokens: 0 },
-  lastSuccess: 0,
-  lastError: 0,
-  reason: '',
+const replicationStateFields = new FieldTable<ReplicationStateData>({
+  source: required('string'),
+  isRunning: required('boolean'),
+  copiedTo: required({ struct: { policies: 'number', roles: 'number', tokens: 'number' } }),
+  lastSuccess: required('number'),
+  lastError: required('number'),
+  reason: required('string'),
 })
 
-export const encodeReplicationState = ({
-  source,
-  isRunning,
-  copiedTo,
-  lastSuccess,
-  lastError,
-  reason,
-}: ReplicationStateData): Uint8Array => bytes({ source, isRunning, copiedTo, lastSuccess, lastError, reason })
+export const initialReplicationState = (source: string): ReplicationStateData => replicationStateFields.read({ source })
 
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodeReplicationState(entry: StoreEntry): ReplicationState {
-  const fields = parse(entry)
-  const { policies, roles, tokens } = fieldsOf(fields.copiedTo)
-  return {
-    source: text(fields.source),
-    isRunning: fields.isRunning === true,
-    copiedTo: { policies: number(policies, 0), roles: number(roles, 0), tokens: number(tokens, 0) },
-    lastSuccess: number(fields.lastSuccess, 0),
-    lastError: number(fields.lastError, 0),
-    reason: text(fields.reason),
-    ...revisionsOf(entry),
-  }
-}
+export const { encode: encodeReplicationState, decode: decodeReplicationState } = entryCodec(replicationStateFields)

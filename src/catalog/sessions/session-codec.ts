@@ -1,26 +1,17 @@
-import { milliseconds } from '../../lib/time/duration.js'
-import type { StoreEntry } from '../../store/index.js'
-import { bytes, list, number, parse, revisionsOf, text } from '../fields.js'
-import type { Session, SessionData } from './types.js'
+import { FieldTable, required, requiredOneOf } from '../../model/catalog/field-table.js'
+import { entryCodec } from '../fields.js'
+import type { SessionData } from './types.js'
 
-export function encodeSession(data: SessionData): Uint8Array {
-  const { id, name, node, lockDelay, behavior, ttl, nodeChecks, serviceChecks, checks } = data
-  return bytes({ id, name, node, lockDelay, behavior, ttl, nodeChecks, serviceChecks, checks })
-}
+const sessionFields = new FieldTable<SessionData>({
+  id: required('string'),
+  name: required('string'),
+  node: required('string'),
+  lockDelay: required('number'),
+  behavior: requiredOneOf('release', 'delete'),
+  ttl: required('string'),
+  nodeChecks: required('strings'),
+  serviceChecks: required('strings'),
+  checks: required('strings'),
+})
 
-/** @throws MusterError CATALOG_UNREADABLE */
-export function decodeSession(entry: StoreEntry): Session {
-  const fields = parse(entry)
-  return {
-    id: text(fields.id),
-    name: text(fields.name),
-    node: text(fields.node),
-    lockDelay: milliseconds(number(fields.lockDelay, 0)),
-    behavior: fields.behavior === 'delete' ? 'delete' : 'release',
-    ttl: text(fields.ttl),
-    nodeChecks: list(fields.nodeChecks),
-    serviceChecks: list(fields.serviceChecks),
-    checks: list(fields.checks),
-    ...revisionsOf(entry),
-  }
-}
+export const { encode: encodeSession, decode: decodeSession } = entryCodec(sessionFields)

@@ -1,8 +1,8 @@
 import type { PermissionQuery } from '../../policy/index.js'
+import { authMethodFromApi, bindingRuleFromApi, identitiesFromApi } from '../../acl/store/index.js'
 import type { AuthMethodRequest, BindingRuleRequest, RoleRequest, TokenRequest } from '../../acl/store/index.js'
-import type { PolicyData } from '../../catalog/index.js'
+import { policyFields, type PolicyData } from '../../catalog/index.js'
 import type { ConsulVersion } from '../../consul-version.js'
-import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
 import {
   anything,
@@ -16,6 +16,7 @@ import {
   type DecodedFields,
   type BodyReader,
 } from './decode.js'
+import { readersOf } from './field-readers.js'
 import { decodedAs, decodeFailed, invalidDuration } from './json-body.js'
 
 const duration: BodyReader<Duration> = (value, where) => {
@@ -54,19 +55,7 @@ const grants = {
 const grantsOf = (input: DecodedFields<typeof grants>, consul: ConsulVersion) => ({
   retainsOrder: consul.retainsIdentityOrder,
   policies: (input.Policies ?? []).map(linkOf),
-  serviceIdentities: (input.ServiceIdentities ?? []).map(one => ({
-    service: one.ServiceName ?? '',
-    datacenters: one.Datacenters ?? [],
-  })),
-  nodeIdentities: (input.NodeIdentities ?? []).map(one => ({
-    node: one.NodeName ?? '',
-    datacenter: one.Datacenter ?? '',
-  })),
-  templatedPolicies: (input.TemplatedPolicies ?? []).map(one => ({
-    template: one.TemplateName ?? '',
-    name: one.TemplateVariables?.Name ?? '',
-    datacenters: one.Datacenters ?? [],
-  })),
+  ...identitiesFromApi(input),
 })
 
 const linkOf = ({ ID: id = '', Name: name = '' }: { readonly ID?: string; readonly Name?: string }) => ({ id, name })
@@ -117,29 +106,14 @@ export function readToken(body: Buffer, consul: ConsulVersion): TokenRequest {
 /** @throws MusterError 400 */
 export const isLocalToken = (body: Buffer): boolean => decodeBody(body, token).Local ?? false
 
-const policy = object({
-  ID: string,
-  Name: string,
-  Description: string,
-  Rules: string,
-  Datacenters: list(string),
-  ...readOnlyFields,
-})
+const policy = object({ ...readersOf(policyFields), ...readOnlyFields })
 
 /**
  * Parses a policy; `id` is '' if absent.
  * @throws MusterError 400
  */
-export function readPolicy(body: Buffer): PolicyData {
-  const input = decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy))
-  return {
-    id: input.ID ?? '',
-    name: input.Name ?? '',
-    description: input.Description ?? '',
-    rules: input.Rules ?? '',
-    datacenters: input.Datacenters ?? [],
-  }
-}
+export const readPolicy = (body: Buffer): PolicyData =>
+  policyFields.fromApi(decodedAs('Bad request: Policy decoding failed: ', () => decodeBody(body, policy)))
 
 const role = object({ ID: string, Name: string, Description: string, ...grants, ...readOnlyFields })
 
@@ -174,15 +148,7 @@ const authMethod = object({
  */
 export function readAuthMethodBody(body: Buffer): AuthMethodRequest {
   const input = decodedAs('Bad request: AuthMethod decoding failed: ', () => decodeBody(body, authMethod))
-  return {
-    name: input.Name ?? '',
-    type: input.Type ?? '',
-    displayName: input.DisplayName ?? '',
-    description: input.Description ?? '',
-    maxTokenTtl: input.MaxTokenTTL ?? milliseconds(0),
-    tokenLocality: input.TokenLocality ?? '',
-    config: input.Config ?? {},
-  }
+  return authMethodFromApi(input, input.MaxTokenTTL ?? milliseconds(0))
 }
 
 const bindingRule = object({
@@ -200,18 +166,8 @@ const bindingRule = object({
  * Parses a binding rule; `id` is '' if absent.
  * @throws MusterError 400
  */
-export function readBindingRule(body: Buffer): BindingRuleRequest {
-  const input = decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule))
-  return {
-    id: input.ID ?? '',
-    description: input.Description ?? '',
-    authMethod: input.AuthMethod ?? '',
-    selector: input.Selector ?? '',
-    bindType: input.BindType ?? '',
-    bindName: input.BindName ?? '',
-    ...(isNonEmpty(input.BindVars?.Name) && { bindVars: { name: input.BindVars.Name } }),
-  }
-}
+export const readBindingRule = (body: Buffer): BindingRuleRequest =>
+  bindingRuleFromApi(decodedAs('Bad request: BindingRule decoding failed: ', () => decodeBody(body, bindingRule)))
 
 /**
  * Parses the description from a token clone request.

@@ -1,30 +1,17 @@
-import type { QueryData } from '../../catalog/index.js'
+import { queryFields, queryFromApi, serviceQueryFields, type QueryData } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { boolean, decodeBody, integer, list, map, object, string } from './decode.js'
+import { decodeBody, integer, list, object, string } from './decode.js'
+import { readersOf } from './field-readers.js'
 
-const failoverBody = object({
+const failover = object({
   NearestN: integer,
   Datacenters: list(string),
   Targets: list(object({ Datacenter: string })),
 })
 
 const body = object({
-  ID: string,
-  Name: string,
-  Session: string,
-  Token: string,
-  Template: object({ Type: string, Regexp: string, RemoveEmptyTags: boolean }),
-  Service: object({
-    Service: string,
-    Failover: failoverBody,
-    OnlyPassing: boolean,
-    IgnoreCheckIDs: list(string),
-    Near: string,
-    Tags: list(string),
-    NodeMeta: map(string),
-    ServiceMeta: map(string),
-    Connect: boolean,
-  }),
+  ...readersOf(queryFields),
+  Service: object({ ...readersOf(serviceQueryFields), Failover: failover }),
   DNS: object({ TTL: string }),
   CreateIndex: integer,
   ModifyIndex: integer,
@@ -36,39 +23,11 @@ const body = object({
  */
 export function readQuery(bytes: Buffer): QueryData {
   const input = decodeBody(bytes, body)
-  const { Template: template = {}, Service: service = {}, DNS: dns = {} } = input
-  return {
-    id: input.ID ?? '',
-    name: input.Name ?? '',
-    session: input.Session ?? '',
-    token: input.Token ?? '',
-    template: {
-      type: template.Type ?? '',
-      regexp: template.Regexp ?? '',
-      removeEmptyTags: template.RemoveEmptyTags ?? false,
-    },
-    service: {
-      service: service.Service ?? '',
-      failover: failoverOf(service.Failover ?? {}),
-      onlyPassing: service.OnlyPassing ?? false,
-      ignoreCheckIds: service.IgnoreCheckIDs ?? null,
-      near: service.Near ?? '',
-      tags: service.Tags ?? null,
-      nodeMeta: service.NodeMeta ?? null,
-      serviceMeta: service.ServiceMeta ?? null,
-      connect: service.Connect ?? false,
-    },
-    ttl: dns.TTL ?? '',
-  }
-}
-
-function failoverOf(input: ReturnType<typeof failoverBody>): QueryData['service']['failover'] {
-  const { NearestN: nearestN = 0, Datacenters: datacenters = null, Targets: targets = [] } = input
-  if (targets.length === 0) return { nearestN, datacenters }
-  if (nearestN !== 0 || (datacenters ?? []).length > 0)
+  const { NearestN: nearestN = 0, Datacenters: datacenters = [], Targets: targets = [] } = input.Service?.Failover ?? {}
+  if (targets.length > 0 && (nearestN !== 0 || datacenters.length > 0))
     throw new MusterError(
       'QUERY_INVALID',
       'Invalid prepared query: Targets cannot be populated with NearestN or Datacenters',
     )
-  return { nearestN, datacenters: targets.map(({ Datacenter = '' }) => Datacenter), asTargets: true }
+  return queryFromApi(input)
 }

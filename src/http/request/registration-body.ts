@@ -7,11 +7,10 @@ import { decodeFailed, invalidDuration } from './json-body.js'
 import { jsonExcess } from './json-limits.js'
 import { tryParseObject } from '../../lib/data/plain-data.js'
 import { checkFields, storedCheckFields } from '../../model/catalog/check-fields.js'
-import type { FieldTable } from '../../model/catalog/field-table.js'
 import { localityDescription } from '../../model/catalog/locality.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
 import { serviceFields, serviceWithDefaults } from '../../model/catalog/service-fields.js'
-import { mapMembers, type Shape } from '../../model/catalog/shape.js'
+import { readerOf, readersOf } from './field-readers.js'
 
 /** A duration as a string or in nanoseconds; Go clients send both. */
 const duration: BodyReader<string | number> = (value, where) => {
@@ -22,16 +21,6 @@ const duration: BodyReader<string | number> = (value, where) => {
   if (typeof value === 'number' && Number.isFinite(value)) return value
   throw decodeFailed(`${where}: expected a duration`)
 }
-
-function readerOf(shape: Shape): BodyReader<unknown> {
-  if (typeof shape === 'string')
-    return { string, number: integer, boolean, strings: list(string), object: map(anything) }[shape]
-  if ('map' in shape) return map(readerOf(shape.map))
-  return 'struct' in shape ? object(mapMembers(shape.struct, readerOf)) : list(readerOf({ struct: shape.structs }))
-}
-
-const readersOf = <Data extends object>({ apiFields }: FieldTable<Data>): Record<string, BodyReader<unknown>> =>
-  Object.fromEntries(apiFields.map(({ api, shape }) => [api, readerOf(shape)]))
 
 /** Accepted and ignored, like the fields that follow them below, so that clients can send back what they read. */
 export const readOnlyFields = { Origin: string, CreateIndex: integer, ModifyIndex: integer }

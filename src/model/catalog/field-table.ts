@@ -8,6 +8,8 @@ export interface Field<Value = unknown> {
   readonly api?: string
   /** Its value if it is missing. The store omits this value, which leaves less to replicate and parse. */
   readonly default?: Value
+  /** The values that it can have. Any other is read as the default. */
+  readonly oneOf?: readonly Value[]
   /** Whether the default is stored too. */
   readonly alwaysStored?: true
   /** The value of an optional field that means the same as leaving it out. */
@@ -18,6 +20,22 @@ export interface Field<Value = unknown> {
 
 /** A description of every field of `Data`. The compiler rejects a table that lacks one. */
 export type FieldsOf<Data> = { readonly [Key in keyof Required<Data>]: Field<Data[Key]> }
+
+/** Describes a field that is always stored, and is read as empty ('', 0, false, [] or {}) if it is missing. */
+export const required = (shape: Shape, api?: string): Field<never> => ({
+  shape,
+  ...(api !== undefined && { api }),
+  default: (coerce(shape, undefined, unchanged) ?? {}) as never,
+  alwaysStored: true,
+})
+
+/** Describes a string that is always stored and has one of the values. Anything else is read as the first. */
+export const requiredOneOf = <const Value extends string>(first: Value, ...others: Value[]): Field<Value> => ({
+  shape: 'string',
+  oneOf: [first, ...others],
+  default: first,
+  alwaysStored: true,
+})
 
 type NamedField = Field & { readonly key: string }
 
@@ -87,7 +105,7 @@ export class FieldTable<Data extends object> {
 }
 
 function assign(data: Record<string, unknown>, field: NamedField, raw: unknown, keyOf: (key: string) => string): void {
-  if (raw === undefined || raw === null) return
+  if (raw === undefined || raw === null || field.oneOf?.includes(raw) === false) return
   const value = coerce(field.shape, raw, keyOf)
   if (value !== undefined && !sameData(value, field.default ?? field.omitIf)) data[field.key] = value
 }
