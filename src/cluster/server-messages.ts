@@ -1,8 +1,7 @@
 import { isIP } from 'node:net'
-import { MusterError } from '../lib/errors.js'
 import { nodeNameError } from '../model/catalog/name-limits.js'
 import type { AgentInfo, ServerInfo } from './types.js'
-import { MessageReader } from './rpc/index.js'
+import { invalidMessage, MessageReader } from './rpc/index.js'
 import { renameKeys } from '../lib/data/plain-data.js'
 
 /*
@@ -105,11 +104,7 @@ export function readAgent(value: unknown): AgentInfo {
     ...(agent.has('acls') && agent.flag('acls') && { acls: true }),
   }
   const problem = agentError(info)
-  if (problem !== undefined)
-    throw new MusterError('CLUSTER_MESSAGE', `an agent: ${problem}`, {
-      status: 400,
-      hint: 'the other agent may be running a different version',
-    })
+  if (problem !== undefined) throw invalidMessage(`an agent: ${problem}`)
   return info
 }
 

@@ -1,8 +1,7 @@
 import { maxNameLength, maxDenialsPerToken, type DenialRecord, type DenialsByAccessor } from '../../policy/index.js'
 import type { Access, Resource } from '../../model/acl/access.js'
-import { MusterError } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import { MessageReader } from '../rpc/index.js'
+import { invalidMessage, MessageReader } from '../rpc/index.js'
 
 /*
  * The wire format of ACL denials: which permission a token lacked, how often and when. A holder is one token.
@@ -76,9 +75,9 @@ function readDenial(value: unknown, now: number): DenialRecord {
   const reader = new MessageReader(value, 'a refusal')
   const { resource, access, name } = fieldsOf(value)
   if (!isOneOf(resources, resource) || !isOneOf(accesses, access))
-    throw malformed('has an unknown resource or access level')
+    throw invalidMessage('a refusal has an unknown resource or access level')
   if (name !== undefined && (typeof name !== 'string' || name.length > maxNameLength))
-    throw malformed('has an invalid name')
+    throw invalidMessage('a refusal has an invalid name')
   return {
     permission: { resource, access, name, isPrefix: reader.flag('isPrefix') },
     count: Math.min(maxCount, Math.max(1, Math.floor(reader.number('count')))),
@@ -88,9 +87,3 @@ function readDenial(value: unknown, now: number): DenialRecord {
 
 const isOneOf = <Word extends string>(words: Readonly<Record<Word, true>>, value: unknown): value is Word =>
   typeof value === 'string' && Object.hasOwn(words, value)
-
-const malformed = (problem: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `a refusal ${problem}`, {
-    status: 400,
-    hint: 'the other agent may be running a different version',
-  })

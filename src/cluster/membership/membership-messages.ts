@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { isPrintable, printable } from '../../lib/text/printable.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { readAgent } from '../server-messages.js'
-import { MessageReader } from '../rpc/index.js'
+import { invalidMessage, MessageReader } from '../rpc/index.js'
 import type { RestartPlan } from '../types.js'
 import type { Heartbeat } from './types.js'
 
@@ -84,9 +84,3 @@ function readTags(value: unknown): Readonly<Record<string, string>> {
     }),
   )
 }
-
-const invalidMessage = (message: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', message, {
-    status: 400,
-    hint: 'the other agent may be running a different version',
-  })

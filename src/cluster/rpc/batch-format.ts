@@ -1,6 +1,7 @@
-import { MusterError } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
+import { isStringArray } from '../../lib/data/type-checks.js'
 import type { BatchedRequest, CompleteResponse } from './types.js'
+import { invalidMessage } from './message-reader.js'
 
 /*
  * Wire format for batches: several HTTP API requests that one agent forwards to another in a single request. The
@@ -23,15 +24,6 @@ const lineBreak = 0x0a
 /** Maximum bytes for a part's header line and for one response; far above legitimate sizes. */
 const max = { line: 1024 * 1024, response: 1024 * 1024 }
 
-const malformed = (subject: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `${subject} cannot be read`, {
-    status: 400,
-    hint: 'the other agent may be running a different version',
-  })
-
-const isStringArray = (value: unknown): value is readonly string[] =>
-  Array.isArray(value) && value.every(one => typeof one === 'string')
-
 export const encodeBatch = (requests: readonly BatchedRequest[]): string =>
   JSON.stringify(
     requests.map(({ target, headers, method, body }) =>
@@ -44,12 +36,12 @@ export const encodeBatch = (requests: readonly BatchedRequest[]): string =>
  * @throws MusterError CLUSTER_MESSAGE (400)
  */
 export function decodeBatch(batch: unknown, methods: readonly string[]): readonly BatchedRequest[] {
-  if (!Array.isArray(batch) || batch.length > maxBatchSize) throw malformed('the batch')
+  if (!Array.isArray(batch) || batch.length > maxBatchSize) throw invalidMessage('the batch cannot be read')
   return batch.map((one: unknown) => {
     const [target, headers, requestedMethod = 'GET', body = ''] = Array.isArray(one) ? (one as readonly unknown[]) : []
     const method = methods.find(allowed => allowed === requestedMethod)
     if (typeof target !== 'string' || !isStringArray(headers) || method === undefined || typeof body !== 'string')
-      throw malformed('a request in the batch')
+      throw invalidMessage('a request in the batch cannot be read')
     return { target, headers, method, body: body === '' ? emptyBuffer : Buffer.from(body, 'base64') }
   })
 }
@@ -101,7 +93,7 @@ export class PartReader {
   #part(bytes: Buffer): number {
     const end = bytes.indexOf(lineBreak)
     if (end < 0) {
-      if (bytes.length > max.line) throw malformed('the batch response')
+      if (bytes.length > max.line) throw invalidMessage('the batch response cannot be read')
       this.#needed = bytes.length + 1
       return 0
     }
@@ -126,13 +118,13 @@ const isLength = (value: unknown): value is number =>
 
 function parseHeads(line: string): readonly BatchResponseHead[] {
   const heads = JSON.parse(line) as unknown
-  if (!Array.isArray(heads)) throw malformed('the batch response')
+  if (!Array.isArray(heads)) throw invalidMessage('the batch response cannot be read')
   return heads.map((head: unknown) => {
     const { at, status, headers, length } = fieldsOf(head)
-    if (typeof at !== 'number') throw malformed('an entry in the batch response')
+    if (typeof at !== 'number') throw invalidMessage('an entry in the batch response cannot be read')
     if (status === undefined) return { at, response: undefined, length: 0 }
     if (typeof status !== 'number' || !isStringArray(headers) || !isLength(length))
-      throw malformed('an entry in the batch response')
+      throw invalidMessage('an entry in the batch response cannot be read')
     return { at, response: { status, headers }, length }
   })
 }

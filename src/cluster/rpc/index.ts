@@ -23,5 +23,5 @@ export type {
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
 export { createRpcClient } from './client.js'
 export { isUnreachable, wasNotSent } from './unreachable.js'
-export { MessageReader } from './message-reader.js'
+export { invalidMessage, MessageReader } from './message-reader.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'

@@ -73,8 +73,11 @@ export class MessageReader {
   }
 }
 
-const malformed = (subject: string, problem: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', `${subject} ${problem}`, {
+/** Creates the error for a message that cannot be read. */
+export const invalidMessage = (message: string): MusterError =>
+  new MusterError('CLUSTER_MESSAGE', message, {
     status: 400,
     hint: 'the other agent may be running a different version',
   })
+
+const malformed = (subject: string, problem: string): MusterError => invalidMessage(`${subject} ${problem}`)

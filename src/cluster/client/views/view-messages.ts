@@ -1,7 +1,6 @@
 import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
 import { fieldsOf, renameKeys } from '../../../lib/data/plain-data.js'
-import { MusterError } from '../../../lib/errors.js'
-import { MessageReader } from '../../rpc/index.js'
+import { invalidMessage, MessageReader } from '../../rpc/index.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
 /*
@@ -147,7 +146,7 @@ export function readViewStreamRequest(body: unknown): ViewStreamRequest {
 
 function readRateLimit(rateLimit: MessageReader): RateLimit {
   const [rate, burst] = [rateLimit.number('rate'), rateLimit.number('burst')]
-  if (rate <= 0 || burst < 1) throw malformed('the view rate limit must be greater than 0')
+  if (rate <= 0 || burst < 1) throw invalidMessage('the view rate limit must be greater than 0')
   return { rate, burst }
 }
 
@@ -167,7 +166,7 @@ export function readUpdate(value: unknown): ViewUpdate {
   const header = { ...id, isFiltered: update.has('filtered') }
   if (update.has('refused'))
     return { ...header, from: undefined, isDenied: update.flag('refused'), rows: [], remove: [] }
-  if (!update.has('rows')) throw malformed('a view has no rows')
+  if (!update.has('rows')) throw invalidMessage('a view has no rows')
   const rows = update.list('rows', maxRows, row => readRow(row, isExact(header.kind)))
   if (!update.has('from')) return { ...header, from: undefined, isDenied: false, rows, remove: [] }
   return {
@@ -181,30 +180,25 @@ export function readUpdate(value: unknown): ViewUpdate {
 
 function readRow(value: unknown, exact: boolean): ViewRow {
   const [key, text, created, modified] = Array.isArray(value) ? (value as readonly unknown[]) : []
-  if (typeof key !== 'string' || typeof text !== 'string') throw malformed('a view row is missing its key or value')
+  if (typeof key !== 'string' || typeof text !== 'string')
+    throw invalidMessage('a view row is missing its key or value')
   if (!exact) return [key, text]
   if (typeof created === 'number' && typeof modified === 'number') return [key, text, created, modified]
-  throw malformed('a view row is missing its revisions')
+  throw invalidMessage('a view row is missing its revisions')
 }
 
 function readKey(value: unknown): string {
   if (typeof value === 'string') return value
-  throw malformed('a row key is not a string')
+  throw invalidMessage('a row key is not a string')
 }
 
 function readViewRequest(value: unknown): ViewSubscriptionRequest {
   const { kind, name, index, rights: fingerprint = noFingerprint, token = '' } = fieldsOf(value)
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
-    throw malformed('a view has a missing or invalid kind, name or index')
+    throw invalidMessage('a view has a missing or invalid kind, name or index')
   }
   if (typeof fingerprint !== 'string' || typeof token !== 'string')
-    throw malformed('the fingerprint or token of a view is not a string')
+    throw invalidMessage('the fingerprint or token of a view is not a string')
   return { kind: known, name, index, fingerprint, token }
 }
-
-const malformed = (message: string): MusterError =>
-  new MusterError('CLUSTER_MESSAGE', message, {
-    status: 400,
-    hint: 'the other agent may be running a different version',
-  })
