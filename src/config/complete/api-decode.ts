@@ -1,41 +1,34 @@
+/*
+ * Decodes the bodies of service and check registrations to the form of config files. Other bodies are decoded by
+ * http/request/decode.ts, which renames no keys and words its errors differently.
+ */
 import { MusterError } from '../../lib/errors.js'
 import { goDurationError } from '../../lib/time/go-duration.js'
 import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
+import { valueReaders, type ValueReader } from '../../lib/json/value-readers.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 
 /** Formats nanoseconds, the unit of JSON numbers in the HTTP API, as a Go duration. */
 const durationText = (nanoseconds: number): string => formatDuration(milliseconds(nanoseconds / 1e6))
 
-/** The type of a field. The contents of `any`, `list` and the object `free` are not validated. */
-export type FieldType =
-  | 'text'
-  | 'flag'
-  | 'count'
-  | 'duration'
-  | 'texts'
-  | 'textMap'
-  | 'textsMap'
-  | 'free'
-  | 'list'
-  | 'any'
-  | { readonly object: RequestFields }
-  | { readonly list: RequestFields }
-  | { readonly map: RequestFields }
+export const { integer, boolean, list, map, anything } = valueReaders(mismatch)
 
 /** `to` is the field's key in the config file form; '' if it is accepted and ignored. */
 export interface RequestField {
   readonly to: string
-  readonly type: FieldType
+  readonly read: ValueReader<unknown>
 }
+
+/** The space-separated spellings of a key, its target key and its reader. */
+export type FieldRow = readonly [spellings: string, to: string, read: ValueReader<unknown>]
 
 /** Keyed in lowercase, because keys in HTTP bodies are case-insensitive. */
 export type RequestFields = ReadonlyMap<string, RequestField>
 
-/** Builds a field table. Each row has the space-separated spellings of a key, its target key and its type. */
-export function fields(rows: readonly (readonly [spellings: string, to: string, type: FieldType])[]): RequestFields {
+export function fields(rows: readonly FieldRow[]): RequestFields {
   return new Map(
-    rows.flatMap(([spellings, to, type]) =>
-      spellings.split(' ').map(name => [name.toLowerCase(), { to, type }] as const),
+    rows.flatMap(([spellings, to, read]) =>
+      spellings.split(' ').map(name => [name.toLowerCase(), { to, read }] as const),
     ),
   )
 }
@@ -53,69 +46,29 @@ export function decodeObject(value: unknown, table: RequestFields, where = ''): 
     const field = table.get(key.toLowerCase())
     if (field === undefined && !isZeroValue(member)) throw unknownField(key, table)
     if (field === undefined || field.to === '' || member === null || member === undefined) continue
-    result[field.to] = decode(member, field.type, where === '' ? key : `${where}.${key}`)
+    result[field.to] = field.read(member, where === '' ? key : `${where}.${key}`)
   }
   return result
 }
 
-function decode(value: unknown, type: FieldType, where: string): unknown {
-  if (typeof type === 'object') {
-    if ('object' in type) return decodeObject(value, type.object, where)
-    if ('list' in type)
-      return elements(value, where).map((element, i) => decodeObject(element, type.list, `${where}[${i}]`))
-    return mapOf(value, where, (member, name) => decodeObject(member, type.map, name))
-  }
-  switch (type) {
-    case 'text':
-      return text(value, where)
-    case 'flag':
-      return typeof value === 'boolean' ? value : throwMismatch(where, 'true or false', value)
-    case 'count':
-      return Number.isSafeInteger(value) ? value : throwMismatch(where, 'a whole number', value)
-    case 'duration':
-      return duration(value, where)
-    case 'texts':
-      return elements(value, where).map((element, i) => text(element, `${where}[${i}]`))
-    case 'textMap':
-      return mapOf(value, where, text)
-    case 'textsMap':
-      return mapOf(value, where, (member, name) =>
-        elements(member, name).map((element, i) => text(element, `${name}[${i}]`)),
-      )
-    case 'free':
-      return mapOf(value, where, member => member)
-    case 'list':
-      return elements(value, where)
-    case 'any':
-      return value
-  }
-}
+/** Reads a nested object with {@link decodeObject}. */
+export const object =
+  (table: RequestFields): ValueReader<unknown> =>
+  (value, where) =>
+    decodeObject(value, table, where)
 
-function duration(value: unknown, where: string): string {
+export const duration: ValueReader<string> = (value, where) => {
   if (typeof value === 'number') return durationText(value)
-  const written =
-    typeof value === 'string' ? value : throwMismatch(where, 'a duration like "10s", or nanoseconds', value)
-  const error = goDurationError(written)
+  if (typeof value !== 'string') throw mismatch(where, 'a duration like "10s", or nanoseconds', value)
+  const error = goDurationError(value)
   if (error !== undefined) throw decodeError(error, 'write it like "10s", "1m30s" or "300ms"')
-  return written
+  return value
 }
 
 /** As in Go, `null` decodes to an empty string. */
-const text = (value: unknown, where: string): string =>
-  value === null ? '' : typeof value === 'string' ? value : throwMismatch(where, 'a text', value)
-
-const elements = (value: unknown, where: string): readonly unknown[] =>
-  Array.isArray(value) ? value : throwMismatch(where, 'a list', value)
-
-function mapOf<T>(value: unknown, where: string, read: (member: unknown, name: string) => T): Record<string, T> {
-  if (typeof value !== 'object' || value === null || Array.isArray(value))
-    return throwMismatch(where, 'an object', value)
-  // Built from entries, so that `__proto__` is an ordinary key.
-  return Object.fromEntries(Object.entries(value).map(([name, member]) => [name, read(member, `${where}.${name}`)]))
-}
-
-function throwMismatch(where: string, expected: string, value: unknown): never {
-  throw mismatch(where, expected, value)
+export const string: ValueReader<string> = (value, where) => {
+  if (value !== null && typeof value !== 'string') throw mismatch(where, 'a text', value)
+  return value ?? ''
 }
 
 function mismatch(where: string, expected: string, value: unknown): MusterError {

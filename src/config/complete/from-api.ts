@@ -8,13 +8,26 @@ import {
 } from '../../checks/schema/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
+import type { ValueReader } from '../../lib/json/value-readers.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import { metaError } from '../../model/catalog/meta-limits.js'
 import { lengthError, maxIdBytes, maxServiceIdBytes } from '../../model/catalog/name-limits.js'
 import { durationOf } from '../../lib/time/read-duration.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
-import { decodeObject, fields, type RequestField, type RequestFields, type FieldType } from './api-decode.js'
+import {
+  anything,
+  boolean,
+  decodeObject,
+  duration,
+  fields,
+  integer,
+  list,
+  map,
+  object,
+  string,
+  type FieldRow,
+} from './api-decode.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
 import { buildService, configKey, isWildcard, readWritten, serviceId } from './build-service.js'
 import { ProblemCollector, type DefinitionLimits } from './problem.js'
@@ -22,76 +35,76 @@ import { tagsProblem } from '../../model/catalog/entry-limits.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
 import { optionFields, serviceFields } from '../../model/catalog/service-fields.js'
-import type { Shape, Struct } from '../../model/catalog/shape.js'
+import type { Shape } from '../../model/catalog/shape.js'
 
-const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): readonly [string, string, FieldType] => [
+const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, ValueReader<unknown>>> = {
+  text: string,
+  flag: boolean,
+  count: integer,
+  duration,
+  texts: list(string),
+  textMap: map(string),
+  textsMap: map(list(string)),
+  list: list(anything),
+  free: map(anything),
+}
+
+const rowOf = ({ spellings, name, value, fields: inner }: ApiKey): FieldRow => [
   spellings.join(' '),
   name,
-  value === 'object' ? { object: fields(inner.map(rowOf)) } : value,
+  value === 'object' ? object(fields(inner.map(rowOf))) : keyReaders[value],
 ]
 
 // The spellings that the HTTP API accepts: case-insensitive CamelCase, and the few snake_case ones that Consul
 // supports. The service mesh fields ProxyHTTP and ProxyGRPC are ignored. So is Token, because the request's token
 // applies.
-const commonCheckFields: RequestFields = fields([
-  ['Name', 'name', 'text'],
-  ['Status', 'status', 'text'],
-  ['Notes', 'notes', 'text'],
+const commonCheckRows: readonly FieldRow[] = [
+  ['Name', 'name', string],
+  ['Status', 'status', string],
+  ['Notes', 'notes', string],
   ...apiKeys.map(rowOf),
-  ['ProxyHTTP ProxyGRPC', '', 'any'],
-])
+  ['ProxyHTTP ProxyGRPC', '', anything],
+]
 
 /** The body of `PUT /v1/agent/check/register`. Go clients send an empty `CheckID` along with `ID`. */
-const checkFields: RequestFields = joined(
-  commonCheckFields,
-  fields([
-    ['ID', 'id', 'text'],
-    ['CheckID', 'check_id', 'text'],
-    ['ServiceID service_id', 'service_id', 'text'],
-    ['Token', '', 'text'],
-  ]),
-)
+const checkFields = fields([
+  ...commonCheckRows,
+  ['ID', 'id', string],
+  ['CheckID', 'check_id', string],
+  ['ServiceID service_id', 'service_id', string],
+  ['Token', '', string],
+])
 
 /** A check inside a service body, where the service is implied. */
-const innerCheckFields: RequestFields = joined(
-  commonCheckFields,
-  fields([
-    ['CheckID', 'id', 'text'],
-    ['ServiceID service_id', '', 'any'],
-  ]),
+const innerCheck = object(
+  fields([...commonCheckRows, ['CheckID', 'id', string], ['ServiceID service_id', '', anything]]),
 )
 
-function typeOf(shape: Shape): FieldType {
+function readerOf(shape: Shape): ValueReader<unknown> {
   if (typeof shape === 'string')
-    return ({ string: 'text', number: 'count', boolean: 'flag', strings: 'texts', object: 'free' } as const)[shape]
-  if ('map' in shape) return shape.map === 'string' ? 'textMap' : { map: membersOf(shape.map.struct) }
-  return 'struct' in shape ? { object: membersOf(shape.struct) } : { list: membersOf(shape.structs) }
+    return { string, number: integer, boolean, strings: list(string), object: map(anything) }[shape]
+  if ('map' in shape) return map(readerOf(shape.map))
+  if ('structs' in shape) return list(readerOf({ struct: shape.structs }))
+  return object(fields(Object.entries(shape.struct).map(([key, member]) => [key, key, readerOf(member)])))
 }
-
-const membersOf = (struct: Struct): RequestFields =>
-  fields(Object.entries(struct).map(([key, shape]) => [key, key, typeOf(shape)]))
 
 /** The only fields that Consul also accepts in the spelling of config files. */
 const snakeCaseKeys = ['tagged_addresses', 'enable_tag_override']
 
 /** The body of `PUT /v1/agent/service/register`. */
-const serviceBodyFields: RequestFields = fields([
+const serviceBodyFields = fields([
   ...serviceFields.apiFields.map(({ key, api, shape }) => {
     const to = configKey(key)
     const name = api === 'Service' ? 'Name' : api
-    return [snakeCaseKeys.includes(to) ? `${name} ${to}` : name, to, typeOf(shape)] as const
+    return [snakeCaseKeys.includes(to) ? `${name} ${to}` : name, to, readerOf(shape)] as const
   }),
-  ['Token', '', 'text'],
-  ['Check', 'check', { object: innerCheckFields }],
-  ['Checks', 'checks', { list: innerCheckFields }],
-  ['TagsFromChecks tags_from_checks', 'tags_from_checks', { map: innerCheckFields }],
-  ['Proxy', 'proxy', 'free'],
-  ['Connect', 'connect', 'free'],
+  ['Token', '', string],
+  ['Check', 'check', innerCheck],
+  ['Checks', 'checks', list(innerCheck)],
+  ['TagsFromChecks tags_from_checks', 'tags_from_checks', map(innerCheck)],
+  ['Proxy', 'proxy', map(anything)],
+  ['Connect', 'connect', map(anything)],
 ])
-
-function joined(...tables: readonly RequestFields[]): RequestFields {
-  return new Map<string, RequestField>(tables.flatMap(table => [...table]))
-}
 
 /**
  * Parses the body of `PUT /v1/agent/service/register`. As lenient as Consul, unlike config files, so that existing
@@ -136,8 +149,8 @@ export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = 
 
 const isNamed = (decoded: Partial<WrittenService>): decoded is WrittenService => isNonEmpty(decoded.name)
 
-const checksOf = ({ check: single, checks: list = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
-  single === undefined || isEmpty(single) ? list : [single, ...list]
+const checksOf = ({ check: single, checks = [] }: Partial<WrittenService>): readonly WrittenCheck[] =>
+  single === undefined || isEmpty(single) ? checks : [single, ...checks]
 
 /** Returns the service mesh settings to retain, or undefined if they are empty. */
 function meshOf({ proxy, connect }: Partial<WrittenService>): ServiceDefinition['mesh'] {
@@ -227,8 +240,8 @@ const withAddresses = (
   Object.fromEntries(Object.entries(tagged).map(([name, { address = '', port = 0 }]) => [name, { address, port }]))
 
 /** Whether all fields have zero values: `"Check": {}` is not a check. */
-const isEmpty = (object: object): boolean =>
-  Object.values(object as Readonly<Record<string, unknown>>).every(
+const isEmpty = (decoded: object): boolean =>
+  Object.values(decoded as Readonly<Record<string, unknown>>).every(
     value =>
       value === ''
       || value === 0

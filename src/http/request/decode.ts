@@ -1,10 +1,10 @@
 import { nearest } from '../../lib/text/nearest.js'
 import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
+import { valueReaders, type ValueReader } from '../../lib/json/value-readers.js'
 import { parseJson, decodeFailed } from './json-body.js'
 
-/** Reads one value of a request body. `where` is its dotted path, for messages. @throws MusterError 400 */
-export interface BodyReader<Value> {
-  (value: unknown, where: string): Value
+/** Reads one value of a request body. @throws MusterError 400 */
+export interface BodyReader<Value> extends ValueReader<Value> {
   /** The value for an explicit null. If unset, null is treated as a missing key. */
   readonly ofNull?: Value
 }
@@ -26,38 +26,11 @@ export const string: BodyReader<string> = (value, where) => {
   return value
 }
 
-/** Reads a safe integer. */
-export const integer: BodyReader<number> = (value, where) => {
-  if (typeof value !== 'number' || !Number.isSafeInteger(value)) throw mismatch(where, 'a whole number', value)
-  return value
-}
-
-export const boolean: BodyReader<boolean> = (value, where) => {
-  if (typeof value !== 'boolean') throw mismatch(where, 'true or false', value)
-  return value
-}
-
-export const list =
-  <Value>(element: BodyReader<Value>): BodyReader<readonly Value[]> =>
-  (value, where) => {
-    if (value === null && where === '') return []
-    if (!Array.isArray(value)) throw mismatch(where, 'a list', value)
-    return value.map((one, i) => element(one, `${where}[${i}]`))
-  }
+export const { integer, boolean, list, map, anything } = valueReaders(mismatch)
 
 /** A {@link list} that reads null as empty, for keys whose absence has a different meaning. */
 export const listOrNull = <Value>(element: BodyReader<Value>): BodyReader<readonly Value[]> =>
   Object.assign(list(element), { ofNull: [] })
-
-/** An object with arbitrary keys, each value read by `element`. */
-export const map =
-  <Value>(element: BodyReader<Value>): BodyReader<Readonly<Record<string, Value>>> =>
-  (value, where) => {
-    if (!isObject(value)) throw mismatch(where, 'an object', value)
-    return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, element(one, `${where}.${key}`)]))
-  }
-
-export const anything: BodyReader<unknown> = value => value
 
 type FieldReaders = Readonly<Record<string, BodyReader<unknown>>>
 
