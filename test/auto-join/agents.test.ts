@@ -10,43 +10,47 @@ import { scriptEntry } from './lookups.js'
 
 const leak = /Zq9/
 
-void t.test('a client agent reports a failing auto-join lookup, joins once it works, and shows no secret', async t => {
-  const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
-  mock.api = () => [403, '<Message>Zq9Zq9A may not describe instances</Message>']
-  const keys = (letter: string): string => `access_key_id=Zq9Zq9${letter} secret_access_key="Zq9 Zq9${letter}"`
-  const entry = `provider=aws tag_key=a tag_value=b region=r endpoint=${mock.url}`
-  const config = (letter: string): object => ({ retry_join: [`${entry} ${keys(letter)}`], retry_interval: '200ms' })
-  const server = await cluster.add({ name: 's1', role: 'server', expect: 1 })
-  const client = await cluster.add({ name: 'c1', role: 'client', env: mock.env, conf: { 'a.json': config('A') } })
-  client.flags = ['-log-level=trace']
-  await Promise.all([server.start(), client.start()])
-  const text = async (target: string): Promise<string> => (await client.api(target)).text()
-  const problems = await until('the problem names the lookup', async () => {
-    const found = await text('/v1/agent/problems')
-    return found.includes('provider=aws') && found
-  })
-  t.match(problems, /"no-servers".*status 403: <hidden> may not describe instances/)
-  t.match(client.output, /auto-join lookup failed.*status 403/)
+void t.test(
+  'a client agent reports a failing auto-join lookup, joins once it works, and never shows its credentials',
+  async t => {
+    const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
+    mock.api = () => [403, '<Message>Zq9Zq9A may not describe instances</Message>']
+    const keys = (letter: string): string => `access_key_id=Zq9Zq9${letter} secret_access_key="Zq9 Zq9${letter}"`
+    const entry = `provider=aws tag_key=a tag_value=b region=r endpoint=${mock.url}`
+    const config = (letter: string): object => ({ retry_join: [`${entry} ${keys(letter)}`], retry_interval: '200ms' })
+    const server = await cluster.add({ name: 's1', role: 'server', expect: 1 })
+    const client = await cluster.add({ name: 'c1', role: 'client', env: mock.env, conf: { 'a.json': config('A') } })
+    client.flags = ['-log-level=trace']
+    await Promise.all([server.start(), client.start()])
+    const text = async (target: string): Promise<string> => (await client.api(target)).text()
+    const problems = await until('the problem names the lookup', async () => {
+      const found = await text('/v1/agent/problems')
+      return found.includes('provider=aws') && found
+    })
+    t.match(problems, /"no-servers".*status 403: <hidden> may not describe instances/)
+    t.match(client.output, /auto-join lookup failed.*status 403/)
 
-  mock.api = () => [200, ec2Page([client.address, '127.0.0.2', server.address])]
-  await cluster.waitForMembers({ s1: 'alive', c1: 'alive' })
+    mock.api = () => [200, ec2Page([client.address, '127.0.0.2', server.address])]
+    await cluster.waitForMembers({ s1: 'alive', c1: 'alive' })
 
-  client.write('a.json', config('B'))
-  const archive = path.join(client.dataDir, '..', 'debug')
-  const commands = [['plan'], ['reload'], ['doctor'], ['join', `${entry} ${keys('C')}`]]
-  const outcomes = await Promise.all(commands.map(args => muster(args, { env: { MUSTER_HTTP_ADDR: client.url } })))
-  await client.cli('debug', '-capture=agent', '-capture=host', `-output=${archive}`)
-  const file = encodeURIComponent(path.join(client.conf, 'a.json'))
-  const routes = ['self', 'config', 'config/settings']
-  const [self = '', ...pages] = await Promise.all(routes.map(route => text(`/v1/agent/${route}`)))
-  const bundle = gunzipSync(fs.readFileSync(`${archive}.tar.gz`)).toString()
-  for (const shown of [self, ...pages, bundle]) t.match(shown, `${entry} access_key_id=hidden secret_access_key=hidden`)
-  t.match(outcomes[1]?.out, /retry_join/)
-  const others = [problems, await text(`/v1/agent/config/file?path=${file}`), await text('/v1/agent/problems')]
-  const role = fs.readFileSync(path.join(client.dataDir, 'role.json'), 'utf8')
-  for (const shown of [self, ...pages, bundle, ...others, role, JSON.stringify(outcomes), client.output])
-    t.notMatch(shown, leak)
-})
+    client.write('a.json', config('B'))
+    const archive = path.join(client.dataDir, '..', 'debug')
+    const commands = [['plan'], ['reload'], ['doctor'], ['join', `${entry} ${keys('C')}`]]
+    const outcomes = await Promise.all(commands.map(args => muster(args, { env: { MUSTER_HTTP_ADDR: client.url } })))
+    await client.cli('debug', '-capture=agent', '-capture=host', `-output=${archive}`)
+    const file = encodeURIComponent(path.join(client.conf, 'a.json'))
+    const routes = ['self', 'config', 'config/settings']
+    const [self = '', ...pages] = await Promise.all(routes.map(route => text(`/v1/agent/${route}`)))
+    const bundle = gunzipSync(fs.readFileSync(`${archive}.tar.gz`)).toString()
+    for (const shown of [self, ...pages, bundle])
+      t.match(shown, `${entry} access_key_id=hidden secret_access_key=hidden`)
+    t.match(outcomes[1]?.out, /retry_join/)
+    const others = [problems, await text(`/v1/agent/config/file?path=${file}`), await text('/v1/agent/problems')]
+    const role = fs.readFileSync(path.join(client.dataDir, 'role.json'), 'utf8')
+    for (const shown of [self, ...pages, bundle, ...others, role, JSON.stringify(outcomes), client.output])
+      t.notMatch(shown, leak)
+  },
+)
 
 void t.test('the validate, check-config, plan, reload and join commands run no auto-join lookup', async t => {
   const [mock, cluster, script] = [await startCloudMock(t), newCluster(t), scriptEntry(t, 'echo 127.0.0.1')]

@@ -106,34 +106,37 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
   const explain = (name: string, token: string, port = agent.http, ...flags: string[]) =>
     commandLine(['explain', `-token=${token}`, ...flags, name], { port })
 
-  await t.test("muster explain's exit code agrees with dig for random catalogs, names and ACL tokens", async t => {
-    const dnsToken = fc.constantFrom(tokens.reader, tokens.reader, tokens.reader, tokens.narrow, '', secret(9))
-    const property = fc.asyncProperty(
-      fc.array(instance, { maxLength: 4 }),
-      dnsToken,
-      fc.constantFrom(...names),
-      async (instances, token, name) => {
-        await register(instances, token)
-        const expected = (await resolves(name)) ? 0 : 2
-        const check = async (caller: keyof typeof tokens, port: number, mustKnow: boolean): Promise<void> => {
-          const { code, out, err } = await explain(name, tokens[caller], port, '-format=json')
-          const { InDNS, Instances } = JSON.parse(out) as DnsExplanation
-          const isRight = code === expected || (!mustKnow && code === 1 && InDNS === null)
-          const isConsistent = code !== 2 || Instances.every(one => one.InDNS === false && one.Reasons.length > 0)
-          const leaks = caller !== 'root' && caller !== 'reader' && /secret|192\.0\.2\.99/.test(out + err)
-          if (!isRight || !isConsistent || leaks)
-            throw new Error(`${caller} got ${code}, not ${expected}: ${out}${err}`)
-        }
-        await Promise.all([
-          ...(['root', 'reader'] as const).map(caller => check(caller, agent.http, true)),
-          ...(['narrow', 'operator', 'anonymous'] as const).map(caller => check(caller, agent.http, false)),
-          check('root', older, !/\\|arpa|example/.test(name)),
-          check('reader', older, false),
-        ])
-      },
-    )
-    await t.resolves(fc.assert(property, { numRuns: propertyRuns(80) }))
-  })
+  await t.test(
+    'muster explain exits with 0 exactly when dig gets records, for random catalogs, names and ACL tokens',
+    async t => {
+      const dnsToken = fc.constantFrom(tokens.reader, tokens.reader, tokens.reader, tokens.narrow, '', secret(9))
+      const property = fc.asyncProperty(
+        fc.array(instance, { maxLength: 4 }),
+        dnsToken,
+        fc.constantFrom(...names),
+        async (instances, token, name) => {
+          await register(instances, token)
+          const expected = (await resolves(name)) ? 0 : 2
+          const check = async (caller: keyof typeof tokens, port: number, mustKnow: boolean): Promise<void> => {
+            const { code, out, err } = await explain(name, tokens[caller], port, '-format=json')
+            const { InDNS, Instances } = JSON.parse(out) as DnsExplanation
+            const isRight = code === expected || (!mustKnow && code === 1 && InDNS === null)
+            const isConsistent = code !== 2 || Instances.every(one => one.InDNS === false && one.Reasons.length > 0)
+            const leaks = caller !== 'root' && caller !== 'reader' && /secret|192\.0\.2\.99/.test(out + err)
+            if (!isRight || !isConsistent || leaks)
+              throw new Error(`${caller} got ${code}, not ${expected}: ${out}${err}`)
+          }
+          await Promise.all([
+            ...(['root', 'reader'] as const).map(caller => check(caller, agent.http, true)),
+            ...(['narrow', 'operator', 'anonymous'] as const).map(caller => check(caller, agent.http, false)),
+            check('root', older, !/\\|arpa|example/.test(name)),
+            check('reader', older, false),
+          ])
+        },
+      )
+      await t.resolves(fc.assert(property, { numRuns: propertyRuns(80) }))
+    },
+  )
 
   const db = {
     node: 'open',

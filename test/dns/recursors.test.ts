@@ -323,7 +323,7 @@ void t.test('TC is set if truncation leaves CNAME records without their address'
   t.match(await dns.query('site.service.consul'), { tc: false, answers: { length: 4 } })
 })
 
-void t.test('a host name that cannot be resolved is returned as a bare CNAME', async t => {
+void t.test('a service address that is an unresolvable host name is returned as a CNAME without addresses', async t => {
   const dns = await startDns(t, {
     settings: { recursors: ['127.0.0.1:1'], dns: quick },
     entries: [{ node: 'ext', address: 'db.example.com' }],

@@ -51,7 +51,7 @@ export interface Formation {
   /** Removes another server from Raft. Returns false if it is not a member. */
   remove(nodeId: string): Promise<boolean>
   readonly operator: ClusterOperator
-  /** Returns the `raft` section of `info`. */
+  /** Returns the `raft` section of `muster info`. */
   stats(): Promise<Readonly<Record<string, string>>>
   /** Size of the local etcd database in bytes, or undefined while etcd does not respond. */
   readonly size: number | undefined

@@ -24,7 +24,7 @@ export interface HeartbeatSenderOptions {
   readonly onFailure: (failures: number) => void
 }
 
-/** Heartbeat timeout in ms. The interval is a third of the shortest lease, which leaves time for two more attempts. */
+/** Heartbeat timeout in ms: short enough for two more attempts before the shortest lease expires. */
 const timeoutMs = 2500
 /** Backoff between attempts while no server responds. */
 const retryMs = { min: 250, max: 3000 }

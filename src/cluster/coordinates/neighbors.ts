@@ -35,6 +35,7 @@ export class Neighbors<Peer extends NeighborCandidate> {
   /** Returns the next peer to measure, or undefined if there are no candidates. */
   next(candidates: readonly Peer[]): Peer | undefined {
     const missing = new Set(this.#ids)
+    // Afterwards, `missing` holds the neighbors that are no longer candidates.
     const others = candidates.filter(({ id }) => !missing.delete(id))
     for (const id of missing) this.#onRemoved(id)
     this.#ids = this.#ids.filter(id => !missing.has(id))

@@ -53,4 +53,5 @@ export async function renewAtLeader(
   }
 }
 
+// The code is sent to other agents, and earlier releases expect this spelling.
 export const notLeaderError = (): MusterError => new MusterError('CLUSTER_NOT_STEWARD', 'this server is not the leader')

@@ -305,7 +305,7 @@ class DelayClock extends FakeClock {
   }
 }
 
-t.test('a failed write of registrations is logged once and retried with backoff until it succeeds', async t => {
+t.test('a failed write of registrations to disk is logged once and retried with backoff until it succeeds', async t => {
   const directory = temporaryDirectory(t)
   const clock = new DelayClock()
   const log = new RecordingLog()

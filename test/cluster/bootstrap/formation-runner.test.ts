@@ -4,7 +4,13 @@ import { nextTurn } from '../../../src/lib/async/next-turn.js'
 
 void t.test('a step that throws fails the finished job, and the next job does not start', async t => {
   const error = new Error('disk full')
-  const disk = { hasData: false, listed: undefined, cluster: 'c1', wonElection: false, addressChanged: false }
+  const disk = {
+    hasData: false,
+    recoveryPeers: undefined,
+    cluster: 'c1',
+    wonBootstrapElection: false,
+    addressChanged: false,
+  }
   const calls: unknown[] = []
   const steps: Partial<Effects['steps']> = {
     'update-record': () => {

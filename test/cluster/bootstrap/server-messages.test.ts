@@ -68,7 +68,7 @@ for (const [name, read] of invalidMessages) {
   })
 }
 
-void t.test('a message with an empty node name or an address that is not an IP is rejected', t => {
+void t.test('a sync or handshake RPC is rejected if a node name is empty or an address is not an IP', t => {
   t.throws(() => readChanges(changes({ node: '' })), { message: 'a node: the node has no name' })
   t.throws(() => readChanges(changes({ address: 'host' })), { message: 'a node: "host" is not an IP address' })
   t.throws(() => readHello({ from: { ...good, wanAddress: '' } }), { message: 'an agent: "" is not an IP address' })

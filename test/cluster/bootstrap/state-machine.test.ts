@@ -14,8 +14,14 @@ import { EmptyObject } from '../../support/empty.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
 const error = new Error('it failed')
-const disk: DiskState = { hasData: true, listed: undefined, cluster: 'c1', wonElection: false, addressChanged: false }
-const listed = [{ id: 'a', address: '10.0.0.1:8300' }]
+const disk: DiskState = {
+  hasData: true,
+  recoveryPeers: undefined,
+  cluster: 'c1',
+  wonBootstrapElection: false,
+  addressChanged: false,
+}
+const recoveryPeers = [{ id: 'a', address: '10.0.0.1:8300' }]
 const position = { id: 'a', term: 2, index: 7 }
 
 const states = {
@@ -49,7 +55,7 @@ const outcomes = {
   'search': [
     { type: 'nothing-discovered' },
     { type: 'may-bootstrap' },
-    { type: 'cluster-discovered', through: 'b', attemptId: 't2' },
+    { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't2' },
   ],
   'bootstrap': [{ type: 'bootstrapped', cluster: 'c2', at: 5000 }],
   'join': [{ type: 'joined', cluster: 'c2', at: 5000 }, { type: 'not-joined' }],
@@ -101,13 +107,17 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
   ],
   [
     states.starting,
-    { type: 'disk-read', disk: { ...disk, hasData: false, listed } },
+    { type: 'disk-read', disk: { ...disk, hasData: false, recoveryPeers } },
     'searching: log, delete-recovery-file, update-record, complete-call, run search',
   ],
-  [states.starting, { type: 'disk-read', disk: { ...disk, listed, addressChanged: true } }, 'recovering: run recover'],
   [
     states.starting,
-    { type: 'disk-read', disk: { ...disk, wonElection: true, cluster: undefined } },
+    { type: 'disk-read', disk: { ...disk, recoveryPeers, addressChanged: true } },
+    'recovering: run recover',
+  ],
+  [
+    states.starting,
+    { type: 'disk-read', disk: { ...disk, wonBootstrapElection: true, cluster: undefined } },
     'searching: complete-call, run search',
   ],
   [
@@ -142,7 +152,7 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
   [states.searching, { type: 'nothing-discovered' }, 'searching: run pause'],
   [states.searching, { type: 'paused' }, 'searching: run search'],
   [states.searching, { type: 'may-bootstrap' }, 'bootstrapping: run bootstrap'],
-  [states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't' }, 'joining: run join'],
+  [states.searching, { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't' }, 'joining: run join'],
   [states.searching, { type: 'failed', job: 'search', error }, again],
   [
     states.bootstrapping,
@@ -239,16 +249,16 @@ t.test(
   async t => {
     const last = <Value>(list: readonly Value[]): Value | undefined => list.at(-1)
     t.strictSame(jobs(initialTransition), [{ do: 'read-disk' }])
-    t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't2' })), [
-      { do: 'join', through: 'b', attemptId: 't2' },
+    t.strictSame(jobs(next(states.searching, { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't2' })), [
+      { do: 'join', viaServerId: 'b', attemptId: 't2' },
     ])
-    t.strictSame(next(states.searching, { type: 'cluster-discovered', through: 'b', attemptId: 't2' }).state, {
+    t.strictSame(next(states.searching, { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't2' }).state, {
       phase: 'joining',
       attemptId: 't2',
     })
     t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
-    t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, listed } })), [
-      { do: 'recover', listed },
+    t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, recoveryPeers } })), [
+      { do: 'recover', recoveryPeers },
     ])
     for (const [ms, at] of [
       [500, 15_999],
@@ -375,9 +385,9 @@ function simulate(choices: readonly number[]): Simulation {
     disk,
     { ...disk, hasData: false },
     { ...disk, hasData: false, cluster: undefined },
-    { ...disk, listed },
+    { ...disk, recoveryPeers },
     { ...disk, cluster: undefined },
-    { ...disk, cluster: undefined, wonElection: true },
+    { ...disk, cluster: undefined, wonBootstrapElection: true },
     { ...disk, addressChanged: true },
   ]
   for (const choice of choices) {

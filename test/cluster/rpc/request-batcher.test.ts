@@ -202,27 +202,30 @@ void t.test(
   },
 )
 
-void t.test('forwarded writes are batched with their method and body, unless they are large', async t => {
-  const batches = new Set<http.ServerResponse>()
-  const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
-    batches.add(response)
-    return textResponse(`${method} ${target} ${body.toString('hex')}`)
-  })
-  const send = await openAgent(t, address)
-  const targets = ['/v1/kv/a', '/v1/kv/b']
-  const put = { method: 'PUT', body: '\u0000\u00ff"' }
-  t.strictSame(await Promise.all(send(targets, put)), [
-    '200 c1 7 PUT /v1/kv/a 00c3bf22',
-    '200 c1 7 PUT /v1/kv/b 00c3bf22',
-  ])
-  t.strictSame(await Promise.all(send(targets, { method: 'DELETE' })), [
-    '200 c1 7 DELETE /v1/kv/a ',
-    '200 c1 7 DELETE /v1/kv/b ',
-  ])
-  t.equal(batches.size, 2)
-  await Promise.all(send(targets, { method: 'PUT', body: 'x'.repeat(4097) }))
-  t.strictSame(alone.sort(), targets)
-})
+void t.test(
+  'small forwarded writes share one RPC, each with its method and body; large ones are sent alone',
+  async t => {
+    const batches = new Set<http.ServerResponse>()
+    const { address, alone } = await open(t, ({ method, target, body }, { response }) => {
+      batches.add(response)
+      return textResponse(`${method} ${target} ${body.toString('hex')}`)
+    })
+    const send = await openAgent(t, address)
+    const targets = ['/v1/kv/a', '/v1/kv/b']
+    const put = { method: 'PUT', body: '\u0000\u00ff"' }
+    t.strictSame(await Promise.all(send(targets, put)), [
+      '200 c1 7 PUT /v1/kv/a 00c3bf22',
+      '200 c1 7 PUT /v1/kv/b 00c3bf22',
+    ])
+    t.strictSame(await Promise.all(send(targets, { method: 'DELETE' })), [
+      '200 c1 7 DELETE /v1/kv/a ',
+      '200 c1 7 DELETE /v1/kv/b ',
+    ])
+    t.equal(batches.size, 2)
+    await Promise.all(send(targets, { method: 'PUT', body: 'x'.repeat(4097) }))
+    t.strictSame(alone.sort(), targets)
+  },
+)
 
 void t.test('a batched write that may have run is never sent again', async t => {
   const { address, alone } = await open(t, ({ target }, { response }) => {

@@ -24,18 +24,21 @@ void t.test('a repeated failure reason is logged once, and then once a minute wi
   ])
 })
 
-void t.test('a new failure reason is logged immediately, and alternating reasons are not logged again', t => {
-  const { repeats, shown } = made()
-  for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.log('error', 'failed', reason, { reason })
-  t.strictSame(
-    shown().map(([, , fields]) => fields),
-    [{ reason: 'a' }, { reason: 'b' }, { reason: 'c' }],
-  )
-  repeats.reset()
-  repeats.log('error', 'failed', 'a', { reason: 'again' })
-  t.strictSame(shown().at(-1), ['error', 'failed', { reason: 'again' }])
-  t.end()
-})
+void t.test(
+  'a new failure reason is logged immediately, and reasons that were logged are not repeated when they alternate',
+  t => {
+    const { repeats, shown } = made()
+    for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.log('error', 'failed', reason, { reason })
+    t.strictSame(
+      shown().map(([, , fields]) => fields),
+      [{ reason: 'a' }, { reason: 'b' }, { reason: 'c' }],
+    )
+    repeats.reset()
+    repeats.log('error', 'failed', 'a', { reason: 'again' })
+    t.strictSame(shown().at(-1), ['error', 'failed', { reason: 'again' }])
+    t.end()
+  },
+)
 
 void t.test('the deduplicating log evicts its oldest messages, so its memory is bounded', t => {
   const { repeats, log } = made()

@@ -6,7 +6,7 @@ export const configurationText = (
 ): string =>
   `[${servers.map(({ id, address, voter }) => `{Suffrage:${voter ? 'Voter' : 'Nonvoter'} ID:${id} Address:${address}}`).join(' ')}]`
 
-/** Returns the `raft` section of `info`, using Consul's keys where etcd has an equivalent. */
+/** Returns the `raft` section of `muster info`, using Consul's keys where etcd has an equivalent. */
 export function raftStats(member: LocalEtcdMember): Readonly<Record<string, string>> {
   const { status, leader, members, lastContact } = member
   if (status === undefined) return { state: 'Shutdown', num_peers: '0' }

@@ -16,7 +16,7 @@ type RecoveryFileDeps = Pick<MemberContext, 'files' | 'self' | 'log'>
  * the agent will be able to delete the file, since the recovery must run only once.
  * @throws MusterError CLUSTER_RECOVERY_FILE
  */
-export function loadSurvivors(deps: RecoveryFileDeps): readonly SurvivingServer[] | undefined {
+export function loadRecoveryPeers(deps: RecoveryFileDeps): readonly SurvivingServer[] | undefined {
   const { files, self } = deps
   const file = files.path(recoveryFile)
   let text: string | undefined

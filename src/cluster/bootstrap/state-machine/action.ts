@@ -10,7 +10,7 @@ export type FormationJob =
   /** Reads the persisted state. */
   | { readonly do: 'read-disk' }
   /** Agrees with the servers listed in `raft/peers.json` on which of them continues as the only member. */
-  | { readonly do: 'recover'; readonly listed: readonly SurvivingServer[] }
+  | { readonly do: 'recover'; readonly recoveryPeers: readonly SurvivingServer[] }
   /** Notifies the other servers of the new address. */
   | { readonly do: 'announce-address' }
   /** Starts etcd from its existing data. */
@@ -20,7 +20,7 @@ export type FormationJob =
   /** Bootstraps a new cluster with this server as its only member. */
   | { readonly do: 'bootstrap' }
   /** Joins Raft through the server whose node ID is `through`, and waits to become a voter. */
-  | { readonly do: 'join'; readonly through: string; readonly attemptId: string }
+  | { readonly do: 'join'; readonly viaServerId: string; readonly attemptId: string }
   /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-promotion' }
   /** Runs a member's periodic maintenance. `since` is when it became a voter. */

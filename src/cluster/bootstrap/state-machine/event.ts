@@ -10,11 +10,11 @@ export interface DiskState {
   /** Whether etcd has data from an earlier run. */
   readonly hasData: boolean
   /** The surviving servers listed in `raft/peers.json`, or undefined if the file does not exist. */
-  readonly listed: readonly SurvivingServer[] | undefined
+  readonly recoveryPeers: readonly SurvivingServer[] | undefined
   /** The ID of the cluster in which the server is a voter, according to `servers.json`. */
   readonly cluster: string | undefined
   /** The server has won the election of the one server that bootstraps the cluster. */
-  readonly wonElection: boolean
+  readonly wonBootstrapElection: boolean
   /** The server's address differs from the one that the cluster knows. */
   readonly addressChanged: boolean
 }
@@ -35,7 +35,7 @@ export type JobOutcome =
   /** This server has won the bootstrap election. */
   | { readonly type: 'may-bootstrap' }
   /** The server with node ID `through` belongs to a cluster. `attemptId` is a random ID for the join that follows. */
-  | { readonly type: 'cluster-discovered'; readonly through: string; readonly attemptId: string }
+  | { readonly type: 'cluster-discovered'; readonly viaServerId: string; readonly attemptId: string }
   | { readonly type: 'bootstrapped'; readonly cluster: string; readonly at: number }
   /** The server became a voter. */
   | { readonly type: 'joined'; readonly cluster: string; readonly at: number }

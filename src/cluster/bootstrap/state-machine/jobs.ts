@@ -9,7 +9,7 @@ import { pause } from '../../../lib/async/pause.js'
 import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
 import { stopAndDiscardData, type MemberContext } from '../member-context.js'
 import { recover } from '../recovery/recover-cluster.js'
-import { loadSurvivors } from '../recovery/recovery-request.js'
+import { loadRecoveryPeers } from '../recovery/recovery-request.js'
 import { awaitPromotion, resume, isDamagedAndReplaceable } from '../join/resume.js'
 import type { Effects } from './runner.js'
 import type { DiskState, JobOutcome } from './event.js'
@@ -59,9 +59,9 @@ export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promi
 
 const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
   'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(context) }),
-  'recover': async ({ listed }) => {
-    const outcome = await recover(context, listed, position => {
-      dispatch({ type: 'position-known', position })
+  'recover': async ({ recoveryPeers }) => {
+    const outcome = await recover(context, recoveryPeers, raftLogPosition => {
+      dispatch({ type: 'position-known', position: raftLogPosition })
     })
     return outcome === 'recovered-elsewhere'
       ? { type: 'recovered-elsewhere' }
@@ -82,15 +82,15 @@ function memberJobs({ context, search }: EffectDeps): MemberJobs {
       if (found === undefined) return { type: 'nothing-discovered' }
       return found.do === 'bootstrap'
         ? { type: 'may-bootstrap' }
-        : { type: 'cluster-discovered', through: found.id, attemptId: newId() }
+        : { type: 'cluster-discovered', viaServerId: found.id, attemptId: newId() }
     },
     'bootstrap': async () => ({
       type: 'bootstrapped',
       cluster: await bootstrapCluster(context),
       at: clock.monotonic(),
     }),
-    'join': async ({ through, attemptId }) => {
-      const server = knownServers.get(through)
+    'join': async ({ viaServerId, attemptId }) => {
+      const server = knownServers.get(viaServerId)
       const cluster = server === undefined ? undefined : await joinRaft(context, server, attemptId)
       return cluster === undefined ? { type: 'not-joined' } : { type: 'joined', cluster, at: clock.monotonic() }
     },
@@ -111,10 +111,12 @@ const shutdownJobs = (
   { context, serverGroup, raft }: EffectDeps,
   etcdStop: { readonly promise: Promise<void> },
 ): ShutdownJobs => ({
+  // A graceful leave, whose failure is reported to the caller.
   'leave-raft': async () => {
     await leaveCluster(context, raft)
     return { type: 'left-raft' }
   },
+  // A best-effort removal of this server's etcd member, after a failed leave or an unfinished join.
   'release-membership': async ({ when }) => {
     if (when === 'always' || context.record.data.joining === true) await releaseMembership(context)
     return { type: 'membership-released' }
@@ -138,15 +140,15 @@ async function readDisk(
   context: Pick<MemberContext, 'files' | 'self' | 'etcdProcess' | 'record' | 'log'>,
 ): Promise<DiskState> {
   const { etcdProcess, record } = context
-  // Let the caller register its handlers first.
+  // This job starts in the runner's constructor. Yield, so that the server's setup finishes before the disk is read.
   await Promise.resolve()
-  const listed = loadSurvivors(context)
+  const recoveryPeers = loadRecoveryPeers(context)
   const { cluster, bootstrap, peerUrl } = record.data
   return {
     hasData: etcdProcess.hasData,
-    listed,
+    recoveryPeers,
     cluster,
-    wonElection: bootstrap.decided === true,
+    wonBootstrapElection: bootstrap.decided === true,
     addressChanged: peerUrl !== undefined && peerUrl !== etcdProcess.peerUrl,
   }
 }

@@ -31,11 +31,11 @@ import type { FormationStep, FormationJob } from './action.js'
  * searches for a cluster.
  */
 const starting: FormationPhaseHandlers<'starting'> = {
-  'disk-read': (_, { disk: { hasData, listed, cluster, wonElection, addressChanged } }) => {
+  'disk-read': (_, { disk: { hasData, recoveryPeers, cluster, wonBootstrapElection, addressChanged } }) => {
     // The data of an interrupted bootstrap may be an incomplete import, which must not be recovered.
-    if (!hasData || (wonElection && cluster === undefined)) {
+    if (!hasData || (wonBootstrapElection && cluster === undefined)) {
       const deleteUselessFile: readonly FormationStep[] =
-        listed === undefined
+        recoveryPeers === undefined
           ? []
           : [
               {
@@ -52,8 +52,8 @@ const starting: FormationPhaseHandlers<'starting'> = {
           : [{ do: 'update-record', change: { cluster: undefined, removed: true, bootstrap: {} } }]
       return transitionTo({ phase: 'searching' }, ...deleteUselessFile, ...recordRemoval, completeCall('start'), search)
     }
-    if (listed !== undefined)
-      return transitionTo({ phase: 'recovering', position: undefined }, run({ do: 'recover', listed }))
+    if (recoveryPeers !== undefined)
+      return transitionTo({ phase: 'recovering', position: undefined }, run({ do: 'recover', recoveryPeers }))
     if (addressChanged) return transitionTo({ phase: 'announcing-address', cluster }, run({ do: 'announce-address' }))
     return transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' }))
   },
@@ -99,8 +99,8 @@ const searching: FormationPhaseHandlers<'searching'> = {
   'nothing-discovered': state => transitionTo(state, pause(delays.search)),
   'paused': state => transitionTo(state, search),
   'may-bootstrap': () => transitionTo({ phase: 'bootstrapping' }, run({ do: 'bootstrap' })),
-  'cluster-discovered': (_, { through, attemptId }) =>
-    transitionTo({ phase: 'joining', attemptId }, run({ do: 'join', through, attemptId })),
+  'cluster-discovered': (_, { viaServerId, attemptId }) =>
+    transitionTo({ phase: 'joining', attemptId }, run({ do: 'join', viaServerId, attemptId })),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,

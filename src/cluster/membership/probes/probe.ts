@@ -32,7 +32,7 @@ export function registerProbeHandler(server: RpcServer, probeKey: string, isLeav
 
 interface WitnessDeps {
   readonly probeKey: string
-  /** This agent's own member list. The request names no address. */
+  /** This agent's own member list. Requests carry only IDs, so addresses are looked up here. */
   readonly members: () => readonly Member[]
   readonly rpc: Pick<RpcClient, 'call'>
 }

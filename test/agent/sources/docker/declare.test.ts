@@ -242,7 +242,7 @@ t.test('SERVICE_* variables produce the same IDs, tags and metadata as in regist
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
 })
 
-t.test('an empty SERVICE_<port>_* label overrides the general value for that port', async t => {
+t.test('an empty SERVICE_<port>_<key> label clears, for that port, the value of SERVICE_<key>', async t => {
   const general = { NAME: 'web', ID: 'x', TAGS: 'a', REGION: 'eu', CHECK_HTTP: '/up', CHECK_TIMEOUT: '1s' }
   const labels = Object.fromEntries(
     Object.entries(general).flatMap(([key, value]) => [

@@ -269,7 +269,7 @@ void t.test('a catalog row is streamed to client agents as its store key and its
 })
 
 void t.test(
-  'a client agent parses a valid update of a cached catalog view, and rejects an update in another format',
+  'a client agent parses a valid update of a cached catalog view, and rejects an update in an unsupported format',
   t => {
     const view = { kind: 'service', name: 'web', index: 1 }
     const rows = [['node/n1', '{}']]

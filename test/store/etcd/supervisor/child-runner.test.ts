@@ -137,7 +137,7 @@ t.test('probe results of a crashed etcd are not applied to its successor', async
   t.match(runner.phase, { kind: 'up', hasServed: true })
 })
 
-t.test('a failed etcd restart is retried every 10 s, as long as its data exists', async t => {
+t.test('a failed etcd restart is retried every 10 s, as long as its data directory exists', async t => {
   const { etcds, clock } = await running()
   const failLaunch = async (): Promise<void> => {
     etcds.pending.splice(0)[0]?.fail?.()

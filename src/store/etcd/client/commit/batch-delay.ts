@@ -14,7 +14,7 @@ const minRoundTripGrowth = 1.002
 /** The interval between small batches is `factor` times the excess over the minimum round trip time, up to `maxMs`. */
 const pacingInterval = { factor: 4, maxMs: 50 } as const
 
-/** Fewer than `min` callers are never delayed, and a batch of `max` is always worth sending. */
+/** Pacing applies only from `min` concurrent callers, and never delays a batch of `max` transactions. */
 const callerLimits = { min: 3, max: 16 } as const
 
 /** A completed batch. Times are monotonic milliseconds. */
@@ -34,8 +34,7 @@ export class Pacing {
   #recent: readonly RoundTrip[] = []
   #minRoundTripMs = Infinity
   #intervalMs = 0
-  /** The batch size worth waiting for. */
-  #expected = 0
+  #targetBatchSize = 0
 
   record(trip: RoundTrip): void {
     this.#recent = [...this.#recent, trip]
@@ -49,12 +48,13 @@ export class Pacing {
       pacingInterval.factor * Math.max(0, medianMs - this.#minRoundTripMs),
     )
     const maxPending = Math.max(...this.#recent.map(({ pending }) => pending))
-    this.#expected = trip.pending > 1 && maxPending >= callerLimits.min ? Math.min(maxPending, callerLimits.max) : 0
+    this.#targetBatchSize =
+      trip.pending > 1 && maxPending >= callerLimits.min ? Math.min(maxPending, callerLimits.max) : 0
   }
 
   /** Minimum milliseconds between the start of the last batch and that of one with `size` transactions. */
   intervalBefore(size: number): number {
-    return size < this.#expected ? this.#intervalMs : 0
+    return size < this.#targetBatchSize ? this.#intervalMs : 0
   }
 }
 
@@ -70,7 +70,7 @@ const quietMs = 1
 const maxHoldMs = 4
 
 /** Minimum ratio of queued to in-flight transactions for sending a concurrent batch. */
-const minBatchShare = 0.75
+const minQueuedPerInFlight = 0.75
 
 /**
  * Delays a batch while more transactions are expected, since etcd takes nearly as long for a few as for many. Callers
@@ -82,7 +82,7 @@ export class BatchDelay {
   readonly #clock: Clock
   readonly #onReady: () => void
   readonly #pacing = new Pacing()
-  #expected = 0
+  #expectedCallers = 0
   #completedAt = -Infinity
   #lastActivityAt = -Infinity
   #sentAt = -Infinity
@@ -95,6 +95,7 @@ export class BatchDelay {
     this.#onReady = onReady
   }
 
+  /** Records that a transaction was queued. */
   onSubmit(): void {
     this.#lastActivityAt = this.#clock.monotonic()
   }
@@ -112,22 +113,24 @@ export class BatchDelay {
   }
 
   /**
-   * Records that `count` transactions completed while `queued` others were waiting. The next batch expects their sum.
+   * Records that the callers of `count` transactions have their results while `queued` others were waiting. The next
+   * batch expects their sum.
    */
   onComplete(count: number, queued: number): void {
-    this.#expected = count + queued
+    this.#expectedCallers = count + queued
     this.#completedAt = this.#clock.monotonic()
     this.#lastActivityAt = this.#completedAt
   }
 
   /**
    * Whether to delay the `queued` transactions while `inFlight` others await a response. Check again when `onReady` is
-   * called, a transaction arrives or a batch completes.
+   * called, a transaction arrives or a batch completes. They wait if they are few compared with those in flight, if the
+   * callers of the last batch should return soon, or if the pacing interval has not elapsed.
    */
   shouldWait(queued: number, inFlight = 0): boolean {
     if (this.#closed) return false
-    if (queued < minBatchShare * inFlight) return true
-    const expectsMore = inFlight === 0 && queued < minExpectedShare * this.#expected
+    if (queued < minQueuedPerInFlight * inFlight) return true
+    const expectsMore = inFlight === 0 && queued < minExpectedShare * this.#expectedCallers
     const until = Math.max(
       expectsMore ? Math.min(this.#completedAt + maxHoldMs, this.#lastActivityAt + quietMs) : -Infinity,
       this.#sentAt + this.#pacing.intervalBefore(queued),
