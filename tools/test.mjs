@@ -59,15 +59,12 @@ const drills = tasks.filter(({ names }) => names[0].startsWith('test/drill/'))
 const unitTasks = tasks.filter(task => task.unit)
 const systemTasks = tasks.filter(task => !task.unit && !drills.includes(task))
 
-// System tests mostly wait for leases and elections, and unit tests mostly compute, so each kind has its own pool.
+// System tests partly wait for leases and elections. More at a time would starve their agents, which then retry.
 const cores = os.availableParallelism()
 t.jobs = 2
-const unitPool = runPool(unitTasks, systemTasks.length > 0 ? Math.ceil(cores / 2) : cores)
-await runPool(systemTasks, cores * 3)
-unitPool.subtest.jobs = cores
-await unitPool
-// A drill checks the time limits of a whole deployment, so it has the machine to itself.
-await runPool(drills, 1)
+await runPool(systemTasks, Math.ceil(cores * 2.5))
+// A drill checks the time limits of a whole deployment, so only unit tests run beside it, at a lower priority.
+await Promise.all([runPool(drills, 1), runPool(unitTasks, cores)])
 if (args.includes('--record')) saveDurations()
 printSummary()
 
@@ -83,8 +80,15 @@ function runPool(queue, jobs) {
 
 function spawnTask(pool, task) {
   const namespace = task.ownNetwork ? ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] : []
+  const priority = task.unit && drills.length > 0 ? ['nice', '-n', '12'] : []
   // t.spawn adds tap's coverage loader to NODE_OPTIONS, which would slow down the test and every agent that it starts.
-  const command = [`NODE_OPTIONS=${process.env.NODE_OPTIONS ?? ''}`, ...namespace, process.execPath, ...task.args]
+  const command = [
+    `NODE_OPTIONS=${process.env.NODE_OPTIONS ?? ''}`,
+    ...priority,
+    ...namespace,
+    process.execPath,
+    ...task.args,
+  ]
   void pool.spawn('/usr/bin/env', command, {
     name: task.names[0],
     context: task,

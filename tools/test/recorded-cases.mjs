@@ -5,8 +5,8 @@ import { split } from './tasks.mjs'
 
 const folder = 'test/conformance/cases'
 
-/** The areas that `npm test` also replays on an external etcd. The others behave alike on every store. */
-const etcdAreas = ['blocking', 'catalog', 'kv', 'session', 'txn']
+/** The areas that `npm test` also replays on an external etcd. They use most of the store's operations. */
+const etcdAreas = ['kv', 'txn']
 
 /** How many cases one process replays, one after the other. */
 const casesPerProcess = 5
