@@ -118,8 +118,9 @@ export interface Store {
    * tick are written together (group commit) but evaluated individually, in call order. The store takes ownership of
    * the values; the caller must not modify them.
    *
-   * Rejects with STORE_FULL, STORE_CLOSED, STORE_DISPLACED (its files were moved), STORE_FAILED, STORE_LEASE_LOST (a
-   * lease has expired or was revoked) or STORE_INVALID (a contract violation). In those cases nothing was applied.
+   * Rejects with STORE_FULL, STORE_TOO_LARGE, STORE_CLOSED, STORE_DISPLACED (its files were moved), STORE_FAILED,
+   * STORE_LEASE_LOST (a lease has expired or was revoked) or STORE_INVALID (a contract violation). In those cases
+   * nothing was applied.
    */
   commit(transaction: Transaction): Promise<Committed>
   /**

@@ -26,20 +26,23 @@ void t.test('AWS auto-join returns the primary address of each instance, from al
   t.strictSame(await find('addr_type=public_v6'), ['fd00::0', 'fd00::1'])
 })
 
-void t.test('AWS auto-join prefers credentials from its entry, then the environment, then the IAM role', async t => {
-  const { mock, find } = await ec2(t)
-  const env = { AWS_ACCESS_KEY_ID: 'ENV', AWS_SECRET_ACCESS_KEY: 'env-secret', AWS_SESSION_TOKEN: 'env-session' }
-  await find('region=us-east-2 access_key_id=OWN secret_access_key=own-secret', env)
-  t.strictSame(signer(mock.requests.at(-1)), [['OWN', 'us-east-2'], undefined])
-  t.equal(mock.requests.length, 2, 'no metadata is read')
-  await find('', env)
-  t.strictSame(signer(mock.requests.at(-1)), [['ENV', 'eu-west-1'], 'env-session'])
-  await find()
-  t.strictSame(signer(mock.requests.at(-1)), [['ASIAROLE', 'eu-west-1'], 'role-session'])
-  mock.role = { AccessKeyId: 'NEXT', SecretAccessKey: 'next-secret', Token: 'next-session' }
-  await find()
-  t.strictSame(signer(mock.requests.at(-1)), [['NEXT', 'eu-west-1'], 'next-session'])
-})
+void t.test(
+  'AWS auto-join takes credentials from the retry_join string, then the environment, then the IAM role',
+  async t => {
+    const { mock, find } = await ec2(t)
+    const env = { AWS_ACCESS_KEY_ID: 'ENV', AWS_SECRET_ACCESS_KEY: 'env-secret', AWS_SESSION_TOKEN: 'env-session' }
+    await find('region=us-east-2 access_key_id=OWN secret_access_key=own-secret', env)
+    t.strictSame(signer(mock.requests.at(-1)), [['OWN', 'us-east-2'], undefined])
+    t.equal(mock.requests.length, 2, 'no metadata is read')
+    await find('', env)
+    t.strictSame(signer(mock.requests.at(-1)), [['ENV', 'eu-west-1'], 'env-session'])
+    await find()
+    t.strictSame(signer(mock.requests.at(-1)), [['ASIAROLE', 'eu-west-1'], 'role-session'])
+    mock.role = { AccessKeyId: 'NEXT', SecretAccessKey: 'next-secret', Token: 'next-session' }
+    await find()
+    t.strictSame(signer(mock.requests.at(-1)), [['NEXT', 'eu-west-1'], 'next-session'])
+  },
+)
 
 void t.test('cloud credential types that auto-join does not support are errors that suggest exec=', async t => {
   const { mock, find } = await ec2(t)

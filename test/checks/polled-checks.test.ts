@@ -100,7 +100,7 @@ void t.test('checks that are due at nearly the same time run together, without c
 })
 
 void t.test('the first run of a check is staggered', t => {
-  void t.test('a single new check runs within 200 ms, whatever its interval', async t => {
+  void t.test('a check that is registered on its own first runs within 200 ms, whatever its interval', async t => {
     const { clock, started, start } = setup({ random: () => 0.999 })
     start('a', 3_600_000)
     await clock.advance(200)

@@ -43,7 +43,7 @@ t.test(
   },
 )
 
-t.test('an invalid config value that release 0.1.0 ignored is an error only if the agent uses the setting', async t => {
+t.test('an invalid config value that release 0.1.0 ignored is an error only if its feature is enabled', async t => {
   const cases: readonly (readonly [settings: object, severity: string | undefined])[] = [
     [{ cache: { entry_fetch_rate: -1 } }, undefined],
     [{ cache: { entry_fetch_rate: 0 } }, 'warning'],

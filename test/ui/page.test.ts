@@ -20,5 +20,5 @@ void t.test('the web UI shows only what the token may read, and can create polic
   access(t, browser),
 )
 void t.test('every web UI page passes the accessibility checks and fits a narrow window', t => manyServices(t, browser))
-void t.test('every page passes the accessibility checks and fits a narrow window', t => allPages(t, browser))
+void t.test('every web UI page passes the accessibility checks and fits a narrow window', t => allPages(t, browser))
 void t.test('the web UI works behind a proxy, under a path prefix', t => belowPath(t, browser))

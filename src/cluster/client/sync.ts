@@ -31,14 +31,14 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
       readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRepeat: true, token })),
     write: async (changes, token) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
-      const rejected: DeniedSyncEntry[] = []
+      const denials: DeniedSyncEntry[] = []
       for (const batch of batches(changes, batchSize))
-        rejected.push(
+        denials.push(
           ...readSyncRejections(
             await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token }),
           ),
         )
-      return rejected
+      return denials
     },
   }
 }
@@ -136,7 +136,10 @@ export function registerSyncHandlers(
     syncMethods.write,
     {
       from: 'agents',
-      requires: { decidedInside: 'the permission that registers each entry over HTTP; node:write also reports health' },
+      requires: {
+        decidedInside:
+          'each entry needs the permission of its HTTP registration; node:write suffices for check updates',
+      },
       filtersBy: 'nothing secret',
       bodyLimit: writeLimit,
       anyServer: true,
@@ -144,7 +147,8 @@ export function registerSyncHandlers(
     async (body, { authorize }) => {
       const { writes, revision, denials } = await pushNode(catalog, readChanges(body), undefined, await authorize())
       for (const { denied } of denials) if (denied !== undefined) onDenied?.(denied)
-      return { writes, revision, refused: denials.map(({ denied: _denied, ...rejection }) => rejection) }
+      // `refused` is the wire name of the denials. Their error objects stay on this server.
+      return { writes, revision, refused: denials.map(({ denied: _denied, ...denial }) => denial) }
     },
   )
 }

@@ -157,7 +157,10 @@ export class Routes {
   }
 }
 
-/** Whether a request is safe to send twice at once, and is expected to return immediately. */
+/**
+ * Whether a request is safe to send twice at once, and is expected to return immediately. A request with `reserve`
+ * accounts for the memory of its response, which two responses would do twice.
+ */
 const isQuickRead = ({ method, target, reserve }: InternalRequest): boolean =>
   method === 'GET' && reserve === undefined && !/[?&]index=/.test(target)
 

@@ -72,25 +72,28 @@ t.test('an identical put to the registration log writes nothing, but waits for t
   t.equal(fs.readFileSync(path, 'utf8'), '["a",1]\n["a",2]\n')
 })
 
-t.test('a failed write of the registration log rejects its puts, but not those of entries already on disk', async t => {
-  const path = `${temporaryDirectory(t)}/journal`
-  const log = new EntryLog(path, new FakeClock(), new RecordingLog())
-  await log.put('kept', 1)
-  fs.rmSync(path)
-  fs.mkdirSync(path)
-  for (const attempt of ['first', 'again']) {
-    const outcomes = await Promise.allSettled([log.put('new', 2), log.put('kept', 1), log.put('new', 2)])
-    t.strictSame(
-      outcomes.map(({ status }) => status),
-      ['rejected', 'fulfilled', 'rejected'],
-      attempt,
-    )
-  }
-  await t.rejects(log.flush(), 'a caller that waits for all entries is refused too')
-  fs.rmdirSync(path)
-  await log.put('new', 2)
-  await log.flush()
-  t.equal(log.unsaved, 0)
-  t.equal(fs.readFileSync(path, 'utf8'), '["kept",1]\n["new",2]\n')
-  await log.close()
-})
+t.test(
+  'when the registration log cannot be written, saving a new entry fails, but an unchanged one succeeds',
+  async t => {
+    const path = `${temporaryDirectory(t)}/journal`
+    const log = new EntryLog(path, new FakeClock(), new RecordingLog())
+    await log.put('kept', 1)
+    fs.rmSync(path)
+    fs.mkdirSync(path)
+    for (const attempt of ['first', 'again']) {
+      const outcomes = await Promise.allSettled([log.put('new', 2), log.put('kept', 1), log.put('new', 2)])
+      t.strictSame(
+        outcomes.map(({ status }) => status),
+        ['rejected', 'fulfilled', 'rejected'],
+        attempt,
+      )
+    }
+    await t.rejects(log.flush(), 'a caller that waits for all entries is refused too')
+    fs.rmdirSync(path)
+    await log.put('new', 2)
+    await log.flush()
+    t.equal(log.unsaved, 0)
+    t.equal(fs.readFileSync(path, 'utf8'), '["kept",1]\n["new",2]\n')
+    await log.close()
+  },
+)

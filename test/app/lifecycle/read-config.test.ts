@@ -8,7 +8,7 @@ import { readStartConfig } from '../../../src/app/lifecycle/read-config.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-t.test('at a restart, an emptied config file falls back to its last good content', async t => {
+t.test('if a config file is empty when the agent restarts, the agent uses its saved last valid content', async t => {
   const directory = temporaryDirectory(t)
   const conf = path.join(directory, 'conf')
   fs.mkdirSync(conf)

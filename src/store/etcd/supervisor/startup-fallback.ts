@@ -72,6 +72,7 @@ async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
     term: startupPosition.term,
     raftIndex: startupPosition.index,
     appliedIndex: startupPosition.applied,
+    // A placeholder: the revision is unknown until etcd serves clients.
     revision: revision(1),
     version: waiting.version(),
     size,
