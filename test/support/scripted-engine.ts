@@ -2,6 +2,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { once } from 'node:events'
 import path from 'node:path'
 import type { Test } from 'tap'
+import { mapValues } from '../../src/lib/data/map-values.js'
 import { temporaryDirectory } from './temporary-directory.js'
 
 /** `1.41` is Docker 20.10. `1.52` is Docker 29, which rejects old versions and lacks the deprecated fields. */
@@ -61,9 +62,6 @@ export function inspectResponse(
     },
   }
 }
-
-const mapValues = <Value>(object: Readonly<Record<string, Value>>, convert: (value: Value) => unknown) =>
-  Object.fromEntries(Object.entries(object).map(([key, value]) => [key, convert(value)]))
 
 function bindingsOf(binding: string | number) {
   if (typeof binding === 'number') return ['0.0.0.0', '::'].map(HostIp => ({ HostIp, HostPort: String(binding) }))

@@ -1,3 +1,4 @@
+import { capitalized } from '../../lib/text/capitalized.js'
 import { flagValue, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient, type ApiQuery } from '../api/client.js'
 import type { CliCommand } from '../command.js'
@@ -46,7 +47,6 @@ interface ObjectCommand extends CommandHelp {
 }
 
 const slugOf = (noun: string): string => noun.replace(' ', '-')
-const capitalized = (noun: string): string => noun.charAt(0).toUpperCase() + noun.slice(1)
 
 /** Builds the command `acl NOUN VERB`. */
 export const objectCommand = (noun: string, verb: string, command: ObjectCommand): CliCommand => ({

@@ -1,5 +1,6 @@
 import { sameData, type Fields } from '../../lib/data/plain-data.js'
-import { capitalized, coerce, hasShape, toApiForm, type Shape } from './shape.js'
+import { capitalized } from '../../lib/text/capitalized.js'
+import { coerce, hasShape, toApiForm, type Shape } from './shape.js'
 
 /** Describes one field of a catalog record. A field without a `default` is optional. */
 export interface Field<Value = unknown> {

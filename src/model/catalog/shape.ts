@@ -2,10 +2,11 @@ import { list, number, stringMap, text } from '../../lib/data/field-values.js'
 import { mapValues } from '../../lib/data/map-values.js'
 import { fieldsOf, isObject, objectsOf } from '../../lib/data/plain-data.js'
 import { isStringArray } from '../../lib/data/type-checks.js'
+import { capitalized } from '../../lib/text/capitalized.js'
 
 /**
- * The type of a field. Numbers are integers, and the contents of an `object` are opaque. The keys of a struct are
- * single lowercase words, which the HTTP API capitalizes.
+ * The type of a field. Numbers are integers, and the contents of an `object` are opaque. The HTTP API capitalizes the
+ * keys of a struct.
  */
 export type Shape =
   | 'string'
@@ -18,8 +19,6 @@ export type Shape =
   | { readonly structs: Struct }
 
 export type Struct = Readonly<Record<string, Shape>>
-
-export const capitalized = (key: string): string => key.charAt(0).toUpperCase() + key.slice(1)
 
 /** Whether a value has the shape. A struct may have extra keys, and may lack its opaque objects. */
 export function hasShape(shape: Shape, value: unknown): boolean {
