@@ -1,5 +1,5 @@
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
-import { maxTimerMs } from '../lib/async/clock.js'
+import { timerDelay } from '../lib/async/clock.js'
 
 /** Blocking queries that wait for a service to change or be removed, by service ID. */
 export class ServiceWaits {
@@ -21,7 +21,7 @@ export class ServiceWaits {
       const aborted = (): void => {
         finish(false)
       }
-      const timer = setTimeout(finish, Math.min(Math.max(ms, 0), maxTimerMs), false)
+      const timer = setTimeout(finish, timerDelay(ms), false)
       signal?.addEventListener('abort', aborted, { once: true })
       waiters.add(finish)
     })

@@ -2,7 +2,7 @@ import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { maxTimerMs } from '../../lib/async/clock.js'
+import { timerDelay } from '../../lib/async/clock.js'
 import { failureOf, startChild } from '../child.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -130,9 +130,7 @@ function waitSignal(flags: ParsedFlags): LockWait {
   }
   for (const signal of stopSignals) process.on(signal, stop)
   const timer =
-    timeout === undefined || timeout === 0
-      ? undefined
-      : setTimeout(stop, Math.min(Math.max(timeout, minTimeout), maxTimerMs))
+    timeout === undefined || timeout === 0 ? undefined : setTimeout(stop, timerDelay(Math.max(timeout, minTimeout)))
   const cancelTimeout = (): void => {
     clearTimeout(timer)
   }

@@ -1,6 +1,9 @@
 /** The longest delay of a Node.js timer, 24.8 days. A longer one would fire at once. */
 export const maxTimerMs = 2 ** 31 - 1
 
+/** Limits a delay to what a Node.js timer supports. Use it for every delay that a user can set. */
+export const timerDelay = (ms: number): number => Math.min(Math.max(ms, 0), maxTimerMs)
+
 /** A running timer; `cancel` is safe to call more than once and after it fired. */
 export interface Timer {
   cancel(): void
@@ -33,7 +36,7 @@ function machineClock(onTimerCreated: (timer: NodeJS.Timeout) => void): Clock {
     now: () => Date.now(),
     monotonic: () => performance.now(),
     after: (delay, run) => {
-      const timer = setTimeout(run, Math.min(Math.max(delay, 0), maxTimerMs))
+      const timer = setTimeout(run, timerDelay(delay))
       onTimerCreated(timer)
       return {
         cancel: () => {

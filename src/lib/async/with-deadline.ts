@@ -1,3 +1,4 @@
+import { timerDelay } from './clock.js'
 import type { AbortSignalLike } from './light-signal.js'
 
 /** Why an attempt was interrupted. */
@@ -28,7 +29,7 @@ export function withDeadline<T>(
     }
     const timer = setTimeout(() => {
       finish('timeout')
-    }, timeout)
+    }, timerDelay(timeout))
     signal.addEventListener('abort', onAbort)
     if (signal.aborted) {
       finish('aborted')

@@ -1,3 +1,5 @@
+import { timerDelay } from './clock.js'
+
 /**
  * Runs `work` with a signal that aborts with `parent` or after `ms`. If `work` rejects after the timeout and `parent`
  * has not aborted, `timeoutError` replaces the error.
@@ -15,7 +17,7 @@ export async function withTimeout<Value>(
   const abort = (): void => {
     controller.abort()
   }
-  const timer = setTimeout(abort, ms)
+  const timer = setTimeout(abort, timerDelay(ms))
   parent?.addEventListener('abort', abort)
   if (parent?.aborted === true) abort()
   try {

@@ -5,7 +5,6 @@ import { openInput, openOutput, relay, socketOutput, untilClosed, type LaterOutp
 import { spawn, type ChildProcess } from './spawn.js'
 import { TailBuffer } from './tail-buffer.js'
 import { withDeadline } from '../async/with-deadline.js'
-import { maxTimerMs } from '../async/clock.js'
 
 /** How a child process exited, and the tail of its combined stdout and stderr. */
 export interface ProcessResult {
@@ -90,7 +89,7 @@ export async function runProcess(args: readonly string[], limits: ProcessLimits)
 }
 
 function waitForOutcome(child: ChildProcess, streams: readonly Readable[], limits: ProcessLimits) {
-  return withDeadline<ProcessResult['outcome']>(limits.signal, Math.min(limits.timeout, maxTimerMs), done => {
+  return withDeadline<ProcessResult['outcome']>(limits.signal, limits.timeout, done => {
     let drain: NodeJS.Timeout | undefined
     const end = (): void => {
       const { exitCode: code, signalCode: signal } = child

@@ -1,6 +1,8 @@
 import { getEventListeners } from 'node:events'
+import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
-import { untilAborted } from '../../../src/lib/async/light-signal.js'
+import { LightSignal, untilAborted } from '../../../src/lib/async/light-signal.js'
+import { withDeadline } from '../../../src/lib/async/with-deadline.js'
 import { withTimeout } from '../../../src/lib/async/with-timeout.js'
 
 const failOnAbort = async (signal: AbortSignal): Promise<never> => {
@@ -30,4 +32,14 @@ void t.test('withTimeout leaves no timer and no abort listener behind once the o
   await withTimeout(undefined, 5, untilAborted)
   t.notOk(signal.aborted)
   t.strictSame(getEventListeners(parent, 'abort'), [])
+})
+
+void t.test('a timeout beyond the 24.8 days that a Node.js timer supports does not fire at once', async t => {
+  const timeout = 2 ** 31
+  t.equal(await withTimeout(undefined, timeout, signal => setTimeout(20, 'finished', { signal })), 'finished')
+  const outcome = await withDeadline<string>(new LightSignal(), timeout, done => {
+    void setTimeout(20, 'finished').then(done)
+    return () => undefined
+  })
+  t.equal(outcome, 'finished')
 })

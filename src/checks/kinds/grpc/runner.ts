@@ -6,7 +6,7 @@ import { bracketed, type HostPort } from '../../../lib/net/host-port.js'
 import { MalformedMessage, ProtobufReader, ProtobufWriter } from '../../../lib/data/protobuf.js'
 import { readAddress } from '../../../lib/net/service-ports.js'
 import { withDeadline } from '../../../lib/async/with-deadline.js'
-import { maxTimerMs } from '../../../lib/async/clock.js'
+import { timerDelay } from '../../../lib/async/clock.js'
 import { containerMessageBytes } from '../../container-limits.js'
 import { checkTls, dialTarget } from '../../dial-target.js'
 import type { RunContext, PolledKind } from '../../types.js'
@@ -79,7 +79,7 @@ function checkHealth(
   const secure = options.useTls ? checkTls(options, tls, 'h2') : undefined
   const name = secure?.serverName ?? options.tlsServerName
   // The check's own deadline comes first, so that every timeout has the same output.
-  const timeout = Math.min(options.timeout + 1000, maxTimerMs)
+  const timeout = timerDelay(options.timeout + 1000)
   const origin = `${options.useTls ? 'https' : 'http'}://localhost`
   const connection = new GrpcConnection(dialTarget(endpoint, secure), {
     name: options.address,
