@@ -1,4 +1,4 @@
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Writable } from 'node:stream'
 import t from 'tap'
@@ -84,26 +84,37 @@ void t.test('rotation retains the configured number of old log files and deletes
   t.end()
 })
 
-void t.test('an unwritable log path fails at startup, and a later write failure is reported once', t => {
-  const folder = t.testdir({ file: '' })
-  t.throws(() => setup(join(folder, 'file')).make(), {
-    code: 'LOG_FILE',
-    message: /cannot write the log file .*file\/app.log/,
-  })
-  const inside = join(folder, 'logs')
-  const { make, errors, files } = setup(inside, { rotateBytes: 1 })
-  const file = make()
-  file.write('1\n')
-  rmSync(inside, { recursive: true })
-  writeFileSync(inside, 'in the way')
-  file.write('2\n')
-  file.write('3\n')
-  t.equal(errors.length, 1)
-  rmSync(inside)
-  t.throws(files)
-  file.close()
-  t.end()
-})
+void t.test(
+  'an unwritable log path fails at startup, and a later failure is reported once until writing resumes',
+  t => {
+    const folder = t.testdir({ file: '' })
+    t.throws(() => setup(join(folder, 'file')).make(), {
+      code: 'LOG_FILE',
+      message: /cannot write the log file .*file\/app.log/,
+    })
+    const inside = join(folder, 'logs')
+    const { make, errors, files } = setup(inside, { rotateBytes: 1 })
+    const file = make()
+    file.write('1\n')
+    rmSync(inside, { recursive: true })
+    writeFileSync(inside, 'in the way')
+    file.write('2\n')
+    file.write('3\n')
+    t.equal(errors.length, 1)
+    rmSync(inside)
+    mkdirSync(inside)
+    file.write('4\n')
+    t.strictSame(
+      files().map(name => readFileSync(join(inside, name), 'utf8')),
+      ['4\n'],
+    )
+    rmSync(inside, { recursive: true })
+    file.write('5\n')
+    t.equal(errors.length, 2)
+    file.close()
+    t.end()
+  },
+)
 
 void t.test('the log file gets the same lines as the console stream, without colors', async t => {
   const folder = t.testdir({})
