@@ -100,7 +100,7 @@ void t.test('the agent lists each service and check with its origin: a config fi
   }
   t.equal((await put('/v1/agent/check/pass/')).body, 'CheckID "" does not have associated TTL')
   t.equal((await put('/v1/agent/check/deregister/c')).status, 200)
-  t.equal((await put('/v1/agent/check/deregister/c')).status, 200, 'unknown too')
+  t.equal((await put('/v1/agent/check/deregister/c')).status, 200, 'an unknown check is no error')
   t.match(await put('/v1/agent/check/deregister/'), { status: 500, body: 'CheckID missing' })
   t.equal((await put('/v1/agent/service/deregister/')).body, 'ServiceID missing')
   const removed = await put('/v1/agent/service/deregister/web3')
@@ -109,7 +109,7 @@ void t.test('the agent lists each service and check with its origin: a config fi
   t.ok(agent.calls.includes('register api replacing'))
 })
 
-void t.test('registrations through the API get the same warnings as those in configuration files', async t => {
+void t.test('a registration gets a warning header for an address unusable in DNS or an alias check cycle', async t => {
   const { put } = await serve(t)
   const warningOf = async (path: string, body: Json): Promise<string> => {
     const reply = await put(path, body)
@@ -136,7 +136,7 @@ void t.test('registrations through the API get the same warnings as those in con
   t.equal(
     await warningOf(service, { Name: 'beside', Check: { AliasService: 'web' } }),
     '',
-    'beside the circle, not in it',
+    'an alias that points into a cycle but is not part of it',
   )
   t.match(
     await warningOf('/v1/catalog/register', {
@@ -167,7 +167,7 @@ void t.test("the agent's service and check lists are serialized once per change 
       [200, first.body, 'application/json'],
       path,
     )
-    t.equal(fromMemory(), before + 1, `${path} from memory`)
+    t.equal(fromMemory(), before + 1, `${path} from the cache`)
   }
   const steps: readonly (readonly [() => unknown, string, unknown])[] = [
     [
@@ -211,9 +211,9 @@ void t.test('/v1/agent/service/:id returns a service and blocks on its content h
   const first = await get('/v1/agent/service/moving')
   const hash = String((first.json() as Json).ContentHash)
   t.equal(first.headers['x-consul-contenthash'], hash)
-  t.equal((await get('/v1/agent/service/moving?hash=other&wait=1m')).status, 200, 'another hash: at once')
+  t.equal((await get('/v1/agent/service/moving?hash=other&wait=1m')).status, 200, 'another hash does not block')
   const same = await get(`/v1/agent/service/moving?hash=${hash}&wait=20ms`)
-  t.match(same.json(), { Port: 1 }, 'the time passed')
+  t.match(same.json(), { Port: 1 }, 'after the wait time')
   const waiting = get(`/v1/agent/service/moving?hash=${hash}&wait=1m`)
   await put('/v1/agent/service/register', { Name: 'moving', Port: 2 })
   t.match((await waiting).json(), { Port: 2 })
@@ -357,7 +357,7 @@ void t.test("/v1/agent/self is cached until the agent's state changes, and its s
   await clock.advance(400)
   t.equal((await get('/v1/agent/self')).body, first)
   await clock.advance(5000)
-  t.equal(Number(await uptime()), Number(before) + 5, 'figures that move by themselves')
+  t.equal(Number(await uptime()), Number(before) + 5, 'the uptime is refreshed')
   await put('/v1/agent/service/register', { Name: 'web' })
   t.match(await self(), { Stats: { agent: { services: '1' } } })
   await put('/v1/agent/check/register', { Name: 'up', TTL: '1h' })
@@ -386,7 +386,7 @@ void t.test('the join, leave and force-leave endpoints trigger their operation a
   t.strictSame(agent.calls, ['leave'])
 })
 
-void t.test('the reload, plan and config endpoints report changes, diagnostics and file states', async t => {
+void t.test('/v1/agent/reload, /plan and /config report configuration changes, errors and file states', async t => {
   const { get, put, agent } = await serve(t)
   t.matchStrict(await put('/v1/agent/reload'), { status: 200, body: '' })
   const declared = { definition: definition('web3'), origin: { file: 'conf/web3.json', line: 4, column: 3 } }
@@ -499,14 +499,14 @@ void t.test('/v1/agent/monitor streams the log and rejects unknown levels', asyn
     })
   const plain = await follow('loglevel=debug')
   const packed = await follow('logjson', { 'accept-encoding': 'gzip' })
-  await until('both listen', () => logs.subscribers.size === 2)
+  await until('both streams are subscribed', () => logs.subscribers.size === 2)
   logs.emit('info', 'first')
   logs.emit('info', 'second')
   await until('the lines arrive', () => plain.text() === 'first\nsecond\n')
-  await until('the packed ones too', () => packed.text() === '{"text":"first"}\n{"text":"second"}\n')
+  await until('the gzipped lines arrive', () => packed.text() === '{"text":"first"}\n{"text":"second"}\n')
   t.equal(packed.encoding, 'gzip')
   plain.destroy()
-  await until('a client that goes is forgotten', () => logs.subscribers.size === 1)
+  await until('the disconnected client is unsubscribed', () => logs.subscribers.size === 1)
   await server.close()
   await packed.ended
   t.equal(logs.subscribers.size, 0)

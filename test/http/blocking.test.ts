@@ -8,7 +8,7 @@ import { settingsWith } from './support/settings.js'
 const register = (served: Served, node: string, service: string, port = 1): Promise<Reply> =>
   served.put('/v1/catalog/register', { Node: node, Address: '192.0.2.1', Service: { Service: service, Port: port } })
 
-void t.test('each blocking endpoint wakes when the data that it reads changes', async t => {
+void t.test('blocking catalog and health queries wake for changes to their results, and not for others', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   await register(served, 'b', 'other')
@@ -40,7 +40,7 @@ void t.test('each blocking endpoint wakes when the data that it reads changes', 
       () => register(served, 'b', 'other', ++port),
       () => register(served, 'a', 'web', ++port),
     ],
-    // Behind these stands everything, but their answer has to change.
+    // These watch the whole catalog, but return only if their response changes.
     [
       '/v1/catalog/services?node-meta=none:x',
       () => register(served, 'b', 'other', ++port),
@@ -69,14 +69,14 @@ void t.test('each blocking endpoint wakes when the data that it reads changes', 
     const query = `${path}${path.includes('?') ? '&' : '?'}index=${indexOf(before)}&wait=1m`
     const waiting = await block(served, query)
     t.equal((await unrelated()).body, 'true')
-    // Wakings travel with the write, so what was woken would have answered before this.
+    // A write wakes its watchers at once, so a woken query would respond before this request does.
     await served.get('/v1/status/leader')
-    t.notOk(waiting.done(), `${path}: something else changed`)
+    t.notOk(waiting.done(), `${path}: still blocked after an unrelated write`)
     t.equal((await related()).body, 'true')
     const reply = await waiting.reply
     t.equal(reply.status, 200)
     t.ok(indexOf(reply) > indexOf(before), `${path}: the index rose`)
-    t.not(reply.body, before.body, `${path}: the answer is the new one`)
+    t.not(reply.body, before.body, `${path}: the response changed`)
     t.equal(reply.body, (await served.get(path)).body)
   }
 })
@@ -89,7 +89,7 @@ void t.test('a blocking query returns at once for an outdated index, and otherwi
   t.ok(index >= 1)
   for (const query of ['index=0&wait=1m', `index=${index - 1}&wait=1m`]) {
     const reply = await served.get(`/v1/catalog/service/web?${query}`)
-    t.strictSame([reply.body, indexOf(reply)], [first.body, index], `${query} answers at once`)
+    t.strictSame([reply.body, indexOf(reply)], [first.body, index], `${query} returns at once`)
   }
   for (const ahead of [index, 99999999, '18446744073709551615']) {
     const before = performance.now()
@@ -97,14 +97,14 @@ void t.test('a blocking query returns at once for an outdated index, and otherwi
     t.strictSame(
       [reply.body, indexOf(reply)],
       [first.body, index],
-      `index ${ahead} gives the present answer after the wait`,
+      `index ${ahead} returns the current response after the wait`,
     )
-    t.ok(performance.now() - before >= 39, 'not before')
+    t.ok(performance.now() - before >= 39, 'the wait time has passed')
   }
-  t.ok(indexOf(await served.get('/v1/catalog/service/never-seen')) >= 1, 'never 0')
+  t.ok(indexOf(await served.get('/v1/catalog/service/never-seen')) >= 1, 'the index is never 0')
 })
 
-void t.test('writing an unchanged entry wakes no blocking query', async t => {
+void t.test('registering an unchanged service again wakes no blocking query', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
@@ -117,14 +117,14 @@ void t.test('writing an unchanged entry wakes no blocking query', async t => {
   await waiting.reply
 })
 
-void t.test('identical blocking queries share one response, and are released when clients disconnect', async t => {
+void t.test('300 blocking queries get the same response, and a query ends when its client disconnects', async t => {
   const served = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 0 } })
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
   const waiting = Array.from({ length: 300 }, (_, i) =>
     served.get(`/v1/health/service/web?index=${index}&wait=${60 + i}s`),
   )
-  await until('all wait', () => served.metrics.values.get('http.blocked_queries') === 300)
+  await until('all queries block', () => served.metrics.values.get('http.blocked_queries') === 300)
   await register(served, 'a', 'web', 9)
   const bodies = new Set((await Promise.all(waiting)).map(reply => reply.body))
   t.strictSame([...bodies], [(await served.get('/v1/health/service/web')).body])
@@ -132,13 +132,13 @@ void t.test('identical blocking queries share one response, and are released whe
   const controller = new AbortController()
   const next = indexOf(await served.get('/v1/health/service/web'))
   const leaving = served.get(`/v1/health/service/web?index=${next}&wait=1m`, { signal: controller.signal })
-  await until('it waits', () => served.metrics.values.get('http.blocked_queries') === 1)
+  await until('the query blocks', () => served.metrics.values.get('http.blocked_queries') === 1)
   controller.abort()
   await t.rejects(leaving)
-  await until('nobody waits any more', () => served.metrics.values.get('http.blocked_queries') === 0)
+  await until('no query is blocked', () => served.metrics.values.get('http.blocked_queries') === 0)
 })
 
-void t.test('closing the server responds to blocking queries and closes their connections', async t => {
+void t.test('on shutdown, the HTTP server responds to blocking queries and closes their connections', async t => {
   const served = await serve(t)
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/catalog/service/web'))

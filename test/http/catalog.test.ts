@@ -5,10 +5,7 @@ import { serve, type Served } from './support/serve.js'
 
 type Json = Readonly<Record<string, unknown>>
 
-/**
- * Leaves the indexes out of an answer, after seeing that they are there and above 0, and since when checks have their
- * status, which Consul does not say.
- */
+/** Removes the indexes from a response after checking that they are positive, and StatusSince, which Consul lacks. */
 function withoutIndexes(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutIndexes)
   if (typeof value !== 'object' || value === null) return value
@@ -98,9 +95,9 @@ async function populate({ put }: Served): Promise<void> {
   }
 }
 
-void t.test('service mesh fields are returned as they were registered', async t => {
+void t.test("the catalog returns a service's Proxy and Connect fields as they were registered", async t => {
   const served = await serve(t)
-  // As Go's client writes its structures.
+  // As Consul's Go client serializes it.
   const proxy = {
     DestinationServiceName: 'web',
     DestinationServiceID: 'web1',
@@ -146,7 +143,7 @@ void t.test('service mesh fields are returned as they were registered', async t 
     ).body,
     'true',
   )
-  t.equal(served.catalog.revision, revision, 'the same again is no change')
+  t.equal(served.catalog.revision, revision, 'an identical registration writes nothing')
   t.equal((await register({ ID: 'p', Service: 'web-proxy', Port: 9, Proxy: {}, Connect: {} })).body, 'true')
   t.match((await served.get('/v1/catalog/service/web-proxy')).json(), [
     { ServiceProxy: EmptyObject, ServiceConnect: EmptyObject },
@@ -343,7 +340,7 @@ void t.test("reads return Consul's consistency and index headers, cached or not"
     ['?leader', 'leader'],
     ['?stale&leader', 'stale'],
   ]) {
-    for (const round of ['built', 'kept']) {
+    for (const round of ['built', 'cached']) {
       const { headers, status } = await served.get(`/v1/catalog/service/web${query}`)
       t.equal(status, 200)
       t.match(
@@ -369,7 +366,7 @@ void t.test("reads return Consul's consistency and index headers, cached or not"
   t.equal(
     (await served.get('/v1/catalog/service/web?cached')).headers['x-cache'],
     'HIT',
-    'its body is shared with what was asked before',
+    'the body is shared with the earlier requests',
   )
   t.match((await served.get('/v1/catalog/service/other?cached')).headers, {
     'x-cache': 'MISS',
@@ -392,11 +389,11 @@ void t.test("reads return Consul's consistency and index headers, cached or not"
   t.equal(
     (await served.get('/v1/catalog/service/web')).headers['x-consul-knownleader'],
     'false',
-    'a kept answer says nothing old about the leader',
+    'a cached response has the current leader state',
   )
 })
 
-void t.test('in-process reads return the same responses as HTTP reads, and can block', async t => {
+void t.test('API reads from inside the agent return the same responses as over HTTP, and can block', async t => {
   const served = await serve(t)
   await populate(served)
   const { signal } = new AbortController()
@@ -426,7 +423,7 @@ void t.test('in-process reads return the same responses as HTTP reads, and can b
   await t.rejects(given, { message: 'enough' })
   const closing = served.server.get(`/v1/catalog/service/web?index=99999&wait=1m`, signal)
   await served.server.close()
-  t.equal((await closing).status, 200, 'closing lets it answer')
+  t.equal((await closing).status, 200, 'a blocked read returns on shutdown')
 })
 
 void t.test('invalid catalog writes are rejected with a status and a reason', async t => {
@@ -512,8 +509,8 @@ void t.test("a catalog write to the agent's own node returns a warning that the 
   t.strictSame(
     agent.calls.filter(line => line.startsWith('deregister')),
     ['deregister asked'],
-    'a removal reaches the owner',
+    'the agent deregisters the API service too',
   )
   t.match(await write('deregister', {}), /v1\/agent\/leave/)
-  t.equal(await write('register', { Node: 'other' }), '', 'no word about nodes of others')
+  t.equal(await write('register', { Node: 'other' }), '', 'no warning for other nodes')
 })

@@ -34,8 +34,8 @@ interface Reply {
 }
 
 /**
- * Speaks like an agent. `promised`: bytes of a body that is announced and never sent, so that only who does not wait
- * for it can answer.
+ * Sends a request as another agent would. `promised` is the length of a body that is announced but never sent, so a
+ * response shows that the server did not wait for the body.
  */
 function speak(
   port: number,
@@ -63,10 +63,7 @@ function speak(
   })
 }
 
-/**
- * Every path that is registered, with what its `*` stands for filled in, and its methods. Handlers are not run, so they
- * need nothing to work with.
- */
+/** Every registered path, with `*` filled in, and its methods. No handler runs, so the dependencies can be empty. */
 function registered(): readonly { readonly path: string; readonly methods: readonly string[] }[] {
   const named = (endpoint: Endpoint): readonly string[] => methods.filter(method => endpoint[method] !== undefined)
   return allRoutes({} as RouteDeps).flatMap(route => {
@@ -81,7 +78,7 @@ function registered(): readonly { readonly path: string; readonly methods: reado
   })
 }
 
-// Said here once more and in other words than in the routes, so that a new one has to be right in both places.
+// Deliberately independent of the route table, so that a new route must be classified correctly in both.
 const ownedByNode = (path: string): boolean =>
   /^\/v1\/agent\/(?:(?:service|check)\/deregister\/|service\/maintenance\/|check\/history\/|service\/x$)/.test(path)
 const ofOneAgent = (path: string): boolean =>
@@ -106,9 +103,9 @@ void t.test('the agent-to-agent ports accept only the API requests that agents f
     t.match(
       await speak(port, 'GET', '/v1/nothing'),
       { status: 403, body: 'this request cannot be forwarded between agents' },
-      'nor what there is not',
+      'an unknown path',
     )
-    t.match(await speak(port, 'PUT', '/v1/%61gent/leave'), { status: 403 }, 'whatever way it is written')
+    t.match(await speak(port, 'PUT', '/v1/%61gent/leave'), { status: 403 }, 'a percent-encoded path')
   }
 })
 
@@ -123,14 +120,14 @@ void t.test('agent-local endpoints cannot be used over an agent-to-agent port', 
   t.equal(
     (await put('/v1/agent/check/register', JSON.parse(script))).status,
     200,
-    'as the HTTP port does for the same agent',
+    'the HTTP port of the same agent accepts the registration',
   )
 })
 
 void t.test('a cached agent-local response is not served on an agent-to-agent port', async t => {
   const { rpc, get } = await onPorts(t)
   for (const path of ['/v1/agent/services', '/v1/agent/checks', '/v1/catalog/nodes'])
-    for (const round of ['built', 'kept']) t.equal((await get(path)).status, 200, `${path}, ${round}`)
+    for (const round of ['built', 'cached']) t.equal((await get(path)).status, 200, `${path}, ${round}`)
   for (const port of Object.values(rpc.ports)) {
     t.equal((await speak(port, 'GET', '/v1/agent/services')).status, 403)
     t.equal((await speak(port, 'GET', '/v1/agent/checks')).status, 403)
@@ -148,7 +145,7 @@ void t.test('block_endpoints and allow_write_http_from also apply on the agent-t
     const rejected = await speak(strict.rpc.ports[which], 'PUT', '/v1/kv/a', { promised: 1000 })
     t.match(rejected, { status: 403, body: 'Access is restricted' }, `${which}: before a body is read`)
     t.equal((await speak(strict.rpc.ports[which], 'PUT', '/v1/agent/service/deregister/x')).status, 403)
-    t.equal((await speak(strict.rpc.ports[which], 'GET', '/v1/catalog/nodes')).status, 200, 'reads are free')
+    t.equal((await speak(strict.rpc.ports[which], 'GET', '/v1/catalog/nodes')).status, 200, 'reads are allowed')
     t.strictSame(await speak(open.rpc.ports[which], 'PUT', '/v1/kv/a', { body: which }), { status: 200, body: 'true' })
     t.equal(Buffer.from(open.catalog.kv.get('a')?.value ?? []).toString(), which)
     for (const method of ['GET', 'PUT', 'DELETE']) {

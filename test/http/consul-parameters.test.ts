@@ -133,7 +133,7 @@ void t.test('every route that declares ?filter evaluates the filter expression',
       )
 })
 
-void t.test('empty ?peer and ?sg are accepted, as is a "default" ?ns on tokens or ?partition on members', async t => {
+void t.test('the API accepts empty ?peer and ?sg, ?ns=default on tokens and ?partition=default on members', async t => {
   const { ok } = await serveAcl(t)
   for (const path of [
     '/v1/health/service/web?peer=&sg=',

@@ -17,7 +17,7 @@ const unknown = (kind: string): string =>
 const reads = (count: number) => Array.from({ length: count }, () => ({ KV: { Verb: 'get-tree', Key: 'k' } }))
 const method = { Name: 'm', Type: 'jwt', Config: { JWTValidationPubKeys: [signingKey('ES256').pem] } }
 
-/** A request, and how its response begins under each version. */
+/** A request, and the prefix of its status and body under each version. */
 type Row = readonly [request: string, v110: string, v121: string, body?: unknown]
 
 const rows: readonly Row[] = [
@@ -92,7 +92,7 @@ const rows: readonly Row[] = [
 ]
 
 for (const [column, consulVersion] of consulVersionNames.entries())
-  void t.test(`consul_version ${consulVersion} returns the statuses and messages of that version`, async t => {
+  void t.test(`with consul_version ${consulVersion}, API errors and limits match that Consul release`, async t => {
     const { call } = await serveAcl(t, { consulVersion })
     for (const [request, v110, v121, body] of rows) {
       const [method = '', path = ''] = request.split(' ')
@@ -152,7 +152,7 @@ void t.test('consul_version 1.21 rejects unknown service and check IDs even when
   )
 })
 
-void t.test('with consul_version 1.21, an ACL denial names the permission, but no unreadable resource', async t => {
+void t.test('with consul_version 1.21, ACL denials name the missing permission but hide unreadable names', async t => {
   const { call, ok } = await serveAcl(t, { consulVersion: '1.21' })
   const { AccessorID, SecretID } = await ok('PUT', '/v1/acl/token', {})
   const lacks = `Permission denied: token with AccessorID '${AccessorID}' lacks permission`
@@ -218,7 +218,7 @@ void t.test('the agent reports the Consul version that consul_version selects', 
   t.match((await harness.get('/v1/agent/self')).json(), { Meta: { 'consul-version': '9.9.9' } })
 })
 
-void t.test('the consul_version of the agent that a client calls applies, whatever the request headers', async t => {
+void t.test('a request is served with the consul_version of the agent that first receives it', async t => {
   const upstream = await server(t)
   const [old, current] = [
     await client(t, [upstream.address]),
@@ -232,7 +232,7 @@ void t.test('the consul_version of the agent that a client calls applies, whatev
   t.strictSame(await statuses(), [200, 413, 200])
 })
 
-void t.test("an agent's consul_version reaches another datacenter through a server with another version", async t => {
+void t.test("a request forwarded to another datacenter retains the client agent's consul_version", async t => {
   const remote = await server(t, 0, {}, { datacenter: 'dc2' })
   const rpc = createRpcClient({ clock: systemClock })
   t.teardown(() => {

@@ -49,7 +49,7 @@ void t.test('a coordinate change reorders cached ?near responses but does not wa
       done = true
       return reply
     })
-  await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
+  await until('the query blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
   await setCoordinate(served, 'b', 0.5)
   for (const path of paths)
     t.strictSame(nodesOf(await served.get(`${path}?near=a`)), ['a', 'b', 'c', 'd'], `${path} after a change`)
@@ -59,12 +59,12 @@ void t.test('a coordinate change reorders cached ?near responses but does not wa
   t.strictSame(
     nodesOf(await served.get('/v1/catalog/nodes?near=d')),
     ['d', 'a', 'b', 'c', 'e'],
-    'near a node without a coordinate: that one, and the rest as it is',
+    'a node without a coordinate comes first, and the rest is in the default order',
   )
   t.strictSame(nodesOf(await served.get('/v1/catalog/nodes?near=nobody')), ['a', 'b', 'c', 'd', 'e'])
 })
 
-void t.test('blocking coordinate reads wake only for the nodes that they cover', async t => {
+void t.test('a blocking query for the coordinate of one node does not wake for other nodes', async t => {
   const served = await serve(t)
   await withNodes(served, 'a', 'b')
   await setCoordinate(served, 'a', 1)
@@ -76,7 +76,7 @@ void t.test('blocking coordinate reads wake only for the nodes that they cover',
     woken = true
     return reply
   })
-  await until('it blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
+  await until('the query blocks', () => (served.metrics.values.get('http.blocked_queries') ?? 0) > 0)
   await setCoordinate(served, 'b', 2)
   t.equal((await served.get('/v1/coordinate/nodes')).json() instanceof Array, true)
   t.equal(woken, false)
@@ -104,7 +104,7 @@ void t.test('invalid network coordinates are rejected', async t => {
     { Node: 'a', Coord: { ...coord(1), Nope: 1 } },
   ])
     t.equal((await served.put('/v1/coordinate/update', body)).status, 400, JSON.stringify(body))
-  // What can be read and is none is refused by the servers, in Consul too.
+  // A coordinate that parses but is invalid gets a 500 from the servers, as in Consul.
   for (const body of [
     { Node: 'a', Coord: { ...coord(1), Vec: [1, 2] } },
     '{"Node":"a","Coord":{"Vec":[1e999,0,0,0,0,0,0,0],"Error":1}}',

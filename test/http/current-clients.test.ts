@@ -57,7 +57,7 @@ void t.test('/v1/agent/members supports ?filter, and force-leave supports ?wan',
   t.strictSame(membership.calls, ['force-leave n1.dc1'])
 })
 
-void t.test('ACL tokens can be listed by service name', async t => {
+void t.test('/v1/acl/tokens?servicename lists the tokens that have the identity of that service', async t => {
   const { ok, call } = await serveAcl(t)
   const templated = (TemplateName: string) => ({
     TemplatedPolicies: [{ TemplateName, TemplateVariables: { Name: 'web' } }],
@@ -178,7 +178,7 @@ void t.test('a check of type "session" passes only while a session with its Sess
   t.strictSame((await get('/v1/health/state/any')).json(), [])
 })
 
-void t.test('the metrics stream responds at once and sends an object for each interval', async t => {
+void t.test('/v1/agent/metrics/stream sends its headers at once and a JSON object every ten seconds', async t => {
   const clock = new FakeClock()
   const { port, metrics } = await serve(t, {}, { clock })
   let reports = 0

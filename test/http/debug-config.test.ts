@@ -6,7 +6,7 @@ import { settingsWith } from './support/settings.js'
 
 const id = '8be1e04a-568c-4808-8192-a3f32f0e2546'
 
-void t.test("DebugConfig has the domain, ports and addresses under Consul's names", async t => {
+void t.test("DebugConfig in /v1/agent/self has the domain, ports and addresses under Consul's names", async t => {
   const settings = settingsWith({
     altDomain: 'alt',
     enableDebug: true,
@@ -55,7 +55,7 @@ void t.test("DebugConfig has the domain, ports and addresses under Consul's name
   })
 })
 
-void t.test('DebugConfig lists no address for a disabled listener', async t => {
+void t.test('DebugConfig in /v1/agent/self lists no address for a disabled listener', async t => {
   const settings = settingsWith()
   const view = debugConfigJson({ ...settings, ports: { ...settings.ports, dns: -1, http: -1, serfWan: -1 } }, id)
   t.matchStrict(view, {

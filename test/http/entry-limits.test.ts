@@ -11,7 +11,7 @@ const checks = (count: number): object[] =>
 const node = { Node: 'n', Address: '192.0.2.1' }
 const longOutput = 'é'.repeat(200_000)
 
-void t.test('every way to register a service enforces the limit on its tags', async t => {
+void t.test('service tag limits apply to catalog, agent, transaction and config file registrations', async t => {
   const { put } = await serve(t)
   await put('/v1/catalog/register', node)
   const cases = [

@@ -17,7 +17,7 @@ void t.test('user events can be fired, listed and awaited with a blocking query'
   t.match(fired, { Name: 'deploy', Payload: 'bm93', Version: 1, LTime: 0 })
   const list = async (query = ''): Promise<readonly Shown[]> =>
     (await served.get(`/v1/event/list${query}`)).json() as Shown[]
-  const [listed] = await until('it is listed', async () => {
+  const [listed] = await until('the event is listed', async () => {
     const all = await list()
     return all.length === 1 && all
   })
@@ -51,7 +51,7 @@ void t.test('user events can be fired, listed and awaited with a blocking query'
   t.equal((await served.put('/v1/event/fire/big', 'x'.repeat(600))).status, 500)
 })
 
-void t.test('muster event fires an event and validates its arguments', async t => {
+void t.test('"muster event" fires a user event and validates its arguments', async t => {
   const served = await serve(t)
   const event = (...args: readonly string[]) => commandLine(['event', ...args], { port: served.port })
   t.match(await event('-name=a/b', 'x y'), { code: 0, out: /^Event ID: [0-9a-f-]{36}\n$/ })

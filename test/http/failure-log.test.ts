@@ -3,7 +3,7 @@ import { RequestFailureLog } from '../../src/http/server/failure-log.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 
-t.test('only the first few request failures per error code are logged, then the number suppressed', async t => {
+t.test('at most ten failed requests per error code are logged in ten seconds; the rest are counted', async t => {
   const log = new RecordingLog()
   const clock = new FakeClock()
   const failureLog = new RequestFailureLog(log, clock)

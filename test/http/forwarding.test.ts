@@ -13,7 +13,7 @@ import { sendRequest } from './support/send-request.js'
 import { serve, type Served } from './support/serve.js'
 import { settingsWith } from './support/settings.js'
 
-/** An agent whose cluster port takes requests for its API. */
+/** Starts an agent whose cluster port accepts forwarded API requests. */
 async function server(
   t: Test,
   parts: Partial<Settings> = {},
@@ -56,13 +56,13 @@ void t.test('a client agent forwards all but agent-local requests to a server', 
   const read = await client.get('/v1/kv/a%2Fb')
   t.match(read.json(), [{ Key: 'a/b', Flags: 7 }])
   t.equal(read.headers['x-consul-index'], String(s1.catalog.kv.get('a/b')?.modified))
-  t.equal(read.headers['x-where'], 'client', 'headers are those of the agent that is asked')
-  t.equal(read.headers.vary, 'Accept-Encoding', 'and stand there once')
+  t.equal(read.headers['x-where'], 'client', 'response_headers come from the client agent')
+  t.equal(read.headers.vary, 'Accept-Encoding', 'Vary is not duplicated')
   for (const again of [1, 2, 3])
-    t.strictSame((await client.get('/v1/catalog/nodes')).json(), [], `from the server's kept answers, ${again}`)
+    t.strictSame((await client.get('/v1/catalog/nodes')).json(), [], `from the server's cache, ${again}`)
   t.strictSame((await client.get('/v1/status/leader')).json(), '127.0.0.1:8300')
   t.equal((await client.get('/v1/agent/self')).headers['x-where'], 'client')
-  t.match((await client.get('/v1/agent/self')).json(), { Config: { NodeName: 'c1' } }, 'the agent itself')
+  t.match((await client.get('/v1/agent/self')).json(), { Config: { NodeName: 'c1' } }, 'served locally')
   t.equal((await client.get('/v1/nothing')).status, 404)
   t.equal((await client.get('/v1/kv/x', { method: 'PATCH' })).status, 405)
   const invalid = await client.get('/v1/health/service/web?passing=x')
@@ -86,7 +86,7 @@ void t.test("forwarded session creation and ?near=_agent use the client agent's 
   t.match((await client.get('/v1/catalog/service/web?near=_agent')).json(), [{ Node: 'c1' }, Object, Object])
   t.match((await s1.get('/v1/session/list', { headers: { 'muster-agent': 'c1' } })).json(), [{ Node: 'c1' }])
   const forged = await s1.put('/v1/session/create', '{"Checks":[]}', { headers: { 'muster-agent': 'c1' } })
-  t.ok(forged.status >= 400, 'a stranger cannot speak for an agent: n1 is no node')
+  t.ok(forged.status >= 400, 'the HTTP port ignores muster-agent, and n1 is not registered')
 })
 
 void t.test('writes forwarded in a batch get the same size and endpoint checks as individual writes', async t => {
@@ -127,7 +127,7 @@ void t.test('a server caches the responses for each consul_version separately', 
     t.equal((await agent.get('/v1/health/service/web')).body.split('"PeerName":""').length - 1, count)
 })
 
-void t.test("every agent on a forwarded request's path applies its own HTTP restrictions", async t => {
+void t.test('a forwarded write must pass allow_write_http_from on both the client agent and the server', async t => {
   const guarded = (...allowWriteHttpFrom: readonly string[]): Partial<Settings> => ({
     http: { ...settingsWith().http, allowWriteHttpFrom },
   })
@@ -143,7 +143,7 @@ void t.test("every agent on a forwarded request's path applies its own HTTP rest
   t.equal(Buffer.from(s1.catalog.kv.get('a')?.value ?? []).toString(), '1')
 })
 
-void t.test('a blocking query works through a client agent and fails over to the next server', async t => {
+void t.test('a client agent forwards blocking queries, and switches servers when its server stops', async t => {
   const s1 = await server(t)
   const s2 = await server(t)
   for (const { catalog } of [s1, s2])
@@ -155,12 +155,12 @@ void t.test('a blocking query works through a client agent and fails over to the
   await s1.catalog.execute(register({ node: 'n2', address: '192.0.2.2', service: { name: 'web', port: 80 } }))
   t.equal(((await waiting).json() as unknown[]).length, 2)
   await s1.stop()
-  t.equal(((await client.get('/v1/health/service/web')).json() as unknown[]).length, 1, 'answered by the other one')
+  t.equal(((await client.get('/v1/health/service/web')).json() as unknown[]).length, 1, 'served by s2')
   t.equal((await client.put('/v1/kv/a', '1')).body, 'true')
   t.equal(s1.catalog.kv.get('a'), undefined)
   const watched = await client.server.get('/v1/catalog/service/web', new AbortController().signal)
   t.match(watched, { status: 200, index: /^\d+$/ })
-  t.equal((JSON.parse(watched.body) as unknown[]).length, 1, 'watches ask servers too')
+  t.equal((JSON.parse(watched.body) as unknown[]).length, 1, 'in-process reads are forwarded')
   t.match(await client.server.put('/v1/kv/own', Buffer.from('x'), new AbortController().signal), {
     status: 200,
     body: 'true',
@@ -168,7 +168,7 @@ void t.test('a blocking query works through a client agent and fails over to the
   t.equal(
     Buffer.from(s2.catalog.kv.get('own')?.value ?? []).toString(),
     'x',
-    'what the agent itself writes goes to servers too',
+    'the in-process writes of the client agent are forwarded',
   )
 })
 
@@ -190,7 +190,7 @@ void t.test('without a server, a client agent immediately rejects all but agent-
   t.equal((await client.put('/v1/kv/a', '1')).status, 500)
   t.equal((await client.get('/v1/agent/members')).status, 200)
   client.agent.ready = { ready: false, reason: 'syncing', restored: true }
-  t.equal((await client.get('/v1/agent/services')).status, 200, 'though nothing of it is in a catalog')
+  t.equal((await client.get('/v1/agent/services')).status, 200, 'served before the first sync')
   client.agent.ready = { ready: false, reason: 'starting' }
   t.equal((await client.get('/v1/agent/services')).status, 503)
   t.match(await client.server.get('/v1/catalog/nodes', new AbortController().signal), {
@@ -224,7 +224,7 @@ void t.test('a request with ?dc is served by that datacenter', async t => {
       'true',
     )
   }
-  t.ok(away.catalog.nodes.find('m8'), 'registered where the body says')
+  t.ok(away.catalog.nodes.find('m8'), 'registered in the Datacenter of the body')
   t.equal(here.catalog.nodes.find('m8'), undefined)
 })
 
@@ -313,13 +313,13 @@ void t.test('translate_wan_addrs returns WAN addresses for entries of other data
     t.equal(
       ((await read('/v1/health/service/web?filter=Service.Port==80')) as unknown[]).length,
       1,
-      'a filter sees what is in the catalog',
+      'a filter sees the untranslated values',
     )
   }
-  for (const round of ['built', 'kept']) {
+  for (const round of ['built', 'cached']) {
     await shows(here, 'dc2', far, `${round}, a server`)
-    await shows(client, 'dc2', far, `${round}, a client agent by a server that prefers nothing`)
-    await shows(plain, 'dc2', lan, `${round}, a server that prefers nothing`)
+    await shows(client, 'dc2', far, `${round}, a client agent, through a server without translation`)
+    await shows(plain, 'dc2', lan, `${round}, a server without translation`)
     await shows(here, 'dc1', lan, `${round}, its own datacenter`)
     await shows(client, 'dc1', lan, `${round}, a client agent's own datacenter`)
   }
@@ -338,7 +338,7 @@ void t.test('a deregistration with ?node is forwarded to the agent that register
   t.equal((await other.put('/v1/agent/service/deregister/web1?node=N1')).status, 200)
   t.equal(owner.agent.services().get('web1'), undefined)
   const gone = await other.put('/v1/agent/service/deregister/web1?node=N1')
-  t.equal(gone.status, (await owner.put('/v1/agent/service/deregister/web1')).status, 'answered as its owner answers')
+  t.equal(gone.status, (await owner.put('/v1/agent/service/deregister/web1')).status, 'the status of the owning agent')
   t.match(await other.put('/v1/agent/service/deregister/web1?node=n9'), {
     status: 404,
     body: /no live agent found for node "n9"/,
@@ -361,7 +361,7 @@ void t.test('a client agent does not forward a request that was already forwarde
   t.match(await client.get('/v1/catalog/nodes'), { status: 500, body: 'No known Consul servers' })
 })
 
-void t.test('a server that lost its leader reports the age of its data', async t => {
+void t.test('a server that lost its leader reports the age of stale reads in response headers', async t => {
   let age = 0
   const s1 = await serve(
     t,
@@ -417,7 +417,7 @@ void t.test('before the catalog loads, a cluster server reports no leader and a 
   let loaded = false
   Object.defineProperty(forming.catalog, 'loaded', { get: () => loaded })
   const waiting = sendRequest(forming.port, '/v1/catalog/nodes')
-  await until('it waits', () => true)
+  await until('the request is sent', () => true)
   loaded = true
-  t.equal((await waiting).status, 200, 'it waits for the load')
+  t.equal((await waiting).status, 200, 'the request is held until the catalog loads')
 })

@@ -6,12 +6,12 @@ import { serve } from './support/serve.js'
 
 t.test('a client that half-closes its connection still gets a response, except to a blocking query', async t => {
   let gone = 0
-  /** Answers only once the client's half of the connection is closed. */
+  /** Responds only once the client's half of the connection is closed. */
   const servers: Forwarding['servers'] = {
     proxy: async (request, response) => {
       response.once('close', () => gone++)
-      await until('the client has said all', () => request.socket.readableEnded)
-      if (request.url?.includes('index') === true) await until('its connection has ended', () => response.closed)
+      await until('the client has half-closed', () => request.socket.readableEnded)
+      if (request.url?.includes('index') === true) await until('the connection closes', () => response.closed)
       else response.end('late')
       return true
     },

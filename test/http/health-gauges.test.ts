@@ -3,7 +3,7 @@ import { unrestrictedCaller } from '../../src/policy/index.js'
 import { healthGauges } from '../../src/http/serializers/health-gauges.js'
 import { serve } from './support/serve.js'
 
-void t.test('health metrics cover at most 2,000 services, unhealthy first, and count those omitted', async t => {
+void t.test('per-service health metrics cover at most 2,000 services, unhealthy first, and count the rest', async t => {
   const { agent, catalog, put } = await serve(t, { server: true })
   const service = (Service: string) => ({ Service: { Verb: 'set', Node: 'n', Service: { ID: Service, Service } } })
   const Check = { Name: 'c', ServiceID: 'zz', Status: 'critical' }

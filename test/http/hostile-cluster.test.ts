@@ -7,7 +7,7 @@ import { operatorIds, FakeOperator } from './support/fake-operator.js'
 import { serve, type Served } from './support/serve.js'
 import { propertyRuns } from '../support/property-runs.js'
 
-/** Endpoints about the cluster: what stands behind them tells of all that reached it. */
+/** Starts the API with a fake membership and operator, which record every call. */
 async function cluster(t: Parameters<typeof serve>[0]): Promise<Served & { readonly operator: FakeOperator }> {
   const served = await serve(t)
   const operator = (served.membership.operator = new FakeOperator())
@@ -15,7 +15,7 @@ async function cluster(t: Parameters<typeof serve>[0]): Promise<Served & { reado
   return { ...served, operator }
 }
 
-/** All that a request may have changed. */
+/** All state that a request could change. */
 const touched = ({ catalog, membership, operator, agent }: Served & { readonly operator: FakeOperator }): unknown => [
   catalog.revision,
   membership.calls,
@@ -28,7 +28,7 @@ const zeros = [0, 0, 0, 0, 0, 0, 0, 0]
 const coordinateBody = (coord: unknown, more: object = {}): unknown => ({ Node: 'a', Coord: coord, ...more })
 const good = { Vec: zeros, Error: 1.5, Adjustment: 0, Height: 0 }
 
-/** Refused with this status, and nothing done. A text is sent as it is. */
+/** Requests that must get this status and change nothing. A string body is sent unencoded. */
 const invalidRequests: readonly (readonly [
   method: string,
   path: string,
@@ -142,7 +142,7 @@ const invalidRequests: readonly (readonly [
   ['PUT', '/v1/agent/join/', undefined, 400, 'Missing address to join'],
   ['GET', '/v1/agent/join/127.0.0.2', undefined, 405],
   ['PUT', '/v1/agent/force-leave/', undefined, 400, 'Missing node name'],
-  // Consul's answer to a name that nobody has.
+  // Consul's response to an unknown node name.
   ['PUT', '/v1/agent/force-leave/nobody', undefined, 500, /No node found with name 'nobody'/],
   ['PUT', '/v1/agent/service/deregister/web?node=nobody', undefined, 404, /no live agent found for node "nobody"/],
   ['PUT', '/v1/agent/service/deregister/web?node=__proto__', undefined, 404, /no live agent/],
@@ -272,7 +272,7 @@ const bodies = fc.oneof(
     .map(value => JSON.stringify(value)),
 )
 
-/** What a 500 may say: Consul's texts for what its servers refuse. */
+/** The allowed bodies of a 500: Consul's messages for requests that its servers reject. */
 const known = [
   /^No path to datacenter$/,
   /^id ".*" was not found in the Raft configuration/s,

@@ -205,7 +205,7 @@ void t.test('random HTTP requests cause no crash, no hang, and no 5xx without a 
   t.equal((await sendRequest(port, '/v1/status/leader')).status, 200)
 })
 
-void t.test('the server survives bytes that are not valid HTTP', async t => {
+void t.test('the HTTP server still responds after receiving bytes that are not valid HTTP', async t => {
   const { port } = await serve(t)
   await fc.assert(
     fc.asyncProperty(

@@ -9,7 +9,7 @@ import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { leader, serveSecurely } from './support/serve-securely.js'
 
-/** The certificate that a new connection is shown. */
+/** Returns the certificate that the server presents to a new connection. */
 const shown = (port: number, ca: string): Promise<PeerCertificate> =>
   new Promise((resolve, reject) => {
     const socket = connect({ port, host: '127.0.0.1', ca }, () => {
@@ -19,7 +19,7 @@ const shown = (port: number, ca: string): Promise<PeerCertificate> =>
     socket.on('error', reject)
   })
 
-/** All that a server answers to some bytes until it closes the connection. */
+/** Sends bytes, and returns all that the server sends until it closes the connection. */
 const responseTo = (port: number, bytes: string): Promise<string> =>
   new Promise(resolve => {
     let response = ''
@@ -38,11 +38,11 @@ void t.test('curl and openssl can connect to the HTTPS API', async t => {
     [`http://127.0.0.1:${port}`, `https://127.0.0.1:${secure}`],
   )
   t.strictSame(await curl(), { code: 0, out: '"127.0.0.1:8300"' })
-  t.strictSame(await curl('--http2'), { code: 0, out: '"127.0.0.1:8300"' }, 'a client that would rather speak HTTP/2')
+  t.strictSame(await curl('--http2'), { code: 0, out: '"127.0.0.1:8300"' }, 'a client that prefers HTTP/2')
   t.equal(
     (await run('curl', ['-s', `https://127.0.0.1:${secure}/`])).code,
     60,
-    'an authority that the client does not know',
+    'curl rejects the certificate if it does not trust the CA',
   )
   const ca = path.join(folder, 'ca.pem')
   const openssl = (...args: readonly string[]) =>
@@ -65,7 +65,7 @@ void t.test('a plaintext client of the HTTPS port gets an error message or is di
     'HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n',
   )
   t.equal(await responseTo(secure, '\0\0\0\0'), '')
-  t.equal((await curl()).code, 0, 'others are served')
+  t.equal((await curl()).code, 0, 'TLS clients are still served')
 })
 
 void t.test('verify_incoming requires a client certificate from a trusted CA', async t => {
@@ -77,17 +77,17 @@ void t.test('verify_incoming requires a client certificate from a trusted CA', a
   t.strictSame(await curl(...pair('good', authority.sign('someone'))), { code: 0, out: '"127.0.0.1:8300"' })
   let logged = 0
   for (const [name, args, reason] of [
-    ['none', [], 'it presented no certificate'],
+    ['no certificate', [], 'it presented no certificate'],
     [
-      'of another authority of the same name',
+      'signed by another CA with the same name',
       pair('foreign', testCa().sign('someone')),
       'unable to verify the first certificate',
     ],
-    ['that has expired', pair('old', authority.sign('someone', 0.5)), 'a certificate of its chain has expired'],
+    ['expired', pair('old', authority.sign('someone', 0.5)), 'a certificate of its chain has expired'],
   ] as const) {
     const { code, out } = await curl(...args)
     t.ok(code !== 0 && out === '', name)
-    const last = await until('it is logged', () => logs.root.lines.filter(({ level }) => level === 'warn')[logged++])
+    const last = await until('a warning', () => logs.root.lines.filter(({ level }) => level === 'warn')[logged++])
     t.match(last, { message: 'rejected HTTPS client', fields: { reason } })
   }
 })
@@ -98,7 +98,7 @@ void t.test('a renewed certificate is used for the next TLS handshake, and an in
   t.equal(await nameNow(), 'api.test')
   const renewed = testCa.sign('renewed.test')
   writePem(folder, { cert: renewed.cert })
-  t.equal(await nameNow(), 'api.test', 'its key is still to come')
+  t.equal(await nameNow(), 'api.test', 'the new key is not written yet')
   writePem(folder, { key: renewed.key })
   t.equal(await nameNow(), 'renewed.test')
   fs.rmSync(path.join(folder, 'cert.pem'))
@@ -109,7 +109,7 @@ void t.test('a renewed certificate is used for the next TLS handshake, and an in
 
 void t.test('a connection with a stalled TLS handshake is closed', async t => {
   const { secure, metrics } = await serveSecurely(t, {}, { httpsHandshakeTimeout: seconds(0.2) })
-  t.equal(await responseTo(secure, ''), '', 'nothing said')
+  t.equal(await responseTo(secure, ''), '', 'no bytes sent')
   t.equal(await responseTo(secure, '\x16\x03\x01'), '', 'half a record')
   t.equal(metrics.values.get('http.failed_handshakes'), 1)
 })
@@ -121,8 +121,8 @@ void t.test('the per-client connection limit includes connections in their TLS h
   await Promise.all(silent.map(socket => new Promise(resolve => socket.once('connect', resolve))))
   t.not((await curl()).code, 0)
   silent[0]?.destroy()
-  await until('there is room again', async () => (await curl()).code === 0)
+  await until('a new connection is accepted', async () => (await curl()).code === 0)
   await server.close()
   await Promise.all(ends)
-  t.pass('a server that closes does not wait for those that say nothing')
+  t.pass('shutdown does not wait for pending handshakes')
 })

@@ -32,5 +32,5 @@ t.test('JSON within the depth and value-count limits is accepted, whatever its s
     }),
     { numRuns: 500 },
   )
-  t.pass('in five hundred')
+  t.pass('500 random documents')
 })

@@ -12,7 +12,7 @@ const addresses = (http: readonly string[]) => ({ dns: [], https: [], http })
 void t.test('the API listens on several addresses, including a Unix socket with the configured mode', async t => {
   const directory = temporaryDirectory(t)
   const socket = path.join(directory, 'muster.sock')
-  // What a process that was killed leaves behind.
+  // A stale socket file, as a killed process leaves it.
   const stale = net.createServer().listen(socket)
   await new Promise(resolve => stale.once('listening', resolve))
   fs.renameSync(socket, `${socket}.kept`)
@@ -43,10 +43,10 @@ void t.test('the API listens on several addresses, including a Unix socket with 
   })
   t.equal(fs.readFileSync(file, 'utf8'), 'precious')
   await server.close()
-  t.notOk(fs.existsSync(socket), 'the file goes with the server')
+  t.notOk(fs.existsSync(socket), 'the socket file is removed on close')
 })
 
-void t.test('a Unix socket gets the configured group, by name or ID', async t => {
+void t.test("the API's Unix socket gets the configured group, by name or ID", async t => {
   const file = path.join(temporaryDirectory(t), 'muster.sock')
   const groups = fs
     .readFileSync('/etc/group', 'utf8')
@@ -70,7 +70,7 @@ void t.test('a Unix socket gets the configured group, by name or ID', async t =>
     serve(t, { addresses: addresses([`unix://${file}`]), unixSockets: { user: '', group: 'no-such-group', mode: '' } }),
     { message: /unix_sockets: "no-such-group" not found in \/etc\/group/ },
   )
-  t.notOk(fs.existsSync(file), 'nothing listens then')
+  t.notOk(fs.existsSync(file), 'no socket is left')
 })
 
 void t.test('if one address cannot be bound, the API listens on none', async t => {
@@ -89,7 +89,7 @@ void t.test('if one address cannot be bound, the API listens on none', async t =
       net.connect(port, '127.0.0.2').on('error', reject)
     }),
     { code: 'ECONNREFUSED' },
-    'the first is closed again',
+    'the first listener is closed again',
   )
   const off = await serve(t, { ports: { ...settingsWith().ports, http: -1 } })
   t.strictSame(off.server.addresses, [])

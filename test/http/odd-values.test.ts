@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serve } from './support/serve.js'
 
-void t.test('if either service weight is invalid, both become 1, in registrations and transactions', async t => {
+void t.test('if the Passing or Warning weight of a registered service is invalid, both weights become 1', async t => {
   const { put, get } = await serve(t)
   const cases: readonly [weights: object | null, shown: { Passing: number; Warning: number }][] = [
     [null, { Passing: 1, Warning: 1 }],
@@ -34,7 +34,7 @@ void t.test('if either service weight is invalid, both become 1, in registration
   }
 })
 
-void t.test('an empty ?tag is matched like any other tag', async t => {
+void t.test('an empty ?tag selects the service instances that have an empty tag', async t => {
   const { put, get } = await serve(t)
   const register = (id: string, tags: readonly string[]) =>
     put('/v1/catalog/register', { Node: 'a', Address: '192.0.2.1', Service: { ID: id, Service: 'web', Tags: tags } })

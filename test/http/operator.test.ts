@@ -56,7 +56,7 @@ t.test('with consul_version 1.21, the Raft configuration is returned even if ser
   t.match((await stale).json(), withoutIndexes)
 })
 
-t.test('an autopilot update resets missing fields to their defaults and checks cas', async t => {
+t.test('an autopilot configuration update resets omitted fields to their defaults and honors ?cas', async t => {
   const { get, put, membership } = await serve(t)
   membership.operator = new FakeOperator()
   const path = '/v1/operator/autopilot/configuration'
@@ -98,7 +98,7 @@ t.test('an autopilot update resets missing fields to their defaults and checks c
   t.equal((await put(`${path}?cas=x`, {})).status, 400)
 })
 
-t.test('the autopilot health and state endpoints report each server', async t => {
+t.test('the autopilot health and state endpoints report the health and role of each server', async t => {
   const { get, membership } = await serve(t)
   const operator = (membership.operator = new FakeOperator())
   const health = await get('/v1/operator/autopilot/health')
@@ -142,7 +142,7 @@ t.test('the autopilot health and state endpoints report each server', async t =>
   })
 })
 
-t.test('without encryption, keyring requests are rejected', async t => {
+t.test('without gossip encryption, keyring requests are rejected', async t => {
   const { get, put, port } = await serve(t)
   t.match(await get('/v1/operator/keyring'), { status: 500, body: 'Keyring is empty (encryption not enabled)' })
   t.match(await put('/v1/operator/keyring', { Key: 'x' }), {
@@ -177,12 +177,12 @@ t.test('errors like "No cluster leader" have Consul\'s exact body, and their hin
   })
 })
 
-t.test('an agent that is not a server rejects Raft requests', async t => {
+t.test('an agent without Raft responds to a Raft configuration read with "No known Consul servers"', async t => {
   const { get } = await serve(t)
   t.match(await get('/v1/operator/raft/configuration'), { status: 500, body: 'No known Consul servers' })
 })
 
-t.test('the API does not reveal a password in the settings', async t => {
+t.test('/v1/agent/self and /v1/agent/config hide the configured etcd password', async t => {
   const { get, settings } = await serve(t, {})
   const { get: getSecret } = await serve(t, { etcd: { ...settings.etcd, password: 'opensesame' } })
   for (const path of ['/v1/agent/self', '/v1/agent/config']) t.notMatch((await getSecret(path)).body, /opensesame/)

@@ -44,17 +44,17 @@ async function check(t: Parameters<typeof serve>[0], connect: () => net.Socket):
   for (const [name, request, response] of cases) t.match(await writeThenRead(connect(), request), response, name)
 }
 
-void t.test('an oversized request gets an error message over HTTP', async t => {
+void t.test('over HTTP, an oversized header, URL or body gets an error response, not a connection reset', async t => {
   const { port } = await serve(t)
   await check(t, () => net.connect(port, '127.0.0.1'))
 })
 
-void t.test('an oversized request gets an error message over HTTPS', async t => {
+void t.test('over HTTPS, an oversized header, URL or body gets an error response, not a connection reset', async t => {
   const { secure, testCa } = await serveSecurely(t)
   await check(t, () => tls.connect({ port: secure, host: '127.0.0.1', ca: testCa.ca }))
 })
 
-void t.test('an oversized request gets an error message through a client agent', async t => {
+void t.test('on a client agent, an oversized header, URL or body gets an error response, not a reset', async t => {
   const { port } = await client(t, [(await server(t)).address])
   await check(t, () => net.connect(port, '127.0.0.1'))
 })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-void t.test('a pprof profile runs for the requested time, and a concurrent one of the same kind gets 409', async t => {
+void t.test('/debug/pprof returns CPU and heap profiles, and 409 while a profile of the same kind runs', async t => {
   const served = await serve(t, { enableDebug: true })
   const [cpu, again, heap] = await Promise.all(
     ['profile', 'profile', 'heap'].map(name => served.get(`/debug/pprof/${name}?seconds=1`)),
@@ -17,7 +17,7 @@ void t.test('a pprof profile runs for the requested time, and a concurrent one o
   t.matchStrict(
     await served.get('/debug/pprof/heap?seconds=300', { method: 'HEAD' }),
     { status: 200, body: '' },
-    'at once',
+    'HEAD returns without running a profile',
   )
   served.server.update({ ...served.settings, enableDebug: false })
   t.match(await served.get('/debug/pprof/heap?seconds=1'), {
@@ -27,7 +27,7 @@ void t.test('a pprof profile runs for the requested time, and a concurrent one o
   t.equal((await served.get('/debug/pprof/heap', { method: 'HEAD' })).status, 404)
 })
 
-void t.test('the trace and goroutine endpoints for consul debug work if enable_debug is set', async t => {
+void t.test('/debug/pprof/trace and /debug/pprof/goroutine return data only if enable_debug is set', async t => {
   const served = await serve(t, { enableDebug: true })
   const [trace, again, goroutine] = await Promise.all(
     ['trace?seconds=1', 'trace?seconds=1', 'goroutine'].map(name => served.get(`/debug/pprof/${name}`)),
@@ -49,5 +49,5 @@ void t.test('a pprof profile stops when its client disconnects', async t => {
   gone.abort()
   await t.rejects(running)
   // The server learns from the closed connection that the client is gone.
-  await until('another can be taken', async () => (await served.get('/debug/pprof/heap?seconds=1')).status === 200)
+  await until('a new profile starts', async () => (await served.get('/debug/pprof/heap?seconds=1')).status === 200)
 })

@@ -2,7 +2,7 @@ import t from 'tap'
 import { until } from '../support/until.js'
 import { serve } from './support/serve.js'
 
-t.test('the request log redacts tokens, however they are encoded', async t => {
+t.test('the request log redacts ?token values, even if percent-encoded or nested in another parameter', async t => {
   const { get, logs } = await serve(t, {}, { debug: true })
   const targets = {
     '/v1/kv/a?raw': '/v1/kv/a?raw',
@@ -12,6 +12,6 @@ t.test('the request log redacts tokens, however they are encoded', async t => {
   for (const target of Object.keys(targets)) await get(target)
   const shown = (): readonly unknown[] =>
     logs.root.lines.filter(({ message }) => message === 'Request finished').map(({ fields }) => fields.url)
-  await until('all are told', () => shown().length === 3)
+  await until('all requests are logged', () => shown().length === 3)
   t.strictSame(shown(), Object.values(targets))
 })

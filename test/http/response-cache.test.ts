@@ -36,7 +36,7 @@ void t.test('the HTTP response cache respects its size limits and retains freque
           JSON.stringify(cache.usage),
         )
         const cached = cache.response(`/${key}/${url}`)
-        t.ok(cached === undefined || cached.body === cache.body(`k${key}`), 'an answer never outlives its body')
+        t.ok(cached === undefined || cached.body === cache.body(`k${key}`), 'no response outlives its body')
       }
       cache.clear()
       t.strictSame(cache.usage, { bodies: 0, urls: 0, bytes: 0 })
@@ -52,7 +52,7 @@ void t.test('the HTTP response cache respects its size limits and retains freque
     cache.cacheBody(`other${i}`, bodyOf(topic, 'y'))
   }
   topic.index = 2 as Topic['index']
-  t.equal(cache.body('used'), undefined, 'a topic that moved makes it stale')
+  t.equal(cache.body('used'), undefined, 'a body is stale once the index of its topic advances')
   t.end()
 })
 
@@ -63,10 +63,10 @@ const request = (path: string, search: string, pretty = false) => ({
   consul: consulVersions['1.10'],
 })
 
-void t.test('HTTP requests for different content get different response cache keys', t => {
+void t.test('the response cache key depends only on the query parameters that affect the content', t => {
   const key = (search: string): string =>
     contentKey(request('/v1/health/service/web', search), ['filter', 'near', 'node-meta', 'passing', 'tag'], unfiltered)
-  t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'the manner of asking is no content')
+  t.equal(key('index=5&wait=1s&stale&token=secret&dc=dc1'), key(''), 'these do not affect the content')
   t.equal(
     new Set(
       [
@@ -92,15 +92,15 @@ void t.test('HTTP requests for different content get different response cache ke
     ['passing&tag=a&raw', 'tag=a&passing'],
     ['recurse=1', ''],
   ]) {
-    t.equal(key(one ?? ''), key(other ?? ''), `${one} says what ${other} says`)
+    t.equal(key(one ?? ''), key(other ?? ''), `${one} is equivalent to ${other}`)
   }
   const list = (search: string): string => contentKey(request('/v1/kv/a', search), ['recurse'], unfiltered)
-  t.equal(list('recurse=1'), list('recurse&x=3'), 'what only has to be there is the same with any value')
+  t.equal(list('recurse=1'), list('recurse&x=3'), 'the value of a flag is ignored')
   t.not(contentKey(request('/a', '', true), [], unfiltered), contentKey(request('/a', ''), [], unfiltered))
   t.end()
 })
 
-void t.test('acceptsGzip recognizes the Accept-Encoding headers that allow gzip', t => {
+void t.test('an Accept-Encoding header allows gzip only if it lists gzip with a nonzero quality', t => {
   const cases: readonly [string | undefined, boolean][] = [
     [undefined, false],
     ['', false],
@@ -132,9 +132,9 @@ void t.test('large responses are gzipped on request, with the same content wheth
       t.ok(packed.bytes.length < plain.bytes.length / 2)
       if (path !== '/v1/agent/self') t.equal(gunzipSync(packed.bytes).toString(), plain.body)
     }
-    t.equal((await get(path)).headers['content-encoding'], undefined, 'and plain again')
+    t.equal((await get(path)).headers['content-encoding'], undefined, 'not gzipped unless requested')
   }
-  t.equal((await get('/v1/catalog/service/none', gzip)).headers['content-encoding'], undefined, 'small ones are not')
+  t.equal((await get('/v1/catalog/service/none', gzip)).headers['content-encoding'], undefined, 'a small body')
 })
 
 type Step = readonly ['write', number, number, string] | readonly ['drop', number, number] | readonly ['read', number]
@@ -175,14 +175,14 @@ void t.test('a cached HTTP response always equals a freshly built response', asy
       for (const one of steps) await run(caching, one)
       const cached = await Promise.all(paths.map(async path => (await caching.get(path)).body))
       const again = await Promise.all(paths.map(async path => (await caching.get(path)).body))
-      // One that has kept nothing, not even parts of answers.
+      // A new server has cached nothing, not even fragments of responses.
       const newcomer = createHttpServer({ ...caching, clock: systemClock, random: () => 0, alwaysCurrent: true })
       const fresh = await Promise.all(
         paths.map(async path => (await newcomer.get(path, new AbortController().signal)).body),
       )
       for (const [i, path] of paths.entries()) {
         if (cached[i] !== fresh[i] || again[i] !== fresh[i])
-          throw new Error(`${path}: kept ${cached[i] ?? ''}, fresh ${fresh[i] ?? ''}`)
+          throw new Error(`${path}: cached ${cached[i] ?? ''}, fresh ${fresh[i] ?? ''}`)
       }
     }),
     { numRuns: 40 },

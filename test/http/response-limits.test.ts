@@ -76,7 +76,7 @@ void t.test('a response over http_max_response_bytes gets 413, even if only ?pre
   }
 })
 
-void t.test('serializing a list stops at the response size limit, and the next large body waits its turn', async t => {
+void t.test('large JSON lists are serialized one at a time, and only up to the response size limit', async t => {
   const serializer = new BodySerializer()
   let serialized = 0
   const list = jsonList(times(1000, {}), () => `"${++serialized}${'x'.repeat(mebibyte)}"`)
@@ -112,7 +112,7 @@ for (const role of ['a server', 'a client agent'])
     t.strictSame(events.map(({ status, body }) => `${status} ${body}`).sort(), ['200 ["large"]', tooLarge, tooLarge])
   })
 
-void t.test('watch streams have a per-stream and a per-agent memory limit, and free their share on close', async t => {
+void t.test('/v1/agent/stream memory is limited per stream and per agent, and is freed on close', async t => {
   const memory = new StreamMemory()
   const [first, second, third] = [memory.open(), memory.open(), memory.open()]
   for (const share of [first, first, second]) share.reserve(0, 64 * mebibyte)

@@ -39,7 +39,7 @@ const cases: readonly (readonly [path: string, endpoint: string | undefined])[] 
 ]
 
 for (const [path, endpoint] of cases) {
-  t.test(`${path} is routed to ${endpoint ?? 'no endpoint'}`, async t => {
+  t.test(`a request for ${path} is routed to ${endpoint ?? 'no endpoint'}`, async t => {
     const { path: read, route } = new Router(routes).locate(path)
     t.equal(read.kind, 'ok')
     t.equal(route?.path, endpoint)
@@ -56,7 +56,7 @@ const moves: readonly (readonly [target: string, to: string])[] = [
 ]
 
 for (const [target, to] of moves) {
-  t.test(`${target} redirects to ${to}`, async t => {
+  t.test(`a request for ${target} is redirected to ${to}`, async t => {
     t.strictSame(new Router(routes).locate(target), { path: { kind: 'moved', to }, route: undefined })
   })
 }

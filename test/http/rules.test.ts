@@ -18,7 +18,7 @@ void t.test('requests that name a namespace or partition are rejected', async t 
     ['PUT', '/v1/session/create?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
     ['PUT', '/v1/txn', { 'X-Consul-Namespace': 'team' }, rejected('header: "X-Consul-Namespace" - Namespaces')],
     ['GET', '/v1/health/service/web?ns=team', {}, rejected('query parameter: "ns" - Namespaces')],
-    // The first answer is kept, and the next two are not it.
+    // The first response is cached, and must not be served for the next two requests.
     ['GET', '/v1/kv/k', {}, ''],
     ['GET', '/v1/kv/k', { 'X-Consul-Namespace': 'team' }, rejected('header: "X-Consul-Namespace" - Namespaces')],
     ['GET', '/v1/kv/k', { 'X-Consul-Partition': 'p' }, rejected('header: "X-Consul-Partition" - Partitions')],
@@ -37,7 +37,7 @@ void t.test('requests that name a namespace or partition are rejected', async t 
   t.equal((await get('/v1/kv/k?raw')).body, "everybody's")
 })
 
-void t.test('unsupported methods and unknown or malformed paths get the expected status', async t => {
+void t.test('unsupported methods, unknown paths and invalid parameters get the matching HTTP error status', async t => {
   const { get, put, port } = await serve(t)
   const cases: readonly [string, string, number, Record<string, string | undefined>, string][] = [
     ['OPTIONS', '/v1/agent/self', 200, { allow: 'OPTIONS,GET' }, ''],
@@ -137,7 +137,7 @@ void t.test('block_endpoints, allow_write_http_from and response_headers apply a
   t.strictSame(
     logs.root.messages('warn').filter(message => message.includes('header')).length,
     2,
-    'headers that break things are left out and logged',
+    'invalid response_headers are logged',
   )
   const rejected = await put('/v1/agent/service/register', { Name: 'a' })
   t.equal(rejected.status, 403)
@@ -159,7 +159,7 @@ void t.test('block_endpoints, allow_write_http_from and response_headers apply a
     },
   })
   t.equal((await put('/v1/agent/service/register', { Name: 'a' })).status, 200)
-  t.equal((await get('/v1/catalog/nodes')).status, 403, 'a kept answer does not outlive a new rule')
+  t.equal((await get('/v1/catalog/nodes')).status, 403, 'a new rule applies to cached responses')
   t.equal((await get('/v1/status/leader')).headers['x-new'], 'yes')
 })
 
@@ -210,9 +210,9 @@ for (const { phase, notReady } of [
       cluster: { ...settingsWith().cluster, rpcHoldTimeout: milliseconds(500) },
     })
     agent.ready = notReady
-    t.match(await get('/v1/agent/ready'), { status: 503 }, 'whether it is ready is told at once')
+    t.match(await get('/v1/agent/ready'), { status: 503 }, 'readiness is reported at once')
     const late = await get('/v1/agent/services')
-    t.match([late.status, late.body], [503, 'not yet'], 'it did not become ready')
+    t.match([late.status, late.body], [503, 'not yet'], 'not ready within the hold timeout')
     const waiting = [get('/v1/agent/services'), get('/v1/catalog/nodes'), put('/v1/kv/early', 'x')]
     await get('/v1/agent/self')
     agent.ready = { ready: true }
@@ -231,7 +231,7 @@ void t.test('an agent that is shutting down rejects requests immediately', async
   t.match(await get('/v1/agent/services'), { status: 503, body: 'the agent is leaving' })
 })
 
-void t.test('oversized or malformed bodies and unknown keys are rejected', async t => {
+void t.test('request bodies that are oversized, malformed or have unknown JSON fields are rejected', async t => {
   const { put, port } = await serve(t)
   const invalidBodies: readonly [string, string | Buffer, number, RegExp][] = [
     ['/v1/catalog/register', '', 400, /^Request decode failed: EOF/],
@@ -279,9 +279,9 @@ void t.test('oversized or malformed bodies and unknown keys are rejected', async
   t.equal(
     (await put('/v1/catalog/register', '{"Nodee":"x"}')).headers['x-muster-hint'],
     'did you mean "Node"?',
-    'what would help stands apart from the text that clients compare',
+    'the hint is in a header, since clients compare the body',
   )
-  t.equal((await put('/v1/catalog/register', { node: 'x', ADDRESS: '192.0.2.1' })).body, 'true', 'keys in any case')
+  t.equal((await put('/v1/catalog/register', { node: 'x', ADDRESS: '192.0.2.1' })).body, 'true', 'any letter case')
 
   const endless = await new Promise<number>((resolve, reject) => {
     const request = http.request({ port, host: '127.0.0.1', method: 'PUT', path: '/v1/catalog/register' }, response => {
@@ -297,7 +297,7 @@ void t.test('oversized or malformed bodies and unknown keys are rejected', async
     }
     more()
   })
-  t.equal(endless, 413, 'a body without an announced end is cut at the limit')
+  t.equal(endless, 413, 'an endless chunked body is rejected at the limit')
 })
 
 void t.test('connections over the per-client limit get 429, and invalid HTTP is rejected', async t => {
@@ -318,11 +318,11 @@ void t.test('connections over the per-client limit get 429, and invalid HTTP is 
   await new Promise(resolve => fourth.once('close', resolve))
   t.match(response, /^HTTP\/1\.1 429 Too Many Requests\r\n/)
   t.match(response, /Retry-After: 1/)
-  t.notMatch(response, /8300/, 'its request is not answered')
+  t.notMatch(response, /8300/, 'the request is not served')
   t.equal(metrics.values.get('http.refused_connections'), 1)
   t.match(JSON.stringify(logs.root.lines), /warn.*limits\.http_max_conns_per_client/i)
   for (const socket of sockets) socket.destroy()
-  await until('there is room again', async () => (await sendRequest(port, '/v1/status/leader')).status === 200)
+  await until('a connection succeeds', async () => (await sendRequest(port, '/v1/status/leader')).status === 200)
 
   const odd: readonly [string, RegExp][] = [
     ['nonsense\r\n\r\n', /^HTTP\/1\.1 400 /],
@@ -346,7 +346,7 @@ void t.test('connections over the per-client limit get 429, and invalid HTTP is 
   }
 })
 
-void t.test('pipelined requests get responses in order, and too many close the connection', async t => {
+void t.test('pipelined requests get responses in order, and excessive pipelining closes the connection', async t => {
   const { port } = await serve(t)
   const exchange = (requests: string): Promise<string> =>
     new Promise(resolve => {
@@ -371,5 +371,5 @@ void t.test('pipelined requests get responses in order, and too many close the c
     ['"127.0.0.1:8300"', '[]', '["127.0.0.1:8300"]'],
   )
   const many = await exchange('GET /v1/catalog/nodes?index=999&wait=5m HTTP/1.1\r\nHost: x\r\n\r\n'.repeat(200))
-  t.equal(many, '', 'cut without an answer')
+  t.equal(many, '', 'closed without a response')
 })

@@ -12,13 +12,13 @@ t.test("a ?settled read waits for the agent's own services to sync, and gets 503
   agent.settled = () => (++calls > 0 ? unsettled : agent.ready)
   t.equal((await get('/v1/catalog/nodes?unsettled&x=settled')).status, 200, 'other requests do not wait')
   const rejected = get('/v1/catalog/nodes?settled')
-  await until('it waits', () => calls > 0)
+  await until('the read waits', () => calls > 0)
   await clock.advance(5000)
   t.match(await rejected, { status: 503, body: 'no result yet' })
 
   calls = 0
   const held = get('/v1/catalog/nodes?stale&settled=')
-  await until('it waits', () => calls > 0)
+  await until('the read waits', () => calls > 0)
   agent.settled = () => agent.ready
   await clock.advance(50)
   t.equal((await held).status, 200)
@@ -29,7 +29,7 @@ t.test('a leaving agent aborts blocking queries with ?settled, and rejects new ?
   let calls = 0
   agent.settled = () => (++calls === 1 ? agent.ready : { ready: false, reason: 'leaving', ending: true })
   const blocking = get('/v1/catalog/nodes?settled&index=1000')
-  await until('it blocks', () => calls > 0)
+  await until('the query blocks', () => calls > 0)
   for (const run of agent.leaveListeners) run()
   await t.rejects(blocking, { code: 'ECONNRESET' })
   t.match(await get('/v1/catalog/nodes?settled'), { status: 503, body: 'leaving' })

@@ -23,14 +23,14 @@ void t.test('snapshot uploads run one at a time, through a temporary file that i
   upload.write(`PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: ${saved.length}\r\n\r\n`)
   upload.write(saved.subarray(0, half))
   const [file] = await until(
-    'its first half is on the disk',
+    'the first half of the upload is on disk',
     () => uploads().some(name => fs.statSync(path.join(dataDir, name)).size === half) && uploads(),
   )
   t.match(file, /\.upload\.tmp$/)
   t.equal(fs.statSync(path.join(dataDir, file ?? '')).mode & 0o777, 0o600)
   t.match(await served.put('/v1/snapshot', saved), { status: 409, body: 'a snapshot is being restored already' })
   upload.write(saved.subarray(half))
-  await until('it is answered', () => reply.startsWith('HTTP/1.1 200 '))
+  await until('the upload succeeds', () => reply.startsWith('HTTP/1.1 200 '))
   t.equal((await served.get('/v1/kv/a?raw')).body, 'one')
   t.strictSame(uploads(), [])
 
@@ -39,18 +39,18 @@ void t.test('snapshot uploads run one at a time, through a temporary file that i
     body: /^failed to read snapshot file: meta\.json is missing/,
   })
   t.match(await served.put('/v1/snapshot', saved.subarray(0, half)), { status: 500, body: /unexpected EOF/ })
-  t.strictSame(uploads(), [], 'nor does what is refused')
+  t.strictSame(uploads(), [], 'a rejected upload leaves no file')
 
   const broken = net.connect(served.port, '127.0.0.1', () => {
     broken.write(`PUT /v1/snapshot HTTP/1.1\r\nHost: x\r\nContent-Length: ${saved.length}\r\n\r\nx`)
   })
-  await until('another one comes', () => uploads().length === 1)
+  await until('another upload starts', () => uploads().length === 1)
   broken.destroy()
-  await until('it leaves with its client', () => uploads().length === 0)
-  t.equal((await served.put('/v1/snapshot', saved)).status, 200, "and is in nobody's way")
+  await until('the file of the aborted upload is removed', () => uploads().length === 0)
+  t.equal((await served.put('/v1/snapshot', saved)).status, 200, 'the next upload is accepted')
 })
 
-void t.test('snapshots are saved one at a time, and not for disconnected clients', async t => {
+void t.test('snapshot saves run one at a time, and a queued save is skipped if its client disconnects', async t => {
   const served = await serve(t)
   await served.put('/v1/kv/a', 'one')
   const save = served.catalog.save.bind(served.catalog)
@@ -66,15 +66,15 @@ void t.test('snapshots are saved one at a time, and not for disconnected clients
     return save(options)
   }
   const pending = Array.from({ length: 3 }, () => served.get('/v1/snapshot'))
-  await until('the first is being made', () => release.length === 1)
+  await until('the first save starts', () => release.length === 1)
   const forced = net.connect(served.port, '127.0.0.1')
   forced.on('error', () => undefined)
   forced.write('GET /v1/snapshot HTTP/1.1\r\nHost: x\r\n\r\n')
-  await until('it has come', () => served.metrics.now('http.connections') === 4)
+  await until('the fourth client connects', () => served.metrics.now('http.connections') === 4)
   forced.destroy()
-  await until('it has gone', () => served.metrics.now('http.connections') === 3)
+  await until('the fourth client disconnects', () => served.metrics.now('http.connections') === 3)
   for (let i = 0; i < 3; i++) {
-    await until('the next is being made', () => release.length === 1)
+    await until('the next save starts', () => release.length === 1)
     release.pop()?.()
   }
   for (const reply of await Promise.all(pending)) t.equal(reply.status, 200)

@@ -9,20 +9,20 @@ void t.test('/v1/agent/stream sends the response of each watched request, and ag
   const served = await serve(t)
   const { put, membership } = served
   const { events, bodies } = openStream(t, served, ['/v1/kv/a?raw', '/v1/kv/list?keys', '/v1/agent/members'])
-  await until('all are answered', () => events.length === 3)
+  await until('every watch has a response', () => events.length === 3)
   t.match(
     events.toSorted((a, b) => a.watch - b.watch),
     [{ status: 404 }, { status: 404 }, { status: 200 }],
   )
   await put('/v1/kv/a', 'first\nline')
-  await until('a is told', () => bodies[0] === 'first\nline')
+  await until('the value arrives', () => bodies[0] === 'first\nline')
   await put('/v1/kv/unrelated', 'x')
   await put('/v1/kv/list/1', 'x')
   await put('/v1/kv/list/2', 'x')
-  await until('the keys are told', () => bodies[1] === '["list/1","list/2"]')
+  await until('the keys arrive', () => bodies[1] === '["list/1","list/2"]')
   membership.list = membership.list.map(one => ({ ...one, status: 'failed' }))
-  await until('what has no index is told too', () => bodies[2]?.includes('"Status":4') === true)
-  t.equal(events.filter(({ watch }) => watch === 0).length, 2, 'nothing was told of what did not change')
+  await until('the member list, which has no index, is updated', () => bodies[2]?.includes('"Status":4') === true)
+  t.equal(events.filter(({ watch }) => watch === 0).length, 2, 'unchanged responses are not sent again')
 })
 
 void t.test('/v1/agent/stream sends only the changed part of a long response', async t => {
@@ -31,11 +31,11 @@ void t.test('/v1/agent/stream sends only the changed part of a long response', a
   const value = (text: string): Buffer => Buffer.from(text)
   for (let i = 100; i < 300; i++) await catalog.execute(kvPut({ key: `many/é${i}`, value: value('old'), flags: 0n }))
   const { events, bodies } = openStream(t, served, ['/v1/kv/many?recurse'])
-  await until('it is there', () => bodies.length === 1)
+  await until('the first response arrives', () => bodies.length === 1)
   await catalog.execute(kvPut({ key: 'many/é200', value: value('new'), flags: 0n }))
-  await until('the change is there', () => events.length === 2)
-  t.ok((events[1]?.body.length ?? 0) < 100, 'a piece')
-  t.equal(bodies[0], (await served.get('/v1/kv/many?recurse')).body, 'that makes the whole')
+  await until('the change arrives', () => events.length === 2)
+  t.ok((events[1]?.body.length ?? 0) < 100, 'only a patch is sent')
+  t.equal(bodies[0], (await served.get('/v1/kv/many?recurse')).body, 'the patched body is complete')
 })
 
 void t.test('a request with ?index watched through /v1/agent/stream gets only newer responses', async t => {
@@ -44,13 +44,13 @@ void t.test('a request with ?index watched through /v1/agent/stream gets only ne
   await put('/v1/kv/a', 'old')
   const index = String((await get('/v1/kv/a')).headers['x-consul-index'])
   const { events, bodies } = openStream(t, served, [`/v1/kv/a?raw&index=${index}`, '/v1/status/leader'])
-  await until('the other one is answered', () => events.length === 1)
+  await until('the watch without an index has a response', () => events.length === 1)
   await put('/v1/kv/a', 'new')
-  await until('the change is there', () => bodies[0] === 'new')
+  await until('the change arrives', () => bodies[0] === 'new')
   t.equal(events.filter(({ watch }) => watch === 0).length, 1)
 })
 
-void t.test("/v1/agent/stream authorizes each watched request with the client's token on every update", async t => {
+void t.test("/v1/agent/stream authorizes each watched request with the client's ACL token", async t => {
   const served = await serve(t, {}, { acl: true })
   const { catalog } = served
   for (const key of ['mine', 'theirs']) await catalog.execute(kvPut({ key, value: Buffer.from(key), flags: 0n }))
@@ -59,7 +59,7 @@ void t.test("/v1/agent/stream authorizes each watched request with the client's 
   const { events, bodies } = openStream(t, served, ['/v1/kv/mine?raw', '/v1/kv/theirs?raw', '/v1/agent/self'], {
     'X-Consul-Token': secret,
   })
-  await until('all are answered', () => events.length === 3)
+  await until('every watch has a response', () => events.length === 3)
   t.equal(bodies[0], 'mine')
   t.match(
     events.find(({ watch }) => watch === 1),
@@ -71,7 +71,7 @@ void t.test("/v1/agent/stream authorizes each watched request with the client's 
   )
 })
 
-void t.test('/v1/agent/stream rejects requests that cannot be watched', async t => {
+void t.test('/v1/agent/stream rejects zero or too many watches, non-API paths and streaming endpoints', async t => {
   const { get } = await serve(t)
   for (const query of [
     '',
@@ -84,6 +84,6 @@ void t.test('/v1/agent/stream rejects requests that cannot be watched', async t 
     t.match(headers['x-muster-hint'], /\?watch=/)
   }
   const { events } = openStream(t, await serve(t), ['/v1/agent/monitor'])
-  await until('it is answered', () => events.length === 1)
+  await until('the watch has a response', () => events.length === 1)
   t.match(events, [{ status: 400, body: 'this endpoint streams its response; request it separately' }])
 })

@@ -17,13 +17,13 @@ const cases: [string, string, DataRead[], boolean][] = [
   ['a prefix with one denied key below it', `${readApp} key "app/secret" { policy = "deny" }`, [prefix], false],
   ['the service list, if the caller may read all services', readServices, [services], true],
   ['the service list, if one service is denied', `${readServices} service "a" { policy = "deny" }`, [services], false],
-  ['two reads of which one is denied', readApp, [prefix, services], false],
+  ['an allowed prefix and a denied service list', readApp, [prefix, services], false],
   ['a local file, for a caller with acl:write', 'acl = "write"', [unclassified], true],
   ['a local file, for a caller with acl:read', `acl = "read" ${readApp}`, [unclassified], false],
 ]
 
 for (const [subject, rules, reads, isShown] of cases)
-  t.test(`template output is ${isShown ? 'shown' : 'redacted'} if it comes from ${subject}`, async t => {
+  t.test(`the API ${isShown ? 'shows' : 'redacts'} the output of a template that reads ${subject}`, async t => {
     const reveal = revealTo(callerWith(rules))
     const guarded = { text: 'text', redacted: 'redacted', reads }
     const expected = isShown ? 'text' : 'redacted'

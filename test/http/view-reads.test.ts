@@ -48,7 +48,7 @@ const served = [
   '/v1/health/checks/web?filter=Status+==+critical',
 ]
 
-/** These are asked of a server though they could be stale. */
+/** Requests that are forwarded to a server even with ?stale. */
 const isForwarded = [
   '/v1/health/service/web?near=n2',
   '/v1/health/checks/web?node-meta=rack:odd',
@@ -63,7 +63,7 @@ const plus = (path: string, parameter: string): string => `${path}${path.include
 void t.test("a client agent's responses from its cached views are byte for byte those of a server", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
-  // A question is handed on when its view takes longer than 2 s, which a busy machine may do: that is 40 s here.
+  // A request is forwarded if its view takes over 2 s to load. The slow clock makes that 40 s, for busy machines.
   const c1 = await client(t, [s1.address], { clock: scaledClock(1 / 20) })
   const compare = async (path: string): Promise<void> => {
     const [here, there] = [await c1.get(path), await s1.get(path)]
@@ -74,7 +74,7 @@ void t.test("a client agent's responses from its cached views are byte for byte 
   for (const round of ['first', 'again'] as const) {
     for (const path of served)
       for (const mode of ['stale', 'cached', 'index=1&wait=10ms']) await compare(plus(path, mode))
-    t.strictSame(s1.forwarded(), [], `no request was handed on, the ${round} time`)
+    t.strictSame(s1.forwarded(), [], `no request was forwarded, the ${round} time`)
     await s1.catalog.execute(instance(3, 'warning', 'changed'))
     await s1.catalog.execute(deregister({ node: 'n2' }))
     const { index } = s1.catalog.nodes.topics.all()
@@ -89,7 +89,7 @@ void t.test("a client agent's responses from its cached views are byte for byte 
   for (const path of isForwarded) {
     const before = s1.forwarded().length
     await compare(plus(path, 'stale'))
-    t.equal(s1.forwarded().length, before + 1, `${path} was handed on`)
+    t.equal(s1.forwarded().length, before + 1, `${path} was forwarded`)
   }
 })
 
@@ -101,12 +101,12 @@ void t.test('a client agent forwards non-stale reads to a server instead of serv
     await c1.get(plus('/v1/health/service/web', mode))
   t.equal(s1.forwarded().length, 6)
   await c1.get('/v1/health/service/web?max_stale=10s')
-  t.equal(s1.forwarded().length, 6, 'but not one that may be older')
+  t.equal(s1.forwarded().length, 6, 'a read with ?max_stale is served locally')
   const lenient = await client(t, [s1.address], {
     cluster: { ...c1.settings.cluster, discoveryMaxStale: 10_000 as Settings['cluster']['discoveryMaxStale'] },
   })
   await lenient.get('/v1/health/service/web')
-  t.equal(s1.forwarded().length, 6, 'nor any where discovery_max_stale allows it')
+  t.equal(s1.forwarded().length, 6, 'with discovery_max_stale, a default read is served locally')
   await lenient.get('/v1/health/service/web?leader')
   t.equal(s1.forwarded().length, 7)
 })
@@ -134,16 +134,16 @@ void t.test("cache.entry_fetch_rate limits how often a client agent's cached vie
   await write(1)
   t.equal((await c1.get('/v1/health/service/many?cached&index=1&wait=10ms')).status, 200)
   await write(2)
-  await until('the second of the burst is told', async () => (await port()) === '2')
+  await until('the second update of the burst arrives', async () => (await port()) === '2')
   for (const number of [3, 4, 5]) await write(number)
-  // Another view has an allowance of its own, and is told of what came after.
+  // Each view has its own rate limit, so another view gets the later changes.
   await until('another view is up to date', async () =>
     (await c1.get('/v1/catalog/node/n9?cached')).body.includes('"Port":5'),
   )
-  t.equal(await port(), '2', 'the third waits for its turn')
+  t.equal(await port(), '2', 'the third update is rate limited')
   pace = { rate: 1000, burst: 2 }
   c1.views.reopen()
-  await until('another pace is taken over', async () => (await port()) === '5')
+  await until('the new rate applies', async () => (await port()) === '5')
 })
 
 void t.test("response headers show whether a client agent's cached view served the request", async t => {
@@ -169,7 +169,7 @@ void t.test("a blocking query served from a client agent's cached view wakes wit
   const c1 = await client(t, [s1.address])
   const { headers } = await c1.get('/v1/health/service/web?cached')
   const waiting = c1.get(`/v1/health/service/web?index=${String(headers['x-consul-index'])}&wait=60s`)
-  await until('it waits', () => c1.metrics.values.get('http.blocked_queries') === 1)
+  await until('the query blocks', () => c1.metrics.values.get('http.blocked_queries') === 1)
   await s1.catalog.execute(register({ node: 'n9', address: '192.0.2.9', service: { name: 'db', port: 2 } }))
   await s1.catalog.execute(instance(1, 'critical'))
   const woken = await waiting
@@ -188,14 +188,14 @@ void t.test('1,000 blocking queries for 50 services on a client agent open only 
   const index = s1.catalog.revision
   const path = (i: number) => `/v1/health/service/s${i % 50}?index=${index}&wait=60s`
   const programs = Array.from({ length: 1000 }, (_, i) => c1.get(path(i)))
-  await until('all of them wait', () => c1.metrics.values.get('http.blocked_queries') === 1000)
+  await until('all queries block', () => c1.metrics.values.get('http.blocked_queries') === 1000)
   t.strictSame(s1.hub.size, { views: 50, streams: 1 })
   t.equal(c1.views.size, 50)
   for (let i = 0; i < 50; i++)
     await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: `s${i}`, port: i + 1000 } }))
   const responses = await Promise.all(programs)
   t.ok(responses.every(({ body }, i) => body.includes(`"Port":${(i % 50) + 1000},`)))
-  t.strictSame(s1.forwarded(), [], 'nothing else was asked of it')
+  t.strictSame(s1.forwarded(), [], 'no request was forwarded')
 })
 
 void t.test('with no server reachable, cached views report a growing age and blocking queries still wait', async t => {
@@ -204,9 +204,9 @@ void t.test('with no server reachable, cached views report a growing age and blo
   const c1 = await client(t, [s1.address])
   const { body, headers } = await c1.get('/v1/health/service/web?cached')
   const waiting = c1.get(`/v1/health/service/web?index=${String(headers['x-consul-index'])}&wait=60s`)
-  await until('it waits', () => c1.metrics.values.get('http.blocked_queries') === 1)
+  await until('the query blocks', () => c1.metrics.values.get('http.blocked_queries') === 1)
   await s1.stop()
-  await until('it is noticed', () => c1.views.age() >= 1000)
+  await until('the view has aged', () => c1.views.age() >= 1000)
   const cached = await c1.get('/v1/health/service/web?cached')
   t.equal(cached.body, body)
   t.equal(cached.headers['x-cache'], 'HIT')
@@ -216,19 +216,19 @@ void t.test('with no server reachable, cached views report a growing age and blo
   t.ok(Number(stale.headers['x-consul-lastcontact']) >= 1000)
   t.match(stale.headers, { 'x-consul-knownleader': 'false', 'age': /^[1-9]/ })
   const expired = await c1.get(`/v1/health/service/web?index=${String(headers['x-consul-index'])}&wait=1s`)
-  t.ok(Number(expired.headers.age) >= 2, 'a blocking query has the age at its end')
+  t.ok(Number(expired.headers.age) >= 2, 'a blocking query reports the age when it returns')
   for (const query of ['max_stale=1s', 'max_stale=1s&index=1', 'max_stale=1s&cached'])
     t.equal((await c1.get(`/v1/health/service/web?${query}`)).status, 500, query)
   const lenient = { headers: { 'cache-control': 'max-age=0, stale-if-error=3600' } }
   t.equal((await c1.get('/v1/health/service/web?cached', lenient)).body, body)
   const young = await c1.get('/v1/health/service/web?cached', { headers: { 'cache-control': 'max-age=0' } })
   t.equal(young.status, 500)
-  t.equal((await c1.get('/v1/health/service/other?cached')).status, 500, 'what was never seen cannot be shown')
-  t.equal(c1.metrics.values.get('http.blocked_queries'), 1, 'who waits goes on waiting')
+  t.equal((await c1.get('/v1/health/service/other?cached')).status, 500, 'an uncached service fails')
+  t.equal(c1.metrics.values.get('http.blocked_queries'), 1, 'the first query is still blocked')
   await s1.start()
   await s1.catalog.execute(instance(1, 'critical'))
   t.equal((await waiting).body, (await s1.get('/v1/health/service/web')).body)
-  await until('it is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
+  await until('the view is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
 })
 
 void t.test("after a server restarts with no data, a client agent's cached views adopt its lower indexes", async t => {
@@ -239,31 +239,31 @@ void t.test("after a server restarts with no data, a client agent's cached views
   const { headers } = await c1.get('/v1/health/service/web?cached')
   const old = Number(headers['x-consul-index'])
   const waiting = c1.get(`/v1/health/service/web?index=${old}&wait=60s`)
-  await until('it waits', () => c1.metrics.values.get('http.blocked_queries') === 1)
+  await until('the query blocks', () => c1.metrics.values.get('http.blocked_queries') === 1)
   await s1.stop()
   const s2 = await server(t, Number(s1.address.split(':')[1]))
   await s2.catalog.execute(instance(7))
   const woken = await waiting
   t.match(woken.json(), [{ Node: { Node: 'n7' } }])
-  t.ok(Number(woken.headers['x-consul-index']) < old, 'the index goes back, as the servers’ has')
+  t.ok(Number(woken.headers['x-consul-index']) < old, 'the index goes back, like that of the server')
   t.equal((await c1.get('/v1/health/service/web?cached')).body, (await s2.get('/v1/health/service/web')).body)
 })
 
-void t.test('a client agent limits its cached views, and evicts unused or empty views first', async t => {
+void t.test('a client agent limits the number of its cached views, and evicts empty views first', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address], { maxExactViews: 10 })
   await c1.get('/v1/health/service/web?cached')
   for (let i = 0; i < 30; i++) t.equal((await c1.get(`/v1/health/service/no${i}?stale`)).body, '[]')
   t.equal(c1.views.size, 10)
-  await until('the server has forgotten the others', () => s1.hub.size.views === 10)
-  t.equal((await c1.get('/v1/health/service/web?cached')).headers['x-cache'], 'HIT', 'what shows something stays')
+  await until('the server drops the evicted views', () => s1.hub.size.views === 10)
+  t.equal((await c1.get('/v1/health/service/web?cached')).headers['x-cache'], 'HIT', 'a nonempty view stays')
   t.strictSame(s1.forwarded(), [])
 })
 
 const rows = ({ health }: CatalogReads) => health.instances('web').length
 
-void t.test('a change to one instance sends only that instance to the client agent', async t => {
+void t.test('when one of 200 service instances changes, a server streams only the changed entries', async t => {
   const s1 = await server(t)
   for (let node = 1; node <= 200; node++) await s1.catalog.execute(instance(node))
   t.equal(rows(s1.catalog), 200)
@@ -274,14 +274,14 @@ void t.test('a change to one instance sends only that instance to the client age
   const stream = rpc
     .stream(s1.address, 'view/entries', { stream: 'one', ...wants }, line => lines.push(line as never), end.signal)
     .catch(() => undefined)
-  await until('all of it has come', () => lines.some(line => line.rows?.length === 800))
+  await until('the initial rows arrive', () => lines.some(line => line.rows?.length === 800))
   await s1.catalog.execute(instance(77, 'critical'))
-  await until('the change has come', () => lines.length === 3)
+  await until('the change arrives', () => lines.length === 3)
   t.equal(lines[2]?.from, lines[1]?.index)
   t.match(lines[2]?.rows, [['check/n77/up']])
   t.equal(lines[2]?.rows?.length, 1)
   await s1.catalog.execute(deregister({ node: 'n78' }))
-  await until('the removal has come', () => lines.length === 4)
+  await until('the removal arrives', () => lines.length === 4)
   t.strictSame([...(lines[3]?.remove ?? [])].sort(), [
     'check/n78/serfHealth',
     'check/n78/up',

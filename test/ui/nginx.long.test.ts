@@ -28,6 +28,6 @@ http { access_log off; server { listen ${address}:8080; ${lines?.text.replace(':
   })
   const get = async (where: string): Promise<string> =>
     (await run('curl', ['-sSLN', '-m', '3', '-H', 'Host: muster.example.com', `http://${address}:8080${where}`])).out
-  await until('the page is there', async () => (await get('/ui/')).includes('<title>muster'))
+  await until('nginx serves the UI', async () => (await get('/ui/')).includes('<title>muster'))
   t.match(await get('/v1/agent/stream?watch=/v1/status/leader'), /^event: answer\ndata: \{"watch":0,"status":200/m)
 })

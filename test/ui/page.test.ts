@@ -8,17 +8,17 @@ import { allPages } from './stories/pages.js'
 import { belowPath } from './stories/proxy.js'
 import { startBrowser } from './support/browser.js'
 
-// A browser takes longer to start than any of these takes: they share one.
+// The tests share a browser, since starting it takes longer than any of them.
 const browser = await startBrowser(t)
 
 void t.test('the web UI updates as files change, a service fails and the agent restarts', t =>
   filesAndAgent(t, browser),
 )
-void t.test('the web UI shows containers, bad labels and an unreachable Docker engine', t => containers(t, browser))
-void t.test('the KV editor reports a concurrent change instead of overwriting it', t => keyConflict(t, browser))
+void t.test('the web UI shows Docker services, invalid labels and a Docker outage', t => containers(t, browser))
+void t.test("the web UI's KV editor reports a concurrent change to the edited key", t => keyConflict(t, browser))
 void t.test('the web UI shows only what the token may read, and can create policies and tokens', t =>
   access(t, browser),
 )
-void t.test('every web UI page passes the accessibility checks and fits a narrow window', t => manyServices(t, browser))
+void t.test('the web UI can search and navigate a list of 5,000 services by keyboard', t => manyServices(t, browser))
 void t.test('every web UI page passes the accessibility checks and fits a narrow window', t => allPages(t, browser))
-void t.test('the web UI works behind a proxy, under a path prefix', t => belowPath(t, browser))
+void t.test('the web UI loads and updates behind a proxy that adds a path prefix', t => belowPath(t, browser))

@@ -4,7 +4,7 @@ import t from 'tap'
 import { startAgent } from '../support/agent-process.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
-/** What the page may weigh on the wire, in bytes. */
+/** The maximum transfer size of the web UI, in bytes. */
 const maxWeight = 120_000
 
 void t.test('the web UI is small and cacheable, and its CSP allows only its own files', async t => {
@@ -17,7 +17,7 @@ void t.test('the web UI is small and cacheable, and its CSP allows only its own 
   t.notMatch(policy, /unsafe|https?:|\*/)
   t.equal(index.headers.get('cache-control'), 'no-cache')
   const html = await index.text()
-  t.notMatch(html, /<script(?![^>]* src=)|<style|style=|\son\w+=/, 'nothing in it runs by itself')
+  t.notMatch(html, /<script(?![^>]* src=)|<style|style=|\son\w+=/, 'no inline scripts or styles')
 
   const files = [...html.matchAll(/(?:src|href)="([^"]+)"/g)].map(([, file = '']) => file)
   t.equal(files.length, 3)
@@ -32,16 +32,16 @@ void t.test('the web UI is small and cacheable, and its CSP allows only its own 
   }
   t.ok(weight > 10_000 && weight < maxWeight, `${weight} bytes`)
   const old = await agent.api('/ui/dc1/services/web', { redirect: 'manual' })
-  t.equal(old.headers.get('location'), '/ui/#/services/web?dc=dc1', "addresses of Consul's page lead to the same here")
+  t.equal(old.headers.get('location'), '/ui/#/services/web?dc=dc1', "URLs of Consul's UI redirect")
   t.equal((await agent.api('/ui/nothing.js')).status, 404)
 
   const head = await agent.api('/ui/', { method: 'HEAD' })
   t.strictSame([head.status, head.headers.get('content-length')], [200, index.headers.get('content-length')])
   t.equal(await head.text(), '')
-  t.equal((await agent.api('/v1/agent/self', { method: 'HEAD' })).status, 405, "the API has Consul's methods")
+  t.equal((await agent.api('/v1/agent/self', { method: 'HEAD' })).status, 405, "the API rejects HEAD, like Consul's")
 })
 
-void t.test('a HEAD request for the web UI does not count as a write', async t => {
+void t.test('allow_write_http_from does not restrict HEAD requests for the web UI', async t => {
   const agent = await startAgent(t, {
     dev: true,
     conf: { 'http.json': { http_config: { allow_write_http_from: ['192.0.2.0/24'] } } },

@@ -24,7 +24,7 @@ function stopping(t: Test): AbortController {
   return controller
 }
 
-void t.test('a JWT logs in if any configured public key signed it, for RSA, EC and Ed25519 keys', async t => {
+void t.test('a JWT login succeeds if any configured RSA, EC or Ed25519 key verifies the signature', async t => {
   for (const algorithm of ['RS256', 'RS512', 'PS384', 'ES256', 'ES384', 'ES512', 'EdDSA']) {
     const key = signingKey(algorithm)
     const { logins } = loginsWith(stopping(t), method({ JWTValidationPubKeys: [rs256.pem, key.pem], ...bounds }))
@@ -33,7 +33,7 @@ void t.test('a JWT logs in if any configured public key signed it, for RSA, EC a
     t.match(
       await logins.login({ method: 'm', bearer: `${await signed(good, rs256)}\n`, meta: { b: '2', a: '1' } }),
       { description: 'token created via login: {"a":"1","b":"2"}' },
-      'what is said of the login stands in the description, in order',
+      'the description has the login metadata, sorted by key',
     )
   }
 })
@@ -77,7 +77,7 @@ void t.test("a malformed, unsigned, expired or wrongly signed JWT is rejected wi
   )
 })
 
-void t.test('a JWT with an audience requires BoundAudiences, and exp, nbf and iat are checked with leeway', async t => {
+void t.test('JWT login checks exp, nbf and iat with leeway, and rejects aud without BoundAudiences', async t => {
   const config = { JWTValidationPubKeys: [rs256.pem] }
   const strict = { ...config, ClockSkewLeeway: -1, ExpirationLeeway: 2e9, NotBeforeLeeway: 3e9 }
   const outcome = async (claims: JWTPayload, given: Readonly<Record<string, unknown>>): Promise<string> => {
@@ -183,10 +183,10 @@ void t.test('a JWKS is cached, and fetched again for an unknown key or after it 
     logins.login({ method: 'm', bearer: await signed({ exp: now + 9 }, key, kid), meta: {} })
   await login(first, 'k1')
   await login(first)
-  t.equal(provider.requests.length, 2, 'nothing is fetched for keys that are known')
+  t.equal(provider.requests.length, 2, 'known keys cause no fetch')
   const unknown = { message: 'error verifying token: failed to verify id token signature' }
   await t.rejects(login(second, 'k2'), unknown)
-  t.equal(provider.requests.length, 2, 'nor in the same second')
+  t.equal(provider.requests.length, 2, 'at most one fetch per second')
   await clock.advance(1000)
   await t.rejects(login(second, 'k2'), unknown)
   t.equal(provider.requests.length, 3)
@@ -199,7 +199,7 @@ void t.test('a JWKS is cached, and fetched again for an unknown key or after it 
   provider.reply = () => ({ status: 503, text: '' })
   const late = await signed({ exp: now + 700 }, first, 'k1')
   await logins.login({ method: 'm', bearer: late, meta: {} })
-  t.equal(provider.requests.length, 5, 'old keys are asked for again, and count on where nobody answers')
+  t.equal(provider.requests.length, 5, 'expired keys are fetched again, and stay in use if that fails')
 })
 
 void t.test('a JWKS response is rejected if it is too large, not JSON, or from an untrusted server', async t => {

@@ -63,7 +63,7 @@ void t.test('a Kubernetes login resolves the service account and applies its ser
     closing.abort()
     return 'nothing'
   }
-  await t.rejects(login(), { code: 'ACL_LOGIN_FAILED' }, 'an agent that stops waits for nobody')
+  await t.rejects(login(), { code: 'ACL_LOGIN_FAILED' }, 'shutdown aborts a pending login')
 })
 
 void t.test("a binding rule's selector is validated against the fields of its auth method type", t => {

@@ -35,9 +35,9 @@ import {
 } from '../store/requests.js'
 
 const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[], string[]])[] = [
-  ['nothing', [], [], [], []],
+  ['no objects', [], [], [], []],
   [
-    'the same in another order',
+    'the same objects in another order',
     [
       ['a', '1'],
       ['b', '2'],
@@ -50,7 +50,7 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
     [],
   ],
   [
-    'one that is missing',
+    'an object that only the primary has',
     [['a', '1']],
     [
       ['a', '1'],
@@ -59,9 +59,9 @@ const cases: readonly (readonly [string, ListedObject[], ListedObject[], string[
     ['b'],
     [],
   ],
-  ['one that says something else', [['a', '1']], [['a', '2']], ['a'], []],
+  ['an object whose content differs', [['a', '1']], [['a', '2']], ['a'], []],
   [
-    'one that is gone there',
+    'an object that the primary has deleted',
     [
       ['a', '1'],
       ['b', '2'],
@@ -76,10 +76,10 @@ void t.test('the ACL replication diff lists the objects to write and to delete',
   for (const [what, here, there, wanted, surplus] of cases) {
     const difference = replicationDiff(here, there)
     t.strictSame([[...difference.upserts.keys()], difference.deletes], [wanted, surplus], what)
-    t.equal(replicationDiff(here, there, difference.upserts).upserts.size, 0, `${what}, once it is settled`)
+    t.equal(replicationDiff(here, there, difference.upserts).upserts.size, 0, `${what}, after it was replicated`)
   }
   const settled = replicationDiff([['a', '1']], [['a', '2']]).upserts
-  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).upserts.size, 1, 'it has changed since it was settled')
+  t.equal(replicationDiff([['a', '1']], [['a', '3']], settled).upserts.size, 1, 'changed again after replication')
 })
 
 /** Replicates one kind of object between datacenters, as the replicator does, and reports conflicts. */
@@ -100,7 +100,7 @@ const change = fc.oneof(
   fc.record({ kind: fc.constant('copy' as const) }),
 )
 
-void t.test('after any policy changes, replication converges and then writes nothing', async t => {
+void t.test('after random ACL policy changes, replication converges and then writes nothing', async t => {
   await fc.assert(
     fc.asyncProperty(fc.array(change, { maxLength: 25 }), async changes => {
       const closing: (() => unknown)[] = []
@@ -119,7 +119,7 @@ void t.test('after any policy changes, replication converges and then writes not
           await attempt(updatePolicy({ ...policyData(other), name: one.name }))
           await attempt(updatePolicy({ ...policyData(one), name: other.name }))
         } else {
-          // An object whose name was taken comes back with the next copy.
+          // An object with a name conflict is replicated in the next round.
           for (let round = 0; round < 2; round++) await copy('policies', from, to)
           const revision = to.revision
           await copy('policies', from, to)
@@ -140,7 +140,7 @@ const withoutRevisions = ({
   ...rest
 }: ReturnType<Catalog['policies']['all']>[number]) => rest
 
-void t.test('replication copies global tokens and leaves local tokens alone', async t => {
+void t.test('ACL replication copies global tokens and leaves local tokens alone', async t => {
   const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
   await addPolicy(from, 'alpha')
   await addRole(from, 'crew', { policies: [byName('alpha')] })
@@ -156,7 +156,7 @@ void t.test('replication copies global tokens and leaves local tokens alone', as
   await run(from, deleteToken(everywhere.accessor, ''))
   await run(from, createToken(tokenRequest({ secret: here.secret }), ids(), now))
   const late = await copy('tokens', from, to)
-  t.strictSame(late, [from.tokens.withSecret(here.secret)?.accessor], 'a local token keeps its secret')
+  t.strictSame(late, [from.tokens.withSecret(here.secret)?.accessor], 'conflicts with the secret of a local token')
   t.strictSame(
     to.tokens.all().map(({ accessor }) => accessor),
     [here.accessor],

@@ -4,7 +4,7 @@ import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 
-void t.test('ACL replication is retried every five seconds during a long outage', async t => {
+void t.test('ACL replication retries an unreachable primary with a backoff of up to five seconds', async t => {
   const { catalog } = await openCatalog(t)
   const clock = new FakeClock()
   const closed = new AbortController()
@@ -25,7 +25,7 @@ void t.test('ACL replication is retried every five seconds during a long outage'
     closed.signal,
   )
   for (let seconds = 0; seconds < 25; seconds++) {
-    await until('it waits to retry', () => clock.pending === 1)
+    await until('the replicator waits to retry', () => clock.pending === 1)
     await clock.advance(1000)
   }
   closed.abort()

@@ -42,7 +42,7 @@ const login = (catalog: Catalog, method = 'm', given: { roles?: readonly string[
     ),
   )
 
-void t.test('an auth method is created and updated, and an invalid one is rejected', async t => {
+void t.test('an ACL auth method can be created and updated, and invalid definitions are rejected', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, set({ displayName: 'M', maxTokenTtl: minutes(90), tokenLocality: 'global' }))
   const { instance } = catalog.authMethods.get('M') ?? {}
@@ -68,7 +68,7 @@ void t.test('an auth method is created and updated, and an invalid one is reject
     [{ name: 'n', tokenLocality: 'galaxy' }, "Invalid Auth Method: TokenLocality should be one of 'local' or 'global'"],
   ]
   for (const [given, text] of cases) await assertRejected(catalog, set(given), text)
-  t.match(readAuthMethod(catalog, methodRequest({ type: '' })), { type: 'jwt' }, 'known before it is written')
+  t.match(readAuthMethod(catalog, methodRequest({ type: '' })), { type: 'jwt' }, 'an omitted type is the stored type')
   t.equal(await run(catalog, deleteAuthMethod('none')), false)
 })
 
@@ -116,12 +116,12 @@ void t.test('binding rules are validated, updated, and deleted with their auth m
   await run(catalog, update({ authMethod: '', bindName: 'svc' }))
   t.matchStrict(catalog.bindingRules.get(id), { authMethod: 'm', bindType: 'service', bindName: 'svc', selector: '' })
   await run(catalog, deleteAuthMethod('m'))
-  t.equal(catalog.bindingRules.get(id), undefined, 'rules go with their method')
+  t.equal(catalog.bindingRules.get(id), undefined, 'rules are deleted with their auth method')
   t.equal(catalog.bindingRules.all().length, 1)
   t.equal(await run(catalog, deleteBindingRule(id)), false)
 })
 
-void t.test('variables in a bind name are interpolated in lowercase, and the result is validated', async t => {
+void t.test("a binding rule's BindName is interpolated with lowercased values, and then validated", async t => {
   const pattern = { bindType: 'service', bindName: 'a-${value.x}-${ value.y }' } as const
   t.strictSame(
     bindName(
@@ -176,5 +176,5 @@ void t.test('login tokens become invalid as soon as their auth method is deleted
   t.equal(catalog.tokens.all().length, 5)
   t.throws(() => liveToken(catalog, left?.accessor ?? '', now), { message: 'ACL not found' })
   await run(catalog, set())
-  t.throws(() => liveToken(catalog, left?.accessor ?? '', now), { message: 'ACL not found' }, 'another of that name')
+  t.throws(() => liveToken(catalog, left?.accessor ?? '', now), { message: 'ACL not found' }, 'method recreated')
 })

@@ -6,7 +6,7 @@ import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { addToken, now } from './requests.js'
 
-void t.test("a watch on a token's permissions detects its expiry without a write, and leaves no timer", async t => {
+void t.test("a watch on an ACL token's permissions fires once when the token expires, and leaves no timer", async t => {
   const clock = new FakeClock()
   const catalog = await Catalog.open({ store: openMemoryStore({ clock }), clock })
   t.teardown(() => {

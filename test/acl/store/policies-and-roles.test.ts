@@ -37,7 +37,7 @@ void t.test('ACL policies are created, changed, renamed and deleted', async t =>
   await addPolicy(catalog, 'kv-write')
 })
 
-void t.test('a policy with a duplicate or invalid name, invalid rules or an unknown ID is rejected', async t => {
+void t.test('an ACL policy with a duplicate or invalid name, invalid rules or an unknown ID is rejected', async t => {
   const { catalog } = await openCatalog(t)
   const id = await addPolicy(catalog, 'taken')
   const second = await addPolicy(catalog, 'second')
@@ -65,10 +65,10 @@ void t.test('a policy with a duplicate or invalid name, invalid rules or an unkn
   t.equal(catalog.policies.all().filter(({ name }) => name.toLowerCase() === 'race').length, 1)
 })
 
-void t.test('global-management can be renamed, but not deleted or given other rules or datacenters', async t => {
+void t.test('the global-management policy can be renamed, but not deleted, and its rules are immutable', async t => {
   const { catalog } = await openCatalog(t)
   t.equal(await run(catalog, initializeAcls({ now })), true)
-  t.equal(await run(catalog, initializeAcls({ now })), false, 'nothing is founded twice')
+  t.equal(await run(catalog, initializeAcls({ now })), false, 'a second initialization changes nothing')
   const builtin = catalog.policies.named('global-management')
   t.equal(builtin?.id, managementPolicyId)
   const { rules = '' } = builtin ?? {}
@@ -91,7 +91,7 @@ void t.test('global-management can be renamed, but not deleted or given other ru
   )
   await run(catalog, update({ name: 'boss', description: 'renamed' }))
   t.match(catalog.policies.get(managementPolicyId), { name: 'boss', rules })
-  t.equal(await run(catalog, initializeAcls({ now })), false, 'its new name is left to it')
+  t.equal(await run(catalog, initializeAcls({ now })), false, 'initialization does not undo the rename')
 })
 
 void t.test('ACL roles are created, changed, renamed and deleted', async t => {

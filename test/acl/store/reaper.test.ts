@@ -22,7 +22,7 @@ const addToken = (catalog: Catalog, clock: FakeClock, life?: number) =>
     createToken(tokenRequest(life === undefined ? {} : { expirationTtl: milliseconds(life) }), ids(), clock.now()),
   )
 
-void t.test('the reaper deletes expired tokens within about a second, and no others', async t => {
+void t.test('expired ACL tokens are deleted within about a second, and unexpired tokens remain', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   const reaper = startTokenReaper({ catalog, clock })
@@ -33,18 +33,18 @@ void t.test('the reaper deletes expired tokens within about a second, and no oth
   await clock.advance(59_999)
   t.equal(catalog.tokens.all().length, 102)
   await clock.advance(1500)
-  await until('those of a minute are gone', () => catalog.tokens.all().length === 2)
+  await until('the one-minute tokens are deleted', () => catalog.tokens.all().length === 2)
   t.equal(catalog.tokens.get(short[0] ?? ''), undefined)
   const soon = await addToken(catalog, clock, minutes(1))
   await run(catalog, deleteToken(long, ''))
   await clock.advance(61_000)
-  await until('one that came while it waited is gone', () => catalog.tokens.get(soon) === undefined)
+  await until('the token created later is deleted', () => catalog.tokens.get(soon) === undefined)
   reaper.close()
   await clock.advance(2000)
   t.equal(clock.pending, 0, 'nothing is left running')
 })
 
-void t.test('the reaper deletes tokens whose auth method was deleted', async t => {
+void t.test('login tokens are deleted in the background after their auth method is deleted', async t => {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
   await run(catalog, setAuthMethod(methodRequest(), 'first'))
@@ -62,7 +62,7 @@ void t.test('the reaper deletes tokens whose auth method was deleted', async t =
   t.equal(catalog.tokens.all().length, 80)
   await run(catalog, deleteAuthMethod('m'))
   await clock.advance(2000)
-  await until('all are gone', () => catalog.tokens.all().length === 0)
+  await until('all tokens are deleted', () => catalog.tokens.all().length === 0)
 })
 
 void t.test('ACL objects are saved in a snapshot and restored from it', async t => {
@@ -81,7 +81,7 @@ void t.test('ACL objects are saved in a snapshot and restored from it', async t 
   t.equal(restored.roles.named('readers')?.policies[0], policy)
   t.equal(restored.authMethods.get('m')?.instance, 'first')
   t.equal(restored.aclBootstrap.has('done'), true)
-  t.equal(await run(restored, initializeAcls({ now })), false, 'what is builtin is there')
+  t.equal(await run(restored, initializeAcls({ now })), false, 'the built-in objects were restored')
   t.strictSame(
     (await restored.save()).entries.map(({ key }) => key),
     entries.map(({ key }) => key),

@@ -139,7 +139,7 @@ const builtin = ['Anonymous Token', 'builtin/global-read-only', 'global-manageme
 const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
 
 for (const engine of engines(t)) {
-  void t.test(`ACL objects track the config files; those created by API are left alone (${engine.name})`, async t => {
+  void t.test(`ACL objects are synced with config files; API-created objects remain (${engine.name})`, async t => {
     const { catalog, startReconciler, secrets, errors } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
@@ -147,8 +147,8 @@ for (const engine of engines(t)) {
     const declared = { accessor: randomUUID().toUpperCase() }
     files.write({ ...token('admin', { roles: ['r'] }), ...declared }, rule, method, role('r', ['p']), policy('p'))
     startReconciler('s1', files)
-    await until('all are there', () => namesOf(catalog) === holding('admin', 'by-hand', 'ci', 'p', 'r'))
-    await until('the binding rule too', () => catalog.bindingRules.all().length === 1)
+    await until('the declared objects exist', () => namesOf(catalog) === holding('admin', 'by-hand', 'ci', 'p', 'r'))
+    await until('the binding rule exists', () => catalog.bindingRules.all().length === 1)
     const { accessor, secret } = catalog.tokens.all().find(({ description }) => description === 'admin') ?? {}
     t.equal(secret, secrets.get('admin'))
     t.equal(accessor, declared.accessor)
@@ -164,20 +164,20 @@ for (const engine of engines(t)) {
     secrets.set('admin', randomUUID())
     const admin = { ...token('admin', { local: true }), accessor: declared.accessor.toLowerCase() }
     files.write(policy('p', 'operator = "read"'), policy('q'), admin, policy('by-hand'))
-    await until('the difference is made', () => namesOf(catalog) === holding('admin', 'by-hand', 'p', 'q'))
+    await until('the changes are applied', () => namesOf(catalog) === holding('admin', 'by-hand', 'p', 'q'))
     t.match(catalog.policies.get(id), { rules: 'operator = "read"' }, 'the same policy as before')
     t.equal(catalog.tokens.withSecret(secret ?? ''), undefined)
     t.match(catalog.tokens.withSecret(secrets.get('admin') ?? ''), { accessor, local: true, roles: EmptyArray })
-    await until('a name that is taken is told', () => errors.length > 0)
+    await until('the name conflict is reported', () => errors.length > 0)
     t.match(errors[0], /^acl.hcl:4 by-hand: there is already a policy "by-hand", which was created through the API/)
 
     files.write()
-    await until('what the API made stays', () => namesOf(catalog) === holding('by-hand'))
+    await until('only the API-created policy remains', () => namesOf(catalog) === holding('by-hand'))
     t.strictSame(catalog.aclOrigins.all(), [])
   })
 }
 
-void t.test("a leader deletes ACL objects from another server's config only if its own config has some", async t => {
+void t.test('a new leader deletes ACL objects missing from its config files, unless those declare none', async t => {
   const [engine] = engines(t)
   if (engine === undefined) throw new Error('there is no engine')
   const { catalog, startReconciler } = await open(t, engine)
@@ -185,14 +185,14 @@ void t.test("a leader deletes ACL objects from another server's config only if i
   first.write(policy('p'), policy('q'))
   second.write(policy('p'))
   const leave = startReconciler('s1', first)
-  await until('both are there', () => namesOf(catalog) === holding('p', 'q'))
+  await until('both policies exist', () => namesOf(catalog) === holding('p', 'q'))
   await leave()
   const end = startReconciler('s2', without)
   without.write()
-  await until('a whole round is over', () => without.rounds > 1)
+  await until('a reconciliation round has finished', () => without.rounds > 1)
   await end()
   t.equal(namesOf(catalog), holding('p', 'q'))
   startReconciler('s3', second)
-  await until('what the next one does not declare goes', () => namesOf(catalog) === holding('p'))
+  await until('the policy that s3 does not declare is deleted', () => namesOf(catalog) === holding('p'))
   t.match(catalog.aclOrigins.all(), [{ server: 's3', name: 'p' }])
 })

@@ -103,7 +103,7 @@ export async function assertRejected(
     () => undefined,
     (thrown: unknown) => thrown,
   )
-  assert.ok(error instanceof MusterError, `not refused: ${text}`)
+  assert.ok(error instanceof MusterError, `not rejected: ${text}`)
   assert.equal(error.message, text)
   assert.equal(error.status, status)
   assert.equal(catalog.revision, before)

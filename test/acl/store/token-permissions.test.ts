@@ -33,7 +33,7 @@ const permissionsIn = (
 const read = 'key_prefix "" { policy = "read" }'
 const write = 'key_prefix "" { policy = "write" }'
 
-void t.test("a token's permissions change with its linked policies and roles", async t => {
+void t.test("an ACL token's permissions change with its linked policies and roles", async t => {
   const { catalog } = await openCatalog(t)
   const permissions = permissionsIn(catalog)
   const policy = await addPolicy(catalog, 'kv', read)
@@ -83,7 +83,7 @@ void t.test('service and node identities and templated policies apply only in th
   })
 })
 
-void t.test('resolving an expired or unknown token, or a root policy name, fails', async t => {
+void t.test('an expired or unknown ACL token, or "allow", "deny" or "manage" as a token, does not resolve', async t => {
   const { catalog } = await openCatalog(t)
   let at = now
   const permissions = permissionsIn(catalog, { at: () => at })
@@ -98,7 +98,7 @@ void t.test('resolving an expired or unknown token, or a root policy name, fails
 
 void t.test('anonymous requests get the default policy, and management tokens get all permissions', async t => {
   const { catalog } = await openCatalog(t)
-  t.equal(permissionsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before anything is founded')
+  t.equal(permissionsIn(catalog).of('').authorizer.allows('key', 'read', 'a'), false, 'before ACLs are initialized')
   const initial = { accessor: randomUUID(), secret: randomUUID() }
   await run(catalog, initializeAcls({ now, initial }))
   const permissions = permissionsIn(catalog, { defaultPolicy: 'allow' })
@@ -122,10 +122,10 @@ void t.test('anonymous requests get the default policy, and management tokens ge
   ] as const)
     t.equal(authorizer.allows(resource, 'write', 'x'), true, resource)
   const other = await addToken(catalog, { policies: [byId('00000000-0000-0000-0000-000000000001')] })
-  t.equal(permissions.of(other.secret).authorizer, authorizer, 'those with the same parts share one')
+  t.equal(permissions.of(other.secret).authorizer, authorizer, 'tokens with the same policies share an authorizer')
 })
 
-void t.test('the rules of a legacy token match by prefix', async t => {
+void t.test('the key rules of a legacy ACL token match by prefix', async t => {
   const { catalog } = await openCatalog(t)
   const rules = 'key "app" { policy = "write" } key "app/secret" { policy = "deny" }'
   await run(catalog, putLegacyToken({ id: 'old', name: '', type: 'client', rules }, randomUUID(), now))
@@ -203,7 +203,7 @@ void t.test("creating unrelated ACL policies does not rebuild a token's cached a
   t.equal(tokens.filter(({ secret }, i) => permissions.of(secret).authorizer !== before[i]).length, 0)
 })
 
-void t.test('cached permissions always equal those computed from the catalog', async () => {
+void t.test('after random ACL changes, cached token permissions equal freshly computed permissions', async () => {
   const names = ['p0', 'p1', 'p2']
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 25 }), async steps => {

@@ -25,7 +25,7 @@ const reserved = 'Invalid Token: UUIDs with the prefix "00000000-0000-0000-0000-
 const accessor = 'aaaaaaaa-0000-4000-8000-000000000001'
 const secret = 'bbbbbbbb-0000-4000-8000-000000000001'
 
-void t.test("a token's policies, roles and identities are deduplicated, and links are stored by ID", async t => {
+void t.test("an ACL token's policies, roles and identities are deduplicated, and links are stored by ID", async t => {
   const { catalog } = await openCatalog(t)
   const alpha = await addPolicy(catalog, 'alpha')
   const beta = await addPolicy(catalog, 'beta')
@@ -65,7 +65,7 @@ void t.test("a token's policies, roles and identities are deduplicated, and link
   t.strictSame(linksOf(token.roles, catalog.roles), [])
 })
 
-void t.test('a token with invalid IDs, links, identities or expiry is rejected', async t => {
+void t.test('an ACL token with invalid IDs, links, identities or expiry is rejected', async t => {
   const { catalog } = await openCatalog(t)
   await addToken(catalog, { accessor, secret })
   const cases: readonly (readonly [Parameters<typeof tokenRequest>[0], string])[] = [
@@ -115,7 +115,7 @@ void t.test('a token with invalid IDs, links, identities or expiry is rejected',
   await addToken(catalog, { expirationTtl: milliseconds(0) })
 })
 
-void t.test('a token update cannot change its secret, locality, auth method or expiry', async t => {
+void t.test('updating an ACL token cannot change its secret, locality, auth method or expiry', async t => {
   const { catalog } = await openCatalog(t)
   const alpha = await addPolicy(catalog, 'alpha')
   const login = await addToken(catalog, { accessor, secret, policies: [byId(alpha)] })
@@ -147,13 +147,13 @@ void t.test('a token update cannot change its secret, locality, auth method or e
   t.match(changed, { secret: login.secret, description: 'changed', policies: EmptyArray, createTime: now })
   t.not(contentHash(changed), before)
   const { revision } = await catalog.execute(change({ description: 'changed' }))
-  t.equal(catalog.tokens.get(accessor)?.modified, changed.modified, 'nothing is written that changes nothing')
+  t.equal(catalog.tokens.get(accessor)?.modified, changed.modified, 'an update without changes writes nothing')
   t.ok(revision >= changed.modified)
   await run(catalog, change({ accessor: day.accessor, description: 'kept its time' }))
   t.equal(catalog.tokens.get(day.accessor)?.expirationTime, now + 24 * 3_600_000)
 })
 
-void t.test("tokens can be cloned and deleted, but the anonymous and the caller's token cannot be deleted", async t => {
+void t.test("ACL tokens can be cloned, and deleted except for the anonymous token and the caller's own", async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const alpha = await addPolicy(catalog, 'alpha')
@@ -183,13 +183,13 @@ void t.test("tokens can be cloned and deleted, but the anonymous and the caller'
   t.equal(catalog.tokens.get(accessor), undefined)
   t.equal(catalog.tokens.withSecret(own), undefined)
   await addToken(catalog, { accessor, secret: own })
-  t.ok(catalog.tokens.get(accessor), 'its ids are free again')
+  t.ok(catalog.tokens.get(accessor), 'the IDs of a deleted token can be reused')
   t.throws(() => liveToken(catalog, 'nonsense', now), {
     message: 'failed acl token lookup: index error: UUID must be 36 characters',
   })
 })
 
-void t.test('of concurrent token writes that use the same ID, only one succeeds', async t => {
+void t.test('if ACL tokens with the same ID are created concurrently, only one creation succeeds', async t => {
   const { catalog } = await openCatalog(t)
   const outcomes = await Promise.allSettled([
     addToken(catalog, { secret }),
@@ -246,7 +246,7 @@ void t.test('a configured initial management token counts as the ACL bootstrap',
   )
 })
 
-void t.test('legacy tokens are created, updated, upgraded and destroyed', async t => {
+void t.test('legacy ACL tokens are created, updated, upgraded and destroyed', async t => {
   const { catalog } = await openCatalog(t)
   await run(catalog, initializeAcls({ now }))
   const put = (given: { id: string; type?: string; rules?: string }) =>

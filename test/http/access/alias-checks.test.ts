@@ -12,7 +12,8 @@ void t.test('an alias check for an unregistered target requires read access to a
     'node_prefix "" { policy = "read" }',
   ]
   t.equal(await register('', { AliasService: 'later' }), 403)
-  t.equal(await register('service "later" { policy = "read" }', { AliasService: 'later' }), 403, 'an id is no name')
+  // AliasService is an ID, so a rule for that service name does not cover it.
+  t.equal(await register('service "later" { policy = "read" }', { AliasService: 'later' }), 403)
   t.equal(await register(canReadServices, { AliasService: 'later' }), 200)
   t.equal(await register(canReadServices, { AliasNode: 'later', AliasService: 'x' }), 403)
   t.equal(await register(canReadNodes, { AliasNode: 'later' }), 200)

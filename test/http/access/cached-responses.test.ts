@@ -35,7 +35,7 @@ const lists = [
   '/v1/kv/?recurse',
 ]
 
-/** The ways in which a token is sent, with what else may stand beside it and not count. */
+/** The ways to send a token, some with a second credential that has lower precedence. */
 const ways: readonly ((secret: string, other: string) => { readonly search?: string } & TestRequestOptions)[] = [
   secret => ({ headers: { 'X-Consul-Token': secret } }),
   secret => ({ headers: { 'x-consul-token': secret, 'authorization': 'Basic cmVk' } }),
@@ -45,7 +45,7 @@ const ways: readonly ((secret: string, other: string) => { readonly search?: str
   (secret, other) => ({ search: `%74oken=${secret}`, headers: { Authorization: `Bearer ${other}` } }),
 ]
 
-void t.test('a cached response is served only to tokens that may read it, even as tokens change', async t => {
+void t.test('cached HTTP responses show each ACL token only what it may read, even as tokens change', async t => {
   const { catalog, get } = await serve(t, {}, { acl: true })
   await fill(catalog)
   const seed = Date.now() % 1_000_000
@@ -78,26 +78,26 @@ void t.test('a cached response is served only to tokens that may read it, even a
     const path = pick(lists)
     const { search, ...options } = pick(ways)(caller.secret, pick([...gone, ...holders.map(({ secret }) => secret)]))
     const target = search === undefined ? path : `${path}${path.includes('?') ? '&' : '?'}${search}`
-    // The second answer is one that was kept.
+    // The second response comes from the cache.
     for (const time of ['first', 'second']) {
       const { body, status, headers } = await get(target, options)
       for (const { accessor } of holders)
         if (accessor !== caller.accessor && JSON.stringify(headers).includes(accessor))
-          t.fail(`seed ${seed}, step ${step}: ${target} names the token of another: ${JSON.stringify(headers)}`)
+          t.fail(`seed ${seed}, step ${step}: ${target} reveals another accessor ID: ${JSON.stringify(headers)}`)
       t.ok(status === 200 || status === 404, `${status} ${body}`)
       for (const colour of colours)
         if (body.includes(colour) && !caller.seen.includes(colour))
           t.fail(
-            `seed ${seed}, step ${step}: ${target} shows ${colour} the ${time} time to one who sees ${caller.seen.join()}`,
+            `seed ${seed}, step ${step}: ${target} shows ${colour} the ${time} time; allowed: ${caller.seen.join()}`,
           )
     }
     const { status, body } = await get(path, pick(ways.slice(0, 3))(pick(gone), caller.secret))
-    t.strictSame({ status, body }, { status: 403, body: 'ACL not found' }, 'a token that is gone')
+    t.strictSame({ status, body }, { status: 403, body: 'ACL not found' }, 'a deleted token')
   }
 })
 
 void t.test(
-  'a blocking query gets 403 if its token is deleted, and is filtered by its current permissions',
+  'a waiting blocking query gets 403 if its token is deleted, and fewer results if its policy is narrowed',
   async t => {
     const { catalog, get, metrics } = await serve(t, {}, { acl: true })
     await fill(catalog)
@@ -110,7 +110,7 @@ void t.test(
       })
     const paths = ['/v1/catalog/nodes', '/v1/internal/ui/services', '/v1/kv/?recurse', '/v1/kv/red/key']
     const blocked = paths.flatMap(path => [wait(path, doomed.secret), wait(path, narrowed.secret)])
-    await until('all wait', () => metrics.values.get('http.blocked_queries') === blocked.length)
+    await until('all queries block', () => metrics.values.get('http.blocked_queries') === blocked.length)
     await catalog.execute(deleteToken(doomed.accessor, ''))
     await catalog.execute(updatePolicy(policyData({ id: policy, name: 'p', rules: rulesFor(['blue']) })))
     await catalog.execute(register({ node: 'blue-2', address: '192.0.2.9', service: { name: 'blue-web', port: 2 } }))
@@ -126,7 +126,7 @@ void t.test(
   },
 )
 
-void t.test('a write is denied if its token is deleted while the body is being sent', async t => {
+void t.test('a KV write is denied if its ACL token is deleted while the request body is being sent', async t => {
   const { catalog, port, metrics } = await serve(t, {}, { acl: true })
   await addPolicy(catalog, 'w', 'key_prefix "" { policy = "write" }')
   const { accessor, secret } = await addToken(catalog, { policies: [byName('w')] })
@@ -139,7 +139,7 @@ void t.test('a write is denied if its token is deleted while the body is being s
     })
   })
   request.write('ab')
-  await until('the request has been taken', () => metrics.now('http.requests') === 1)
+  await until('the request has arrived', () => metrics.now('http.requests') === 1)
   await catalog.execute(deleteToken(accessor, ''))
   request.end('cd')
   t.equal(await status, 403)

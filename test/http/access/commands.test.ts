@@ -11,14 +11,14 @@ import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
 /**
- * What a command is given (PORT is that of the API), the rights that it takes, and what it then says where it does not
- * simply end with 0.
+ * A command's arguments (PORT is replaced by the API port), the permissions that it requires, and the output that shows
+ * that it was allowed. Without `output`, exit code 0 shows that.
  */
 type Expected = readonly [args: readonly string[], requires: readonly string[], output?: RegExp]
 
 const agentRead = 'agent:read n1'
 
-/** Commands that ask no agent, or only what everybody may ask. */
+/** Commands that call no agent, or only endpoints that require no permission. */
 const free = [
   'acl bootstrap',
   'acl translate-rules',
@@ -27,7 +27,7 @@ const free = [
   'check',
   'check-config',
   'completion',
-  // It compares versions where it is shown the agent's.
+  // Compares versions only if it may read the agent's version.
   'doctor',
   'keygen',
   'login',
@@ -61,7 +61,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'catalog nodes': [[], ['node:read box'], /box/],
   'catalog services': [[], ['service:read web'], /web/],
   'watch': [['-type=key', '-key=app/key'], ['key:read app/key'], /LockIndex/],
-  // Those of Consul look at the agent first; what they do does not take that.
+  // Consul's lock and exec also require agent:read, since they query the agent first.
   'lock': [
     ['-timeout=1s', 'app/lock', 'true'],
     ['session:write n1', 'key:write app/lock/*'],
@@ -131,17 +131,17 @@ const ofAccess: Readonly<Record<string, Expected>> = {
   'logout': [[], [], /Permission denied/],
 }
 
-/** It gathers for ten seconds at least, so it is only refused here. */
+/** Runs for at least ten seconds, so only its denial is tested. */
 const slow: Readonly<Record<string, Expected>> = { debug: [['-duration=10s', '-interval=5s'], [agentRead]] }
 
 const expected = { ...ofAgents, ...ofServers, ...ofAccess, ...slow }
 
-void t.test("the tests' table of required ACL permissions lists exactly the existing CLI commands", async t => {
+void t.test('the ACL tests list every CLI command, with its required permissions or as needing none', async t => {
   t.strictSame(commands.map(({ name }) => name).sort(), [...Object.keys(expected), ...free].sort())
 })
 
 for (const [name, [args, requires, output]] of Object.entries(expected))
-  void t.test(`muster ${name} requires exactly its expected ACL permissions`, async t => {
+  void t.test(`"muster ${name}" requires an ACL token with ${requires.join(' and ') || 'any policy'}`, async t => {
     const world = await startWorld(t)
     const alive = { id: serfHealthCheckId, name: 'alive', status: 'passing' } as const
     await world.catalog.execute(register({ node: 'n1', address: '127.0.0.1', checks: [alive] }))
@@ -149,7 +149,7 @@ for (const [name, [args, requires, output]] of Object.entries(expected))
     if (name === 'snapshot restore')
       await commandLine(['snapshot', 'save', `-token=${ids.manager}`, 'before'], { port: world.port, cwd })
     const given = args.map(arg => arg.replace('PORT', `${world.port}`))
-    /** Whether it does what it is for. */
+    /** Runs the command, and returns whether it was allowed and its output. */
     const works = async (token: string): Promise<readonly [boolean, string]> => {
       const flags = token === '' ? [] : [`-token=${token}`]
       const { code, out, err } = await commandLine([...name.split(' '), ...flags, ...given], { port: world.port, cwd })
@@ -169,5 +169,5 @@ for (const [name, [args, requires, output]] of Object.entries(expected))
     }
     if (name in slow) return
     const [done, reply] = await works(await world.holder(only(requires)))
-    t.ok(done, `with nothing but the rights: ${reply}`)
+    t.ok(done, `with only the required permissions: ${reply}`)
   })

@@ -7,9 +7,7 @@ import { serve } from '../support/serve.js'
 import { settingsWith } from '../support/settings.js'
 import { Reference, rulesText, type Level, type PlainRule } from './reference.js'
 
-/**
- * Names that are beginnings of each other, with letters that are written in several ways or mean something elsewhere.
- */
+/** Names that are often prefixes of each other, with characters that need escaping or have case variants. */
 const name = fc.string({
   unit: fc.constantFrom(...'aaaabbbb//', 'A', '/', '-', ' ', '%', '+', '"', '\\', '*', 'é', 'ß', '😀'),
   maxLength: 4,
@@ -32,7 +30,7 @@ const policy = fc.uniqueArray(rule, {
   selector: ({ resource, match: how, name: of }) => `${resource} ${how} ${of}`,
 })
 
-/** What the identity of service `web` stands for. */
+/** The rules that the service identity `web` grants. */
 const identity: readonly PlainRule[] = [
   { resource: 'service', match: 'exact', name: 'web', policy: 'write' },
   { resource: 'service', match: 'exact', name: 'web-sidecar-proxy', policy: 'write' },
@@ -60,7 +58,7 @@ const path = (text: string): string => `/v1/kv/${encodeURIComponent(text)}`
 const base64 = (text: string): string => Buffer.from(text).toString('base64')
 
 for (const lists of [false, true])
-  void t.test(`ACL decisions match a reference model, ${lists ? 'with' : 'without'} the key list policy`, async t => {
+  void t.test(`decisions for random ACL rules match a reference model (enable_key_list_policy=${lists})`, async t => {
     const { acl } = settingsWith()
     const served = await serve(t, { acl: { ...acl, enableKeyListPolicy: lists } }, { acl: true })
     const { catalog, get } = served

@@ -9,7 +9,7 @@ import { startDnsOf } from './dns-of.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld, type World } from './world.js'
 
-/** Secrets of everybody who is to see nothing: of no token, and of tokens that lack one of the rights. */
+/** Secrets that must see nothing, by label: empty, unknown, expired, and lacking each one of the permissions. */
 async function others(
   { catalog, holder }: World,
   permissions: readonly string[],
@@ -21,13 +21,13 @@ async function others(
 
 interface DnsCase {
   readonly dnsQuery: Question
-  /** What the token of DNS needs; none: everybody is answered. */
+  /** The permissions that the DNS token needs. If empty, every query is answered. */
   readonly requires: readonly string[]
-  /** In the answer, for those who have that. */
+  /** Matches the answer if the token has those permissions. */
   readonly shows: RegExp
 }
 
-/** Each kind of name: the compiler asks for new ones. */
+/** Cases for each kind of DNS name. The type makes a missing kind a compile error. */
 const dnsNames: Readonly<Record<ParsedName['kind'], readonly DnsCase[]>> = {
   service: [
     {
@@ -43,7 +43,7 @@ const dnsNames: Readonly<Record<ParsedName['kind'], readonly DnsCase[]>> = {
   reverse: [
     { dnsQuery: { name: '1.2.0.192.in-addr.arpa', type: 'PTR' }, requires: ['node:read box'], shows: /box\.node/ },
   ],
-  // The name itself says the address.
+  // The name encodes the address.
   address: [{ dnsQuery: { name: 'c0000201.addr.consul' }, requires: [], shows: /192\.0\.2\.1/ }],
   apex: [{ dnsQuery: { name: 'consul', type: 'SOA' }, requires: [], shows: /SOA/ }],
   transfer: [{ dnsQuery: { name: 'consul', type: 'AXFR' }, requires: [], shows: /^/ }],
@@ -68,7 +68,7 @@ void t.test('every kind of DNS lookup returns only what the DNS token may read',
         else if (who === 'nobody') t.match(text, shows, `${kind}: ${who}`)
       }
       secret = await world.holder(only(requires))
-      t.match(await lookup(dnsQuery), shows, `${kind}: with nothing but the rights`)
+      t.match(await lookup(dnsQuery), shows, `${kind}: with only the required permissions`)
     }
 })
 
@@ -90,7 +90,7 @@ const watched: Readonly<Record<string, Watched>> = {
 }
 
 void t.test('every type of watch returns only what its ACL token may read', async t => {
-  t.strictSame(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'all are listed')
+  t.strictSame(Object.keys(watched).sort(), Object.keys(watchTypes).sort(), 'every watch type has a case')
   const world = await startWorld(t)
   const { signal } = new AbortController()
   for (const [type, { written, requires, shows }] of Object.entries(watched)) {
@@ -101,6 +101,6 @@ void t.test('every type of watch returns only what its ACL token may read', asyn
       return status === 200 ? body : ''
     }
     for (const [who, token] of await others(world, requires)) t.notMatch(await see(token), shows, `${type}: ${who}`)
-    t.match(await see(await world.holder(only(requires))), shows, `${type}: with nothing but the rights`)
+    t.match(await see(await world.holder(only(requires))), shows, `${type}: with only the required permissions`)
   }
 })

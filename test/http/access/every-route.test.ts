@@ -7,11 +7,11 @@ import { expected, type Expected, type ExpectedReply } from './expected.js'
 import { allBut, only } from './holders.js'
 import { ids, startWorld } from './world.js'
 
-void t.test("the tests' table of required ACL permissions lists exactly the registered HTTP routes", async t => {
+void t.test('the ACL tests list the required permissions of every registered HTTP route', async t => {
   t.strictSame(registered().toSorted(), Object.keys(expected).sort())
 })
 
-/** What is wrong with an answer; '' when nothing is. */
+/** Returns the status and body of an unexpected response, or '' if the response is as expected. */
 function mismatch({ status, body }: Reply, expectedReply: ExpectedReply): string {
   const text = body.trim()
   const isAsExpected =
@@ -24,7 +24,7 @@ function mismatch({ status, body }: Reply, expectedReply: ExpectedReply): string
 
 const notFound: ExpectedReply = { status: 403, body: 'ACL not found' }
 
-/** Everybody who asks, with the answer that they get; who is allowed comes last, since that may change things. */
+/** Each kind of caller and its expected response. The allowed caller is last, since its request may change state. */
 const callers = ({
   requires,
   whenAllowed = { status: 200 },
@@ -50,8 +50,15 @@ const callers = ({
   }
 }
 
+/** Summarizes the permissions that a route's requests require, for the test title. */
+function accessSummary(requests: readonly Expected[]): string {
+  const required = requests.flatMap(({ requires }) => (typeof requires === 'string' ? [] : Object.keys(requires)))
+  const permissions = [...new Set(required.join(' ').match(/\w+:\w+/g) ?? [])]
+  return permissions.length === 0 ? 'requires no ACL permission' : `enforces ACLs for ${permissions.join(', ')}`
+}
+
 for (const [endpoint, requests] of Object.entries(expected)) {
-  void t.test(`${endpoint} requires exactly its expected ACL permissions`, async t => {
+  void t.test(`${endpoint} ${accessSummary(requests)}`, async t => {
     const [method = '', path = ''] = endpoint.split(' ')
     for (const request of requests) {
       const world = await startWorld(t)
@@ -68,17 +75,17 @@ for (const [endpoint, requests] of Object.entries(expected)) {
       for (const [who, expectedReply] of callers(request)) {
         const headers = {
           ...(who !== 'none' && { 'X-Consul-Token': await secretOf(who) }),
-          // Node does not say by itself how long the body of a DELETE is.
+          // Node.js sets no Content-Length for the body of a DELETE.
           ...(method === 'DELETE' && body !== undefined && { 'Content-Length': JSON.stringify(body).length }),
         }
         const before = world.state()
         const reply = await world.get(target, { method, body, headers })
         const what = `${method} ${target} ${body === undefined ? '' : JSON.stringify(body)}`
         t.equal(
-          // The answer to HEAD has no body.
+          // The response to HEAD has no body.
           mismatch(reply, method === 'HEAD' ? { status: expectedReply.status } : expectedReply),
           '',
-          `${what}, ${who === 'only' ? 'with nothing but the rights' : `lacking: ${who}`}`,
+          `${what}, ${who === 'only' ? 'with only the required permissions' : `lacking: ${who}`}`,
         )
         if (reply.status >= 400 && who !== 'only') t.equal(world.state(), before, `${what} changed nothing for ${who}`)
       }

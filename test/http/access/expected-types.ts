@@ -1,3 +1,4 @@
+/** A status, and a body that equals or matches `body` and does not match `hides`. */
 export interface ExpectedReply {
   readonly status: number
   readonly body?: string | RegExp

@@ -4,7 +4,6 @@ import type { Expected, ExpectedAccess, ExpectedReply } from './expected-types.j
 
 export type { Expected, ExpectedReply }
 
-/** A status, and a body that equals or matches `body` and does not match `hides`. */
 const denied: ExpectedReply = { status: 403, body: 'Permission denied' }
 /** The name is omitted if the caller neither sent it nor may read it. */
 const missing = (access: string, name: string): ExpectedReply => ({

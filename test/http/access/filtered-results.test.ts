@@ -10,10 +10,10 @@ const everything =
     .map(one => `${one}_prefix "" { policy = "write" }`)
     .join(' ')
 
-/** Those without a name are nobody's business, and so it is not said that they are left out. */
+/** Unnamed prepared queries are private, so omitting them does not set the header. */
 const unsaid = '/v1/query without acl:write'
 
-/** Reads that leave out what the holder of a token may not see, with the right whose lack does that. */
+/** The reads that ACLs filter, each with the permission whose absence causes the filtering. */
 const filtered = Object.entries(expected).flatMap(([endpoint, requests]) => {
   const [method, path = ''] = endpoint.split(' ')
   return method !== 'GET'
@@ -27,10 +27,10 @@ const filtered = Object.entries(expected).flatMap(([endpoint, requests]) => {
       )
 })
 
-void t.test('every filtered list sets X-Consul-Results-Filtered-By-ACLs for a request with a token', async t => {
+void t.test('every ACL-filtered list sets X-Consul-Results-Filtered-By-ACLs if the request has a token', async t => {
   const world = await startWorld(t)
   const all = await world.holder(everything)
-  t.ok(filtered.length > 20, 'the table of requests has them')
+  t.ok(filtered.length > 20, 'the table contains filtered reads')
   for (const { target, right } of filtered) {
     const headerFor = async (token: string): Promise<unknown> =>
       (await world.get(target, { headers: token === '' ? {} : { 'X-Consul-Token': token } })).headers[header]
@@ -59,8 +59,8 @@ void t.test('if ACLs filter out every entry of a list, a hint header names the m
     await hint('/v1/catalog/service/web', web),
     /^token [0-9a-f-]{36} lacks node:read; add node_prefix "" { policy = "read" } to/,
   )
-  t.equal(await hint('/v1/catalog/services', web), undefined, 'something is shown')
+  t.equal(await hint('/v1/catalog/services', web), undefined, 'no hint if some entries remain')
   const other = await world.holder('service "other" { policy = "read" } node_prefix "" { policy = "read" }')
   for (const path of ['/v1/catalog/service/web', '/v1/catalog/service/absent'])
-    t.equal(await hint(path, other), undefined, `${path}: nothing tells whether there is one`)
+    t.equal(await hint(path, other), undefined, `${path}: no hint reveals whether the service exists`)
 })

@@ -9,7 +9,7 @@ import { commonNode, tenants, type Tenant } from './tenants.js'
 
 t.setTimeout((leakSeconds + 120) * 1000)
 
-void t.test(`tenants with separate ACL tokens never see each other's data (${leakRun})`, async t => {
+void t.test(`two ACL tokens with disjoint rules never see each other's data over HTTP or DNS (${leakRun})`, async t => {
   const served = await serve(t, {}, { acl: true })
   const { catalog, membership } = served
   membership.list = tenants.flatMap(({ word }) => membership.list.map(one => ({ ...one, name: `${word}node-1` })))

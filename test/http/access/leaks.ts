@@ -40,7 +40,7 @@ const dnsVerdict = '/v1/agent/dns/verdict'
 /** Shows the rules of the caller's own token, which may name what they deny. */
 const ownRules = '/v1/internal/acl/rights'
 
-/** Paths that can be read, and whether their answers are filtered. */
+/** Paths that can be read, and whether their responses are filtered. */
 const readable = allRoutes({ settings: () => settingsWith() } as RouteDeps)
   .flatMap(({ path, GET, suffixes = {} }) => [
     { path, GET },
@@ -130,10 +130,10 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
     const names = path.includes('*') ? permanentNames(ids) : ['']
     let seen = false
     for (const name of names) if ((seen = await shows(name))) break
-    t.ok(seen, `${path} shows tenants what is theirs`)
+    t.ok(seen, `${path} shows tenants their own data`)
   }
   t.strictSame(leaks.slice(0, 3), [])
-  t.comment(`${responses} answers, ${own} of them with something that the caller may see`)
+  t.comment(`${responses} responses, ${own} of them with the caller's own data`)
 }
 
 const kinds = [

@@ -8,7 +8,7 @@ const everything = ['event', 'key', 'node', 'query', 'service', 'session']
 const deniedInTransaction = { status: 409, body: /"OpIndex":0,"What":"Permission denied"/ }
 const denied = { status: 403, body: 'Permission denied' }
 
-/** Rules are about names as they are spelled, and nodes and services are found in any letter case. */
+/** ACL rules are case-sensitive, but node and service lookups are not. */
 void t.test('changing the letter case of a resource name does not bypass an ACL denial', async t => {
   const world = await startWorld(t)
   const { catalog } = world
@@ -37,6 +37,6 @@ void t.test('changing the letter case of a resource name does not bypass an ACL 
     ['/v1/catalog/register', { Node: 'mine', Address: '192.0.2.66', Service: service }, denied],
     ['/v1/txn', [{ Service: { Verb: 'set', Node: 'box', Service: service } }], deniedInTransaction],
   ] as const)
-    t.match(await call(withoutService, 'PUT', path, body), denial, `nobody else answers for web: ${path}`)
+    t.match(await call(withoutService, 'PUT', path, body), denial, `cannot register web as WEB: ${path}`)
   t.equal(catalog.revision - before, 2, 'nothing was written but a policy and its token')
 })

@@ -44,7 +44,7 @@ async function waitingToken(t: Parameters<typeof openStream>[0], anonymous = fal
   }
   start('/v1/agent/monitor', '')
   const streams = ['/v1/kv/app/key', '/v1/agent/self'].map(watch => openStream(t, world, [watch], headers))
-  await until('all wait', () => world.metrics.values.get('http.blocked_queries') === 5)
+  await until('all queries block', () => world.metrics.values.get('http.blocked_queries') === 5)
   await until('the streams have started', () => streams.every(({ events }) => events.length === 1))
   return { world, policy, role, token, ended, streams }
 }
@@ -54,10 +54,13 @@ type Waiting = Awaited<ReturnType<typeof waitingToken>>
 const emptyPolicy = ({ world, policy }: Waiting) => acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: '' })
 
 const losses: readonly (readonly [string, (waiting: Waiting) => Promise<unknown>, boolean?])[] = [
-  ['its policy is edited', emptyPolicy],
-  ['its role is edited', ({ world, role }) => acl(world, `role/${role.ID}`, { Name: 'reader' })],
-  ['the token is edited', ({ world, token }) => acl(world, `token/${token.AccessorID}`, { Roles: [] })],
-  ['the policy of the anonymous token is edited', emptyPolicy, true],
+  ["a policy edit revokes their token's permissions", emptyPolicy],
+  [
+    "a role edit revokes their token's permissions",
+    ({ world, role }) => acl(world, `role/${role.ID}`, { Name: 'reader' }),
+  ],
+  ['their token loses its role', ({ world, token }) => acl(world, `token/${token.AccessorID}`, { Roles: [] })],
+  ["a policy edit revokes the anonymous token's permissions", emptyPolicy, true],
 ]
 
 for (const [cause, revoke, anonymous] of losses)
@@ -65,7 +68,7 @@ for (const [cause, revoke, anonymous] of losses)
     const waiting = await waitingToken(t, anonymous)
     const { ended, streams } = waiting
     await revoke(waiting)
-    await until('all have ended', () => Object.keys(ended).length === 6 && streams.every(one => one.hasEnded), 3000)
+    await until('all requests end', () => Object.keys(ended).length === 6 && streams.every(one => one.hasEnded), 3000)
     t.strictSame(ended, { ...blocking, '/v1/agent/monitor': 200 })
     for (const { events } of streams) t.equal(events.at(-1)?.status, 403)
   })

@@ -4,7 +4,7 @@ import { ids, startWorld } from './world.js'
 
 const paths = ['/v1/kv/app/key', '/v1/health/service/web', '/v1/session/list', '/v1/event/list']
 
-void t.test('deleting a token immediately denies its blocking queries, and no others', async t => {
+void t.test('deleting an ACL token ends its blocking queries with 403, but not those of other tokens', async t => {
   const { catalog, get, put, holder, metrics } = await startWorld(t)
   const rules = ['agent', 'key', 'service'].map(word => `${word}_prefix "" { policy = "read" }`).join(' ')
   const [lost, valid] = [await holder(rules), await holder(rules)]
@@ -22,7 +22,7 @@ void t.test('deleting a token immediately denies its blocking queries, and no ot
     others++
     return status
   })
-  await until('they wait', () => metrics.values.get('http.blocked_queries') === 4)
+  await until('the queries block', () => metrics.values.get('http.blocked_queries') === 4)
   const changed = await put(
     `/v1/acl/token/${accessor}`,
     { Description: 'it is there still', Policies: [{ Name: 'holder-0' }] },
@@ -31,7 +31,7 @@ void t.test('deleting a token immediately denies its blocking queries, and no ot
   t.equal(changed.status, 200)
   await get(`/v1/acl/token/${accessor}`, { method: 'DELETE', ...asManager })
   t.strictSame(await Promise.all(waiting), [403, 403, 403, 403])
-  t.equal((await log).status, 200, 'the log is shown no longer')
+  t.equal((await log).status, 200, 'the log stream has ended')
   t.equal(others, 0)
   await put('/v1/kv/app/key', 'x', asManager)
   t.equal(await patient, 200)

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serveAcl } from '../acl/served.js'
 
-void t.test('a write whose ID defaults to its name needs permission on the existing entry with that ID', async t => {
+void t.test('overwriting a service or check requires permission on it, even if the ID is only implied', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/catalog/register', {
     Node: 'n2',

@@ -5,7 +5,7 @@ import { startWorld } from './world.js'
 
 const odd = ['ключ', 'a b', '100%', '=&?#', 'ß€😀']
 
-void t.test('a token secret in any part of a request never appears in the log or the response', async t => {
+void t.test('token secrets in requests do not appear in logs, metrics or responses of non-ACL endpoints', async t => {
   const world = await startWorld(t, { debug: true })
   const secret = '5ec7e700-0000-4000-8000-000000000001'
   const manager = await world.holder('acl = "write" operator = "write" key_prefix "" { policy = "write" }')
@@ -17,12 +17,12 @@ void t.test('a token secret in any part of a request never appears in the log or
   for (const endpoint of Object.keys(expected)) {
     const [method = '', path = ''] = endpoint.split(' ')
     if (/monitor|snapshot/.test(path)) continue
-    // Where one is asked for, and where people give one by mistake.
+    // Paths that take a secret, or where users pass a secret instead of an accessor ID.
     const isSecret = /^\/v1\/acl\/(?:token|clone|destroy|info|rules)/.test(path)
     const target = path.replace('*', isSecret ? secret : 'x')
     for (const search of [`token=${secret}`, `%74oken=${secret}&cas=1&acquire=x`]) {
       const { body, headers } = await world.get(`${target}?${search}`, { ...parts, method })
-      if (!isSecret && !path.startsWith('/v1/acl')) clean(JSON.stringify(headers) + body, `${endpoint} answers`)
+      if (!isSecret && !path.startsWith('/v1/acl')) clean(JSON.stringify(headers) + body, `${endpoint} response`)
     }
     await world.get(target, { method, headers: { Authorization: `Bearer ${secret}` } })
   }
@@ -42,7 +42,7 @@ void t.test('the record of an ACL denial hides a token secret that is part of th
   )
 })
 
-void t.test('a legacy token may be any string, and works in ?token, X-Consul-Token and the -token flag', async t => {
+void t.test('a legacy ACL token with special characters is accepted in ?token, X-Consul-Token and -token', async t => {
   const { holder, put, get, port } = await startWorld(t)
   const manager = { headers: { 'X-Consul-Token': await holder('acl = "write"') } }
   for (const ID of odd) {

@@ -58,7 +58,7 @@ export class Requests {
   readonly #random: () => number
   readonly #routes: readonly string[]
 
-  /** @param routes paths that can be read, with `*` for what is to be filled in */
+  /** @param routes paths that can be read, with `*` as the placeholder for a name */
   constructor(random: () => number, routes: readonly string[]) {
     this.#random = random
     this.#routes = routes

@@ -13,7 +13,7 @@ void t.test('ACL bootstrap succeeds once, and again only with the reset file', a
   const again = await call('PUT', '/v1/acl/bootstrap', undefined, '')
   t.equal(again.status, 403)
   const withSecret = await call('PUT', '/v1/acl/bootstrap', { BootstrapSecret: first.SecretID }, '')
-  t.equal(withSecret.body, again.body, 'the same, also with the secret of the first token')
+  t.equal(withSecret.body, again.body, 'the same error with the secret of the first token')
   const index = /^Permission denied: ACL bootstrap no longer allowed \(reset index: (\d+)\)$/.exec(again.body)?.[1]
   const file = path.join(dataDir, 'acl-bootstrap-reset')
   writeFileSync(file, 'x')
@@ -29,6 +29,6 @@ void t.test('ACL bootstrap succeeds once, and again only with the reset file', a
   })
   t.match(await ok('PUT', '/v1/acl/bootstrap', { BootstrapSecret: secret }, ''), { SecretID: secret })
   t.notOk(existsSync(file))
-  t.equal((await call('GET', '/v1/acl/tokens', undefined, first.SecretID)).status, 200, 'the first one stays')
+  t.equal((await call('GET', '/v1/acl/tokens', undefined, first.SecretID)).status, 200, 'the first token is valid')
   t.match(await ok('GET', '/v1/acl/replication', undefined, ''), { Enabled: false, LastError: '0001-01-01T00:00:00Z' })
 })

@@ -45,12 +45,12 @@ void t.test('the built-in read-only policy is added to a catalog or restored sna
   t.equal(found(), undefined)
   const { bytes } = await call('GET', '/v1/snapshot')
   await catalog.execute(initializeAcls({ now: Date.now() }))
-  t.ok(found(), 'from a new leader')
+  t.ok(found(), 'after a new leader initializes ACLs')
   t.match(await call('PUT', '/v1/snapshot', bytes), { status: 200 })
   t.ok(found(), 'after a restore')
 })
 
-void t.test('a policy name may have one slash, but not after "builtin"', async t => {
+void t.test('an ACL policy name may contain one slash, but may not start with "builtin/"', async t => {
   const { ok, call } = await serveAcl(t)
   const { ID } = await ok('PUT', '/v1/acl/policy', { Name: 'team/web' })
   for (const name of ['team/web', 'team%2Fweb']) t.match(await ok('GET', `/v1/acl/policy/name/${name}`), { ID })
@@ -99,7 +99,7 @@ void t.test('binding rules grant policies and templated policies to the token th
     t.match(await bind(rule), { status: 500, body })
 })
 
-void t.test('a policy binding rule is stored so that older releases do not read it as a service identity', async t => {
+void t.test('a "policy" binding rule is stored as type "role", so older releases cannot bind a service', async t => {
   const rule = {
     id: 'the-id',
     authMethod: 'ci',

@@ -7,7 +7,7 @@ import { settingsWith } from '../support/settings.js'
 const secret = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0002'
 const noMethods = 'Token replication is required for auth methods to function'
 
-/** A datacenter whose access rules come from another, which only says what it was asked. */
+/** Starts a secondary datacenter. Its fake primary echoes each forwarded request. */
 async function secondary(t: Test, enableTokenReplication: boolean) {
   const served = await serve(
     t,
@@ -58,7 +58,7 @@ async function secondary(t: Test, enableTokenReplication: boolean) {
   return { send, policy, local: local.accessor, global: global.accessor, login: login.secret }
 }
 
-void t.test('global ACL objects are written in the primary datacenter, and local objects in their own', async t => {
+void t.test('a secondary datacenter forwards global ACL writes to the primary, and applies local writes', async t => {
   const { send, policy, local, global, login } = await secondary(t, true)
   const there = [
     'PUT policy {"Name":"web"}',
@@ -97,7 +97,7 @@ void t.test('global ACL objects are written in the primary datacenter, and local
   t.equal(await send('POST logout', login), 'true')
 })
 
-void t.test('without token replication, token requests go to the primary datacenter or are rejected', async t => {
+void t.test('a secondary datacenter without token replication forwards or rejects ACL token requests', async t => {
   const { send, policy, global } = await secondary(t, false)
   for (const request of ['GET tokens', 'GET token/self', `GET token/${global}`, `DELETE policy/${policy}`])
     t.equal(await send(request), `dc1 was asked: ${request.replace(' ', ' /v1/acl/')}`)

@@ -2,7 +2,7 @@ import t from 'tap'
 import { signed, signingKey } from '../../acl/auth/signing.js'
 import { serveAcl } from './served.js'
 
-void t.test('a login creates a token with the TTL of its auth method, and a logout deletes it', async t => {
+void t.test('/v1/acl/login creates an expiring token for a JWT, and /v1/acl/logout deletes the token', async t => {
   const { ok, call } = await serveAcl(t)
   const key = signingKey('ES256')
   const method = await ok('PUT', '/v1/acl/auth-method', {
@@ -53,7 +53,7 @@ void t.test('a login creates a token with the TTL of its auth method, and a logo
   t.match(
     await call('GET', '/v1/acl/token/self', undefined, another.SecretID),
     { status: 403 },
-    'it ends with its method',
+    'deleting the auth method invalidates its tokens',
   )
   t.strictSame(await ok('GET', '/v1/acl/binding-rules'), [])
 })

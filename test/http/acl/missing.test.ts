@@ -14,7 +14,7 @@ interface Missing {
   readonly Rules: string
 }
 
-void t.test('/v1/acl/missing returns rules that make the denied requests succeed', async t => {
+void t.test('/v1/acl/missing returns the rules that a token needs for its denied requests to be allowed', async t => {
   const { ok, call } = await serveAcl(t)
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'app' })
   const requests: readonly (readonly [method: string, path: string, body?: unknown])[] = [
@@ -36,9 +36,9 @@ void t.test('/v1/acl/missing returns rules that make the denied requests succeed
     requests.map(() => 403),
   )
   await call('GET', '/v1/kv/app/color', undefined, secret)
-  t.equal((await call('GET', '/v1/acl/missing', undefined, secret)).status, 403, 'it takes acl:read')
+  t.equal((await call('GET', '/v1/acl/missing', undefined, secret)).status, 403, 'requires acl:read')
 
-  // Some requests need a second right that is asked for only once they have the first.
+  // Some requests need a second permission, which is checked only after the first is granted.
   for (let round = 0; round < 3; round++) {
     const [missing] = (await ok<Found>('GET', `/v1/acl/missing?accessor=${accessor}`)).Tokens
     if (missing === undefined) break
@@ -49,19 +49,19 @@ void t.test('/v1/acl/missing returns rules that make the denied requests succeed
       )
       t.notMatch(JSON.stringify(missing), secret)
       t.match(missing.Rules, /^key_prefix "app\/" \{ policy = "write" \}$/m)
-      t.notMatch(missing.Rules, 'app/color', 'the rule for all keys below includes it')
+      t.notMatch(missing.Rules, 'app/color', 'the prefix rule covers this key')
     }
     await ok('PUT', '/v1/acl/policy', { Name: `p${round}`, Rules: missing.Rules })
     const Policies = Array.from({ length: round + 1 }, (_, i) => ({ Name: `p${i}` }))
     await ok('PUT', `/v1/acl/token/${accessor}`, { Description: 'app', Policies })
     await statuses()
   }
-  t.notOk((await statuses()).includes(403), 'nothing is refused any more')
+  t.notOk((await statuses()).includes(403), 'no request is denied')
   const [left] = (await ok<Found>('GET', `/v1/acl/missing?accessor=${accessor}`)).Tokens
   t.equal(left, undefined, 'nothing is missing')
 })
 
-void t.test('/v1/acl/missing also returns rules for entries that ACLs hid from DNS', async t => {
+void t.test('/v1/acl/missing returns the rules that the DNS token needs for services hidden from DNS', async t => {
   const { ok, call, catalog, denials } = await serveAcl(t)
   await call('PUT', '/v1/catalog/register', { Node: 'n9', Address: '192.0.2.9', Service: { Service: 'web' } })
   const { AccessorID: accessor = '', SecretID: secret = '' } = await ok('PUT', '/v1/acl/token', { Description: 'dns' })

@@ -4,7 +4,7 @@ import { master, serveAcl } from './served.js'
 type Fields = Readonly<Record<string, unknown>>
 const nobody = '11111111-2222-3333-4444-555555555555'
 
-void t.test('a token reads back as written, and its secret is visible only with acl:write', async t => {
+void t.test('an ACL token reads back as written, and its secret is visible only with acl:write', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read"' })
   const role = await ok('PUT', '/v1/acl/role', { Name: 'crew', Policies: [{ Name: 'reader' }] })
@@ -32,8 +32,8 @@ void t.test('a token reads back as written, and its secret is visible only with 
   t.strictSame(await ok('GET', path), token)
   const hidden = { ...token, SecretID: '<hidden>' }
   t.strictSame(await ok('GET', path, undefined, token.SecretID), hidden, 'a reader sees no secrets')
-  t.strictSame(await ok('GET', `${path}?token=${token.SecretID}`), hidden, 'the parameter comes before the header')
-  t.strictSame(await ok('GET', '/v1/acl/token/self', undefined, token.SecretID), token, 'but its own')
+  t.strictSame(await ok('GET', `${path}?token=${token.SecretID}`), hidden, '?token overrides the header')
+  t.strictSame(await ok('GET', '/v1/acl/token/self', undefined, token.SecretID), token, 'a token sees its own secret')
   t.strictSame(await ok<Fields[]>('GET', `/v1/acl/tokens?role=${role.ID}`, undefined, token.SecretID), [hidden])
   t.equal((await ok<Fields[]>('GET', '/v1/acl/tokens')).length, 3)
   t.strictSame(await ok('PUT', path, token), token, 'what was read may be written again')
@@ -101,7 +101,7 @@ void t.test('invalid or unauthorized ACL requests get the expected status and me
   }
 })
 
-void t.test('a blocking read of ACL objects returns when they change', async t => {
+void t.test('a blocking query for the ACL roles returns when a role is created', async t => {
   const { ok, call } = await serveAcl(t)
   const first = await call('GET', '/v1/acl/roles')
   const waiting = call('GET', `/v1/acl/roles?index=${String(first.headers['x-consul-index'])}&wait=20s`)
@@ -133,7 +133,7 @@ void t.test('/v1/internal/acl/authorize returns one decision for each permission
   t.equal((await call('POST', path, checks, '')).status, 200, 'without a token too')
 })
 
-void t.test('policy templates can be listed, read and previewed', async t => {
+void t.test('ACL templated policies can be listed, read and previewed', async t => {
   const { ok, call } = await serveAcl(t)
   const all = await ok<Fields>('GET', '/v1/acl/templated-policies')
   t.strictSame(Object.keys(all), [
@@ -207,7 +207,7 @@ void t.test('/v1/acl/explain reports why a permission is granted or denied', asy
   t.equal((await call('GET', '/v1/acl/explain?resource=nope&access=read')).status, 400)
 })
 
-void t.test('an accessor ID retains its letter case, and is found in any case', async t => {
+void t.test('an accessor ID is stored in its original letter case, but looked up case-insensitively', async t => {
   const { ok, call } = await serveAcl(t)
   const AccessorID = 'ABCDEF00-0000-4000-8000-00000000000a'
   const lower = AccessorID.toLowerCase()

@@ -8,7 +8,7 @@ import { until } from '../../support/until.js'
 import { sendRequest } from '../support/send-request.js'
 import { master, serveAcl, type ServedAcl } from './served.js'
 
-/** Copies from an API to a catalog until the test ends, and gathers what goes wrong. */
+/** Replicates ACLs from an API to a catalog until the test ends, and collects the errors. */
 async function replicate(
   t: Test,
   { port }: ServedAcl,
@@ -47,34 +47,34 @@ async function replicate(
   return { errors, line }
 }
 
-void t.test('ACL changes are replicated to a secondary datacenter immediately', async t => {
+void t.test('ACL changes are replicated to a secondary datacenter, also after an outage of the primary', async t => {
   const primary = await serveAcl(t)
   const { catalog } = await openCatalog(t)
   const { errors, line } = await replicate(t, primary, catalog)
-  await until('what is builtin is there', () => catalog.tokens.withSecret(master))
+  await until('the management token is replicated', () => catalog.tokens.withSecret(master))
   const policy = await primary.ok('PUT', '/v1/acl/policy', { Name: 'web', Rules: 'service "web" { policy = "read" }' })
   const token = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ Name: 'web' }] })
   const local = await primary.ok('PUT', '/v1/acl/token', { Local: true })
-  const copied = await until('the token is there', () => catalog.tokens.withSecret(token.SecretID ?? ''))
-  await until('its policy is there', () => catalog.policies.get(policy.ID ?? ''))
+  const copied = await until('the token is replicated', () => catalog.tokens.withSecret(token.SecretID ?? ''))
+  await until('the policy is replicated', () => catalog.policies.get(policy.ID ?? ''))
   t.strictSame(copied.policies, [policy.ID])
   await primary.ok('PUT', `/v1/acl/policy/${policy.ID}`, { Name: 'web', Rules: 'service "api" { policy = "read" }' })
-  await until('it says the new', () => catalog.policies.named('web')?.rules.includes('api'))
+  await until('the policy has the new rules', () => catalog.policies.named('web')?.rules.includes('api'))
   t.matchStrict(catalog.aclReplication.get('dc1'), { isRunning: true, reason: '' })
   t.ok((catalog.aclReplication.get('dc1')?.copiedTo.policies ?? 0) > 0)
 
   line.cut = true
   await primary.ok('PUT', `/v1/acl/token/${token.AccessorID}`, { Description: 'x' })
-  await until('it is noted that the primary is away', () => catalog.aclReplication.get('dc1')?.reason)
+  await until('the outage is recorded', () => catalog.aclReplication.get('dc1')?.reason)
   t.strictSame(
     [...new Set([...errors].map(message => message.replace(/^\w+: /, '')))],
     ['no server of dc1 can be reached'],
   )
-  t.not(catalog.tokens.withSecret(token.SecretID ?? ''), undefined, 'which changes nothing')
+  t.not(catalog.tokens.withSecret(token.SecretID ?? ''), undefined, 'tokens survive the outage')
   line.cut = false
   await primary.ok('DELETE', `/v1/acl/token/${token.AccessorID}`)
   await until('a deleted token is gone', () => catalog.tokens.withSecret(token.SecretID ?? '') === undefined)
-  t.equal(catalog.tokens.withSecret(local.SecretID ?? ''), undefined, 'a local one was never there')
+  t.equal(catalog.tokens.withSecret(local.SecretID ?? ''), undefined, 'local tokens are not replicated')
 })
 
 void t.test('ACL replication with an insufficient token reports the missing permission', async t => {
@@ -83,14 +83,14 @@ void t.test('ACL replication with an insufficient token reports the missing perm
   const { SecretID: token = '' } = await primary.ok('PUT', '/v1/acl/token', { Policies: [{ ID: policy }] })
   const { catalog } = await openCatalog(t)
   const { errors } = await replicate(t, primary, catalog, { token })
-  await until('policies are copied all the same', () => catalog.policies.named('reader'))
-  await until('tokens are not', () => errors.size > 0)
+  await until('policies are replicated', () => catalog.policies.named('reader'))
+  await until('token replication fails', () => errors.size > 0)
   const denial = 'the replication token needs acl:write in dc1 to replicate tokens'
   t.strictSame([...errors], [`tokens: ${denial}`])
-  await until('everybody is told', () => catalog.aclReplication.get('dc1')?.reason === denial)
+  await until('the status has the reason', () => catalog.aclReplication.get('dc1')?.reason === denial)
   t.strictSame(catalog.tokens.all(), [])
   const { errors: unknown } = await replicate(t, primary, catalog, { token: 'x', kinds: ['roles'] })
-  await until('one that there is not', () => unknown.size > 0)
+  await until('replication with an unknown token fails', () => unknown.size > 0)
   t.strictSame([...unknown], ['roles: dc1 does not know the replication token'])
 })
 
@@ -100,7 +100,7 @@ void t.test('/v1/acl/replication reports the replication status', async t => {
   t.match(await (await serveAcl(t)).ok('GET', '/v1/acl/replication'), off)
   const second = await serveAcl(t, { datacenter: 'dc2', primaryDatacenter: 'dc1' })
   const { errors } = await replicate(t, await serveAcl(t), second.catalog, { kinds: ['policies'] })
-  const response = await until('it has copied', async () => {
+  const response = await until('replication has succeeded', async () => {
     const state = await second.ok<Record<string, unknown>>('GET', '/v1/acl/replication')
     return state.LastSuccess !== none && state
   })
@@ -119,7 +119,7 @@ void t.test('/v1/acl/replication reports the replication status', async t => {
   })
 })
 
-void t.test('a token resolves to the policies that apply in the requesting datacenter', async t => {
+void t.test('an ACL token resolves to only those policies that apply in the requesting datacenter', async t => {
   const primary = await serveAcl(t)
   const rules = 'key "a" { policy = "write" }'
   await primary.ok('PUT', '/v1/acl/policy', { Name: 'everywhere', Rules: rules })

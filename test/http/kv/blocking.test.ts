@@ -43,9 +43,9 @@ void t.test('blocking reads of keys, prefixes and sessions wake on their changes
     const before = await served.get(path)
     const waiting = await block(served, `${path}${path.includes('?') ? '&' : '?'}index=${indexOf(before)}&wait=1m`)
     await unrelated()
-    // Wakings travel with the write, so what was woken would have answered before this.
+    // A write wakes its watchers at once, so a woken query would respond before this request does.
     await served.get('/v1/status/leader')
-    t.notOk(waiting.done(), `${path}: something else changed`)
+    t.notOk(waiting.done(), `${path}: still blocked after an unrelated write`)
     await related()
     const reply = await waiting.reply
     t.equal(reply.status, status, path)
@@ -65,7 +65,7 @@ void t.test("X-Consul-Index for an existing KV key equals the key's ModifyIndex"
   }
 })
 
-void t.test('releasing a lock wakes blocking reads of its key', async t => {
+void t.test('a blocking read of a locked key wakes when a failed check invalidates the session', async t => {
   const served = await serve(t)
   await served.put('/v1/catalog/register', {
     Node: 'n1',

@@ -6,7 +6,7 @@ import { settingsWith } from '../support/settings.js'
 const { limits } = settingsWith()
 const remove = (served: Served, path: string) => served.get(path, { method: 'DELETE' })
 
-void t.test('any KV key, value and flags read back as written', async t => {
+void t.test('KV keys with special characters, binary values and 64-bit flags read back as written', async t => {
   const served = await serve(t)
   const names = [
     'plain',
@@ -49,7 +49,7 @@ void t.test('any KV key, value and flags read back as written', async t => {
   t.equal((await served.get('/v1/kv/?recurse&pretty')).body, `${JSON.stringify(compact.json(), null, 4)}\n`)
 })
 
-void t.test('invalid numbers and conflicting KV parameters are rejected', async t => {
+void t.test('KV requests with an invalid key, number or session, or conflicting parameters, are rejected', async t => {
   const served = await serve(t)
   const cases: readonly [string, string, string, 400?][] = [
     ['PUT', '/v1/kv/k?flags=', 'strconv.ParseUint: parsing "": invalid syntax'],
@@ -123,7 +123,7 @@ void t.test('a KV ?keys listing groups keys by a ?separator of any length', asyn
   t.strictSame(await keys('?keys&separator='), ['a', 'b--1', 'b--2', 'b--c--3', 'x'])
 })
 
-void t.test('a hundred thousand keys are written, listed and deleted', async t => {
+void t.test('with 100,000 KV keys, listings are sorted and a recursive delete is one transaction', async t => {
   const served = await serve(t)
   const { catalog } = served
   const value = Buffer.from('x')

@@ -12,7 +12,7 @@ const prepared = async (...parts: Parameters<typeof serve>): Promise<Served> => 
   return served
 }
 
-void t.test('session creation applies the fields of the body and their defaults', async t => {
+void t.test('a new session has the fields of the request body, and defaults for omitted fields', async t => {
   const served = await prepared(t)
   const defaults = {
     Name: '',
@@ -95,7 +95,7 @@ void t.test('invalid session bodies and IDs are rejected', async t => {
     t.strictSame(
       (await send('1'.repeat(36))).status,
       path === 'renew' ? 404 : 200,
-      'where hyphens stand does not count',
+      'the position of hyphens is not validated',
     )
   }
   const absent = '11111111-2222-3333-4444-555555555555'

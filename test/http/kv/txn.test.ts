@@ -7,7 +7,7 @@ const { limits } = settingsWith()
 const set = (key: string, value = 'eA==') => ({ KV: { Verb: 'set', Key: key, Value: value } })
 const shown = ({ status, body }: Reply) => [status, body]
 
-void t.test('64-bit numbers survive a transaction, in compact and pretty responses', async t => {
+void t.test('64-bit KV flags in a transaction lose no precision, in compact or ?pretty responses', async t => {
   const served = await serve(t)
   const body =
     '[{"KV":{"Verb":"set","Key":"a \\"9999999999999999999\\" \\\\","Value":"eA==","Flags":18446744073709551615}},{"KV":{"verb":"SET","Key":"b"}}]'
@@ -92,7 +92,7 @@ void t.test('a transaction with an invalid operation list is rejected', async t 
   t.strictSame((await served.get('/v1/kv/?keys')).json(), [])
 })
 
-void t.test('a transaction may be as large as the maximum KV value', async t => {
+void t.test('the size limit of a transaction is the larger of txn_max_req_len and kv_max_value_size', async t => {
   const sizes: readonly [number, number, number][] = [
     [1000, 200, 1000],
     [200, 1000, 1000],

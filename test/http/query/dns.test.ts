@@ -104,15 +104,15 @@ void t.test('stored prepared queries resolve over DNS', async t => {
   t.strictSame(
     await firsts('near.query.consul', '192.0.2.1/32'),
     ['192.0.2.1'],
-    'the subnet that the question tells of',
+    'the nearest node to the EDNS client subnet comes first',
   )
-  t.strictSame(await firsts('near.query.consul'), ['192.0.2.1', '192.0.2.2'], 'from an address of no node, by chance')
+  t.strictSame(await firsts('near.query.consul'), ['192.0.2.1', '192.0.2.2'], 'random order for an unknown client')
 
   await catalog.execute(createQuery(queryData({ id: queryId(8), name: 'absent', service: { tags: ['v1'] } })))
   t.strictSame(
     (await queryDns(port, { name: 'absent.query.consul' })).answers,
     ['absent.query.consul 5 A 192.0.2.1'],
-    'a query that has just been made',
+    'a newly created query',
   )
   t.strictSame(
     log.lines.filter(({ level }) => level === 'error'),

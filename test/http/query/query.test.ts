@@ -15,7 +15,7 @@ async function post({ get }: Served, body: unknown): Promise<string> {
   return (reply.json() as { ID: string }).ID
 }
 
-/** Three instances of `web`: on a one that passes, on b one that warns, on c one that is critical. */
+/** Registers `web` on three nodes: passing on `a`, warning on `b` and critical on `c`. */
 async function withWeb({ catalog }: Served): Promise<void> {
   for (const [i, status] of ['passing', 'warning', 'critical'].entries()) {
     const node = 'abc'[i] ?? ''
@@ -231,7 +231,7 @@ void t.test('a prepared query with near returns the nearest instances first', as
   t.strictSame([...(await first('&near=_ip'))], ['n3'])
   t.strictSame([...(await first('&near=_ip', { 'X-Forwarded-For': '192.0.2.2, 10.0.0.1' }))], ['n2'])
   t.strictSame([...(await first('&near=_ip', { 'X-Forwarded-For': 'unknown' }))], ['n3'])
-  t.ok((await first('&near=nobody')).size > 1, 'without a place it is by chance')
+  t.ok((await first('&near=nobody')).size > 1, 'the order is random for an unknown node')
 })
 
 void t.test('a prepared query template matches names by prefix, and /explain returns the rendered query', async t => {
@@ -270,7 +270,7 @@ void t.test('a prepared query template matches names by prefix, and /explain ret
   t.match(await served.get(`/v1/query/h${'a'.repeat(5000)}/execute`), { status: 404 })
 })
 
-void t.test('blocking reads of prepared queries wake only for their own changes', async t => {
+void t.test('a blocking read of one prepared query wakes when that query changes, and not for others', async t => {
   const served = await serve(t)
   const id = await post(served, { Name: 'q', Service: { Service: 'web' } })
   const indexOf = async (path: string): Promise<string> => String((await served.get(path)).headers['x-consul-index'])
@@ -282,7 +282,7 @@ void t.test('blocking reads of prepared queries wake only for their own changes'
   }
   const one = wait(`/v1/query/${id}`)
   const all = wait('/v1/query')
-  await until('both wait', () => served.metrics.values.get('http.blocked_queries') === 2)
+  await until('both reads block', () => served.metrics.values.get('http.blocked_queries') === 2)
   await served.catalog.execute(register({ node: 'x', address: '192.0.2.9', service: { name: 'web' } }))
   const other = await post(served, { Name: 'other', Service: { Service: 'web' } })
   t.match((await all).json(), { length: 2 })
@@ -290,7 +290,7 @@ void t.test('blocking reads of prepared queries wake only for their own changes'
   await served.put(`/v1/query/${id}`, { Name: 'q', Service: { Service: 'api' } })
   t.match((await one).json(), [{ ID: id, Service: { Service: 'api' } }])
   const gone = wait(`/v1/query/${other}`)
-  await until('it waits', () => served.metrics.values.get('http.blocked_queries') === 1)
+  await until('the read blocks', () => served.metrics.values.get('http.blocked_queries') === 1)
   await served.get(`/v1/query/${other}`, { method: 'DELETE' })
   t.match(await gone, { status: 404, body: 'Query not found' })
 })

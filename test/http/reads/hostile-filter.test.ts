@@ -3,11 +3,11 @@ import { register } from '../../../src/catalog/index.js'
 import { serve, type Served } from '../support/serve.js'
 
 let seed = 1
-/** Letters in no order, so that an expression meets ever new ways to match. */
+/** Pseudo-random letters, so that a regular expression keeps reaching new matcher states. */
 const text = (): string =>
   `Z${Array.from({ length: 499 }, () => ((seed = (Math.imul(seed, 1103515245) + 12345) & 0x7fffffff) > 0x3fffffff ? 'a' : 'b')).join('')}`
 
-/** Two thousand instances of a service, each with a long text in its metadata. */
+/** Two thousand instances of a service, each with a long string in its metadata. */
 async function populated(served: Served): Promise<void> {
   for (let i = 0; i < 2000; i++)
     await served.catalog.execute(
@@ -21,7 +21,7 @@ async function populated(served: Served): Promise<void> {
 
 const filtered = (expression: string): string => `/v1/health/service/web?filter=${encodeURIComponent(expression)}`
 
-t.test('an expensive ?filter does not delay requests that arrive while it runs', async t => {
+t.test('an expensive ?filter does not block requests that arrive while it runs', async t => {
   const served = await serve(t)
   await populated(served)
   const order: string[] = []
@@ -34,11 +34,11 @@ t.test('an expensive ?filter does not delay requests that arrive while it runs',
     order.push('other')
   }
   t.strictSame((await hostile).json(), [])
-  t.ok(order.indexOf('hostile') >= 3, `${order.indexOf('hostile')} others were answered first`)
+  t.ok(order.indexOf('hostile') >= 3, `${order.indexOf('hostile')} other requests finished first`)
   t.equal(
     ((await served.get(filtered('Service.Meta.k matches "^Z(a|b)*$"'))).json() as unknown[]).length,
     2000,
-    'an ordinary one on as many',
+    'a cheap filter over the same instances',
   )
 })
 
@@ -82,7 +82,7 @@ t.test('writes are served while 60 blocking queries with different filters are e
   t.ok(order.indexOf('write') < 10 && order.lastIndexOf('write') < 40, order.join(' '))
 })
 
-t.test('identical concurrent requests share one filter evaluation of one catalog state', async t => {
+t.test('identical concurrent ?filter requests get the same result, unaffected by writes meanwhile', async t => {
   const served = await serve(t)
   await populated(served)
   const path = filtered('Service.Meta.k matches "(a|b)*a(a|b){11}Z" or Service.ID matches "^(web|new)-"')

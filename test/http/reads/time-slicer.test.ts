@@ -3,13 +3,13 @@ import { TimeSlicer, type SlicedWork } from '../../../src/http/reads/time-slicer
 import { MusterError } from '../../../src/lib/errors.js'
 import { ItemFilter, type FilterWork } from '../../../src/http/reads/item-filter.js'
 
-/** Turns of the event loop that come when the test says so. */
+/** A time slicer whose event loop turns are run by the test. */
 function handCranked() {
   const booked: (() => void)[] = []
   const turns = new TimeSlicer(run => {
     booked.push(run)
   })
-  /** One turn of the event loop; false when nothing is left to be done. */
+  /** Runs one turn of the event loop. Returns false if none was scheduled. */
   const turn = async (): Promise<boolean> => {
     const run = booked.shift()
     run?.()
@@ -27,7 +27,7 @@ function handCranked() {
   }
 }
 
-/** Work of so many units, which notes its name at each slice. */
+/** A task of `units` units of work, which appends its name to `slices` each time it runs. */
 function work(name: string, units: number, slices: string[]): SlicedWork {
   let left = units
   return {
@@ -43,7 +43,7 @@ function work(name: string, units: number, slices: string[]): SlicedWork {
   }
 }
 
-t.test('the time slicer finishes short tasks immediately and interleaves long tasks', async t => {
+t.test('the time-slicing scheduler finishes short tasks immediately and interleaves long tasks', async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   await turns.run(work('short', 10, slices))
@@ -52,17 +52,13 @@ t.test('the time slicer finishes short tasks immediately and interleaves long ta
     turns.run(work('b', 7_500, slices)),
     turns.run(work('c', 10, slices)),
   ])
-  t.strictSame(slices, ['short', 'a'], 'no more than a turn holds')
+  t.strictSame(slices, ['short', 'a'], 'only the budget of one turn is used')
   await toTheEnd()
   await all
-  t.strictSame(
-    slices,
-    ['short', 'a', 'a', 'b', 'a', 'c', 'b', 'a', 'a'],
-    'those that have not begun take turns with those that have',
-  )
+  t.strictSame(slices, ['short', 'a', 'a', 'b', 'a', 'c', 'b', 'a', 'a'], 'new tasks alternate with started tasks')
 })
 
-t.test("a task that throws does not affect the time slicer's other tasks", async t => {
+t.test('a task that throws does not affect the other tasks of the time-slicing scheduler', async t => {
   const { turns, toTheEnd } = handCranked()
   const slices: string[] = []
   const failing = turns.run({
@@ -78,7 +74,7 @@ t.test("a task that throws does not affect the time slicer's other tasks", async
   t.equal(slices.length, 3)
 })
 
-/** A clock that moves on by so many milliseconds whenever it is looked at; the processor is busy all the while. */
+/** A clock that advances `step` milliseconds on every read, all of which count as CPU time. */
 function ticking(step: number): Pick<FilterWork, 'now' | 'cpuTime'> {
   let now = 0
   return { now: () => (now += step), cpuTime: () => now * 1000 }
@@ -111,7 +107,7 @@ t.test('a ?filter over thousands of items runs in time slices and does not block
     if (!(await turn())) break
   }
   t.equal((await found).length, 1)
-  t.ok(largest >= 50 && largest <= 51, `${largest} texts in one turn, at a tenth of a millisecond each`)
+  t.ok(largest >= 50 && largest <= 51, `${largest} items in one turn, at a tenth of a millisecond each`)
   const again = filter.apply(
     items,
     one => one,
@@ -124,9 +120,9 @@ t.test('a ?filter over thousands of items runs in time slices and does not block
   )
   await turn()
   await turn()
-  t.strictSame(await short, [item('x')], 'while the other is under way')
+  t.strictSame(await short, [item('x')], 'a short filter finishes while the long filter runs')
   await toTheEnd()
-  t.equal((await again).length, 1, 'it may cost as much again when it is asked again')
+  t.equal((await again).length, 1, 'each evaluation has its own budget')
 })
 
 t.test("the cost of evaluating one request's ?filter is limited, whatever the size of the catalog", async t => {
@@ -149,12 +145,12 @@ t.test("the cost of evaluating one request's ?filter is limited, whatever the si
   const texts = Array.from({ length: 20_000 }, () => item('a'))
   const [code, status, seen] = (await outcome('Output == b', texts, 0.1)) as [string, number, number]
   t.strictSame([code, status], ['FILTER_TOO_COSTLY', 500])
-  t.ok(seen >= 10_000 && seen <= 10_100, `${seen}: a second's, and what was begun`)
-  t.strictSame(await outcome('Output == b', texts, 0.01), [], 'ten times as many')
+  t.ok(seen >= 10_000 && seen <= 10_100, `${seen}: one second of items, plus the rest of the slice`)
+  t.strictSame(await outcome('Output == b', texts, 0.01), [], 'items that cost a tenth as much stay within the limit')
   t.strictSame(
     await outcome('Output matches "(a|b)*a(a|b){500}c"', [item('a'.repeat(4000))], 0),
     ['FILTER_TOO_COSTLY', 500, 1],
-    'one text alone',
+    'a single expensive match',
   )
   t.strictSame(await outcome('Output matches "a{100}"', [item('b'.repeat(1_000_000))], 0), [
     'FILTER_TOO_COSTLY',
@@ -170,7 +166,7 @@ t.test("the cost of evaluating one request's ?filter is limited, whatever the si
       0,
     ),
     ['FILTER_TOO_COSTLY', 500, 1],
-    'one item alone',
+    'many matches on a single item',
   )
   t.equal(
     (
@@ -184,7 +180,7 @@ t.test("the cost of evaluating one request's ?filter is limited, whatever the si
   )
 })
 
-t.test('filter evaluation stops for disconnected clients', async t => {
+t.test('the evaluation of a ?filter stops when its client disconnects', async t => {
   const { turns, turn, toTheEnd } = handCranked()
   let wanted = true
   const outcome = new ItemFilter(hostile, 'check', { slicer: turns, ...ticking(0.1) }).apply(
@@ -195,6 +191,6 @@ t.test('filter evaluation stops for disconnected clients', async t => {
   const rejected = t.rejects(outcome, { code: 'HTTP_ABORTED' })
   await turn()
   wanted = false
-  t.equal(await toTheEnd(), 2, 'one turn to see it, one with nothing left')
+  t.equal(await toTheEnd(), 2, 'one turn to detect the disconnect, and one idle turn')
   await rejected
 })

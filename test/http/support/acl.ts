@@ -10,7 +10,7 @@ import { providerFetch, Logins } from '../../../src/acl/auth/index.js'
 
 const nobody = { call: () => Promise.reject(new Error('there is no other agent')) }
 
-/** Access control over a catalog, whose default policy is deny unless the settings enable ACLs with another. */
+/** Builds the ACL options of an HTTP server. The default policy is deny, unless the settings enable ACLs. */
 export function aclFor(
   t: Test,
   catalog: Catalog,

@@ -3,10 +3,10 @@ import type { AutopilotConfiguration, ClusterOperator, ServerHealth } from '../.
 import { unknownPeer } from '../../../src/cluster/bootstrap/raft/unknown-peer.js'
 import { revision } from '../../../src/store/index.js'
 
-/** Node ids of its two servers. */
+/** Node IDs of the two servers of a {@link FakeOperator}. */
 export const operatorIds = ['0d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10', '1d7b4d0a-6f0e-4f9b-9f0a-6d1f5a3c2b10']
 
-/** Two servers; the configuration is kept in memory. */
+/** A cluster of two servers that records calls and holds its autopilot configuration in memory. */
 export class FakeOperator implements ClusterOperator {
   readonly calls: string[] = []
   healthy = true

@@ -4,7 +4,7 @@ import { startAgent } from '../../support/agent-process.js'
 import { startEngine } from '../../support/scripted-engine.js'
 import { visit } from '../support/browser.js'
 
-/** A container has a bad label, another is a service, and the engine goes away. */
+/** A container has a bad label, another is a service, and the Docker engine stops. */
 export async function containers(t: Test, browser: Browser): Promise<void> {
   const engine = await startEngine(t)
   engine.start('shop-1', { labels: { 'muster.name': 'shop' }, ports: { '80/tcp': [8080] } })

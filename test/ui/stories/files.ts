@@ -14,7 +14,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
     `{\n  service: {\n    ${name}: "web3", port: 8080,\n    check: { http: "http://127.0.0.1:${web.port}/", interval: "1s" },\n  },\n}\n`
   const { page, errors, go } = await visit(browser, agent)
   await page.getByText('it declares nothing').waitFor()
-  t.match(page.url(), /\/ui\/$/, 'the root leads to it')
+  t.match(page.url(), /\/ui\/$/, '/ redirects to the UI')
 
   await page.getByRole('link', { name: 'Services', exact: true }).click()
   await page.getByText('No service is declared yet').waitFor()
@@ -25,7 +25,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('link', { name: 'Overview' }).click()
   writeConf(file, declaration('nmae'))
   await page.getByRole('link', { name: /web3\.json:3.*did you mean "name"/ }).click()
-  t.equal(await page.locator('.lines mark').first().textContent(), 'nmae', 'the place is underlined')
+  t.equal(await page.locator('.lines mark').first().textContent(), 'nmae', 'the misspelled key is marked')
   t.match(await page.locator('.source h2').textContent(), /its last good version is in effect/)
   writeConf(file, declaration('name'))
   await page.locator('.lines mark').waitFor({ state: 'detached' })

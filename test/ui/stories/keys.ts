@@ -20,17 +20,17 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   t.equal(await value(), '15')
   await page.getByRole('button', { name: 'Keep my edit' }).click()
   await page.getByRole('button', { name: 'Save' }).click()
-  await until('it is written', async () => (await value()) === '20')
+  await until('the value is saved', async () => (await value()) === '20')
 
   const flags = '18446744073709551615'
   await agent.api(`/v1/kv/app/limit?flags=${flags}`, { method: 'PUT', body: 'a\r\nb\nc\r\n' })
-  await until('the page shows it', async () => (await field.inputValue()) === 'a\nb\nc\n')
+  await until('the editor shows the new value', async () => (await field.inputValue()) === 'a\nb\nc\n')
   await field.press('Control+Home')
   await field.pressSequentially('xy\n')
   await page.getByRole('button', { name: 'Save' }).click()
   await until('the edit is written', async () => (await value()).startsWith('x'))
-  t.equal(await value(), 'xy\r\na\r\nb\nc\r\n', 'line endings stay')
-  t.match(await (await agent.api('/v1/kv/app/limit')).text(), new RegExp(`"Flags": ?${flags}`), 'and so do the flags')
+  t.equal(await value(), 'xy\r\na\r\nb\nc\r\n', 'line endings are preserved')
+  t.match(await (await agent.api('/v1/kv/app/limit')).text(), new RegExp(`"Flags": ?${flags}`), 'flags are preserved')
 
   await go('#/kv?at=app/')
   await page.getByRole('button', { name: 'Delete all below' }).click()

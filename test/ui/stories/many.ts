@@ -33,7 +33,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
   await page.keyboard.press('Escape')
   await page.keyboard.press('?')
   await page.getByRole('dialog', { name: 'Keys' }).waitFor()
-  t.strictSame(await accessibilityViolations(page), [], 'the list of keys')
+  t.strictSame(await accessibilityViolations(page), [], 'the keyboard shortcuts dialog')
   await page.keyboard.press('Escape')
   await page.keyboard.press('j')
   await page.keyboard.press('Enter')
@@ -46,7 +46,7 @@ export async function manyServices(t: Test, browser: Browser): Promise<void> {
     // Rows are rendered in the next frame, which can take long on a busy machine.
     await page.evaluate('new Promise(requestAnimationFrame)')
   }
-  t.equal(await page.locator(':focus strong').textContent(), 'service-0027', 'j goes beyond what could be seen')
+  t.equal(await page.locator(':focus strong').textContent(), 'service-0027', 'j scrolls past the visible rows')
   await page.keyboard.press('g')
   await page.keyboard.press('n')
   await page.getByRole('heading', { name: 'Nodes' }).waitFor()

@@ -36,7 +36,7 @@ export async function startBrowser(t: Test): Promise<Browser> {
 async function openWindow(context: BrowserContext): Promise<Page> {
   const waited = new AbortController()
   const late = setTimeout(timeoutMs, undefined, { signal: waited.signal }).then(() => {
-    throw new Error(`the browser has opened no window in ${timeoutMs / 1000} s: has somebody killed a process of it?`)
+    throw new Error(`the browser opened no window in ${timeoutMs / 1000} s; its renderer may have been killed`)
   })
   try {
     return await Promise.race([context.newPage(), late])
@@ -71,7 +71,7 @@ export async function visit(
   })
   page.on('pageerror', error => errors.push(String(error)))
   page.on('request', request => {
-    if (!request.url().startsWith(home) && !request.url().startsWith('data:')) errors.push(`asks ${request.url()}`)
+    if (!request.url().startsWith(home) && !request.url().startsWith('data:')) errors.push(`requested ${request.url()}`)
   })
   await page.goto(new URL(start, home).href)
   return {
