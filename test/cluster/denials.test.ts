@@ -115,14 +115,14 @@ void t.test(
     own.addWithoutLogging('accessor of app', reads('during'))
     await clock.advance(60_000)
     slow = 0
-    t.strictSame(known()?.at(-1), ['during', 1], 'what is refused while a report is under way is in the next one')
+    t.strictSame(known()?.at(-1), ['during', 1], 'a denial during a report is included in the next report')
 
     const before = calls.length
     for (let i = 0; i < 600; i++) {
       own.addWithoutLogging('accessor of app', reads(`flood ${i}`))
       await clock.advance(1000)
     }
-    t.ok(calls.length - before < 40, `${calls.length - before} reports in ten minutes of refusals`)
+    t.ok(calls.length - before < 40, `${calls.length - before} reports in ten minutes of denials`)
     reports.close()
     await clock.advance(60_000)
     t.equal(clock.pending, 0)
@@ -175,6 +175,6 @@ void t.test('ACL denials are collected from all servers, and unresponsive server
   const { denials, unresponsive } = await collect()
   t.match(Object.fromEntries(denials), { app: [{ count: 2 }], other: [{ count: 1 }] })
   t.strictSame(unresponsive, ['s3', 's4'])
-  t.strictSame(calledAddresses.sort(), ['192.0.2.2:8301', '192.0.2.3:8301'], 'one that has failed is not waited for')
+  t.strictSame(calledAddresses.sort(), ['192.0.2.2:8301', '192.0.2.3:8301'], 'a failed server is not queried')
   t.strictSame([...(await collect('app')).denials.keys()], ['app'])
 })

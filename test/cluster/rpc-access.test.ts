@@ -86,17 +86,17 @@ void t.test(
       RpcRequirements,
       { readonly code: string } | undefined,
     ])[] = [
-      ['with the right', { token: secret }, writesNode, undefined],
+      ['with the required permission', { token: secret }, writesNode, undefined],
       ['without a token', {}, writesNode, denied],
-      ['with a token that lacks it', { token: ops }, writesNode, denied],
+      ['with a token that lacks the permission', { token: ops }, writesNode, denied],
       ['on another node', { token: secret, body: { node: 'n2' } }, writesNode, denied],
       ['with an unknown token', { token: 'x' }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
-      ['with one that has expired', { token: expired }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
-      ['the same, where its handler decides', { token: expired }, inside, { code: 'ACL_NOT_FOUND', status: 403 }],
-      ['the same, where servers are asked for', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
-      ['of operators, where servers are asked for', { token: ops }, ofServers, undefined],
-      ['of others there', { token: secret }, ofServers, denied],
-      ['that needs nothing', { token: 'x' }, noRequirements, undefined],
+      ['with an expired token', { token: expired }, writesNode, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['expired, authorized by the handler', { token: expired }, inside, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['expired, server-only method', { token: expired }, ofServers, { code: 'ACL_NOT_FOUND', status: 403 }],
+      ['operator token, server-only method', { token: ops }, ofServers, undefined],
+      ['node token, server-only method', { token: secret }, ofServers, denied],
+      ['a method without requirements', { token: 'x' }, noRequirements, undefined],
     ]
     for (const [name, parts, requirements, expectedError] of cases) {
       // Before there is a key, servers cannot be distinguished from other callers.
@@ -115,10 +115,10 @@ async function withKey() {
 }
 
 void t.test(
-  'servers authenticate RPCs to each other with a proof that is valid for only one method and body',
+  'servers authenticate RPCs to each other with a signature that is valid for only one method and body',
   async t => {
     const { access, key } = await denying()
-    t.equal(access.isServer(call()), true, 'nobody can show it before there is a key')
+    t.equal(access.isServer(call()), true, 'every caller counts as a server until there is a key')
     const persisted: string[] = []
     const other = new ClusterKey('', one => persisted.push(one))
     let now: string | undefined = 'first'
@@ -126,14 +126,14 @@ void t.test(
     const proof = other.prove('test/call', { node: 'n1' })
     t.equal(access.isServer(call({ proof })), true)
     await t.resolves(async () => access.admit(call({ proof }), ofServers))
-    t.equal(access.isServer(call({ proof, body: { node: 'n2' } })), false, 'it holds for one message')
-    t.equal(access.isServer(call({ proof, method: 'test/other' })), false, 'and for one method')
+    t.equal(access.isServer(call({ proof, body: { node: 'n2' } })), false, 'another body')
+    t.equal(access.isServer(call({ proof, method: 'test/other' })), false, 'another method')
     t.equal(access.isServer(call()), false)
     t.equal(access.isServer(call({ proof: new ClusterKey('of others', () => undefined).prove('test/call', 1) })), false)
     t.notMatch(proof, /first/)
     now = undefined
-    t.equal(access.isServer(call({ proof })), true, 'the key is known on while the catalog is away')
-    t.strictSame(persisted, ['first'], 'and it is kept')
+    t.equal(access.isServer(call({ proof })), true, 'the key is cached while the catalog is unavailable')
+    t.strictSame(persisted, ['first'], 'the key is persisted once')
   },
 )
 

@@ -47,7 +47,7 @@ const cases: readonly [states: readonly [State, State, State], waiting: string[]
 const label = { current: 'up to date', stale: 'stale', dark: 'unreachable', older: 'an older release' }
 for (const [[a, b, c], waiting, first, moved] of cases) {
   void t.test(
-    `requests go to server ${first} if a is ${label[a]}, b ${label[b]}, c ${label[c]}, and queries block at ${waiting.join()}`,
+    `a client agent sends requests to server ${first} if server a is ${label[a]}, b ${label[b]} and c ${label[c]}`,
     async t => {
       const states: Record<string, State> = { a, b, c }
       const { clock, monitor, interrupted } = monitored(states, waiting)
@@ -59,7 +59,7 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
       )
       Object.assign(states, { a: 'current', b: 'current', c: 'current' })
       await clock.advance(5000)
-      t.strictSame([monitor.addresses(), monitor.isDown], [['a', 'b', 'c'], false], 'and back when the fault ends')
+      t.strictSame([monitor.addresses(), monitor.isDown], [['a', 'b', 'c'], false], 'the order is restored afterward')
       monitor.close()
     },
   )

@@ -61,7 +61,7 @@ void t.test('ACL replication continues after the replicating server crashes', as
     const response = await send(first, 'PUT', '/v1/acl/token', master, { Policies: [{ Name: name }] })
     const { SecretID: secret } = JSON.parse(response.slice(4)) as { readonly SecretID: string }
     for (const server of servers)
-      await until(`${server.name} lets its holder write`, async () => {
+      await until(`${server.name} accepts a write with the token`, async () => {
         return (await send(server, 'PUT', `/v1/kv/${name}`, secret, {})) === '200 true'
       })
     t.equal(await send(servers[0] ?? first, 'PUT', '/v1/kv/other', secret, {}), '403 Permission denied')
@@ -83,10 +83,10 @@ void t.test('ACL replication continues after the replicating server crashes', as
 
   await failed.start()
   for (const secret of [before, after])
-    await until('who comes back knows all tokens', async () =>
+    await until('the restarted server knows the token', async () =>
       (await send(failed, 'GET', '/v1/acl/token/self', secret)).startsWith('200'),
     )
   await first.crash()
   for (const server of others)
-    t.match(await send(server, 'GET', '/v1/acl/token/self', after), /^200/, `${server.name} goes by the copies`)
+    t.match(await send(server, 'GET', '/v1/acl/token/self', after), /^200/, `${server.name} uses its replica`)
 })

@@ -54,10 +54,10 @@ t.test('secondary datacenters replicate ACLs from the primary and enforce them w
   second.write('copy.json', { acl: { enable_token_replication: true } })
   await Promise.all([first.start(), second.start(), third.start()])
   for (const agent of [second, third])
-    await until(`the token of the first is known to the ${agent.name}`, async () =>
+    await until(`the management token is known to the server ${agent.name}`, async () =>
       (await send(agent, 'GET acl/token/self')).startsWith('200 '),
     )
-  await until('the second has copies of tokens', async () =>
+  await until('dc2 has replicated tokens', async () =>
     /"ReplicatedTokenIndex":[1-9]/.test(await send(second, 'GET acl/replication')),
   )
 
@@ -66,11 +66,11 @@ t.test('secondary datacenters replicate ACLs from the primary and enforce them w
   const token = await mustSend(first, 'PUT acl/token', { Roles: [{ Name: 'crew' }] })
   const local = await mustSend(first, 'PUT acl/token', { Roles: [{ Name: 'crew' }], Local: true })
   const write = (secret = ''): Promise<string> => send(second, 'PUT kv/app/a', 1, secret)
-  await until('a token, its role and its policy', async () => (await write(token.SecretID)) === '200 true', 5000)
+  await until('the new token works in dc2', async () => (await write(token.SecretID)) === '200 true', 5000)
   t.equal(await send(second, 'PUT kv/other', 1, token.SecretID), '403 Permission denied')
   t.equal(await write(local.SecretID), '403 ACL not found')
   const writeInThird = (secret = ''): Promise<string> => send(third, 'PUT kv/app/a', 1, secret)
-  t.equal(await writeInThird(token.SecretID), '200 true', 'where no tokens are kept the first is asked')
+  t.equal(await writeInThird(token.SecretID), '200 true', 'dc3 resolves the token in the primary')
   t.equal(await writeInThird(local.SecretID), '403 Permission denied: This is a local token in datacenter "dc1"')
   t.equal(await writeInThird(randomUUID()), '403 ACL not found')
 
@@ -78,26 +78,26 @@ t.test('secondary datacenters replicate ACLs from the primary and enforce them w
   t.match(
     await send(first, `GET acl/policy/${policyFromSecond.ID}`),
     /^200 .*made-in-dc2/,
-    'it is written in the first',
+    'the write is forwarded to the primary',
   )
   const localOfSecond = await mustSend(first, 'PUT acl/token?dc=dc2', { Roles: [{ Name: 'crew' }], Local: true })
   await until(
-    'a local token of the second, made through the first',
+    'a local token of dc2 that was created through dc1 works',
     async () => (await write(localOfSecond.SecretID)) === '200 true',
   )
   t.equal(await send(first, 'GET kv/app/a', undefined, localOfSecond.SecretID), '403 ACL not found')
 
   const deleted = await mustSend(first, 'PUT acl/token', { Roles: [{ Name: 'crew' }] })
-  await until('another one', async () => (await write(deleted.SecretID)) === '200 true', 5000)
+  await until('another token works in dc2', async () => (await write(deleted.SecretID)) === '200 true', 5000)
   t.equal(await send(second, `DELETE acl/token/${deleted.AccessorID}`), '200 true')
-  await until('a deleted one is gone', async () => (await write(deleted.SecretID)) === '403 ACL not found', 5000)
+  await until('the deletion is replicated', async () => (await write(deleted.SecretID)) === '403 ACL not found', 5000)
 
   await first.crash()
   t.equal(await write(token.SecretID), '200 true')
   t.equal(await write(localOfSecond.SecretID), '200 true')
-  t.equal(await writeInThird(token.SecretID), '200 true', 'by what was known last')
+  t.equal(await writeInThird(token.SecretID), '200 true', 'dc3 uses its cache')
   t.match(await send(second, 'PUT acl/policy', { Name: 'x' }), /^500 Remote DC has no server currently reachable/)
-  await until('it is said why nothing new comes', async () =>
+  await until('the replication status reports the outage', async () =>
     (await send(second, 'GET acl/replication')).includes('"LastErrorMessage":"no server of dc1 can be reached"'),
   )
 })

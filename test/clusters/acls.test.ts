@@ -52,7 +52,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   const servers = [s1, s2, s3]
   await Promise.all([...servers, c1].map(agent => agent.start()))
 
-  const root = await until('the first token is made', async () => {
+  const root = await until('ACLs are bootstrapped', async () => {
     const { status, body } = await send(c1, '/v1/acl/bootstrap', '', { method: 'PUT' })
     return status === 200 && (JSON.parse(body) as CreatedToken).SecretID
   })
@@ -75,7 +75,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
       const listed = await members(agent)
       return Object.keys(all).every(name => listed[name] === 1)
     })
-  t.strictSame(JSON.parse((await send(c1, '/v1/agent/members')).body), [], 'nobody sees members without a token')
+  t.strictSame(JSON.parse((await send(c1, '/v1/agent/members')).body), [], 'no members are listed without a token')
 
   // Services through the client agent, with a token of their own.
   const web = await token({ ServiceIdentities: [{ ServiceName: 'web' }] })
@@ -88,7 +88,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
     const { status, body } = await send(agent, `${health}${more}`, secret)
     return status === 200 ? (JSON.parse(body) as unknown[]).length : -status
   }
-  await until('it is in the catalog', async () => (await instances(s1, web.SecretID)) === 1)
+  await until('the service is in the catalog', async () => (await instances(s1, web.SecretID)) === 1)
   for (const more of ['', '?stale', '?cached', '?index=1']) {
     t.equal(await instances(c1, web.SecretID, more), 1, `with a token${more}`)
     t.equal(await instances(c1, '', more), 0, `without one${more}`)
@@ -103,7 +103,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   t.strictSame(await dig(), [], 'DNS shows nothing without a token')
   const dns = await token({ TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] })
   await put(c1, '/v1/agent/token/dns', root, { Token: dns.SecretID })
-  await until('DNS shows it with one', async () => (await dig()).join() === c1.address)
+  await until('DNS shows the service with a token', async () => (await dig()).join() === c1.address)
 
   // Every agent reports the denials of all agents.
   const app = await token({ Description: 'app' })
@@ -119,7 +119,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
     'service "api" { policy = "write" }',
   ].join('\n')
   for (const agent of [s1, s2, c1])
-    await until(`${agent.name} tells what all refused`, async () => {
+    await until(`${agent.name} reports the denials of all agents`, async () => {
       const { Tokens: tokens, Unanswered: unreachable } = await missing(agent)
       return tokens[0]?.Rules.split('\n').sort().join('\n') === missingRules && unreachable.length === 0
     })
@@ -153,7 +153,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
       headers: { 'muster-protocol': '1-1' },
       body: JSON.stringify(body),
     })
-    t.ok([400, 403].includes(result.status), `${method} is refused: ${result.status} ${await result.text()}`)
+    t.ok([400, 403].includes(result.status), `${method} is rejected: ${result.status} ${await result.text()}`)
   }
 
   // A client agent sends tokens to its servers, so it must ignore servers that an unknown caller names.
@@ -168,7 +168,7 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   const [known] = (await greet({})).servers
   const evil = { ...known, id: 'deadbeef-0000-4000-8000-000000000001', name: 'evil', address: '192.0.2.66' }
   await greet({ from: evil, known: [evil] })
-  await until('what it names is ignored', () => c1.output.includes('ignoring servers named by another agent'))
+  await until('the server is ignored', () => c1.output.includes('ignoring servers named by another agent'))
   t.strictSame((await greet({})).servers.map(({ name }) => name).sort(), ['s1', 's2', 's3'])
 
   // The leader crashes, and another server is elected.
@@ -176,12 +176,12 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   await leader.crash()
   const others = servers.filter(one => one !== leader)
   await cluster.leader(others)
-  t.strictSame((await missing(others[0] ?? c1)).Unanswered, [leader.name], 'who does not say what it refused is named')
-  await until('the others answer', async () => (await instances(c1, web.SecretID)) === 1)
+  t.strictSame((await missing(others[0] ?? c1)).Unanswered, [leader.name], 'the crashed server is named')
+  await until('the remaining servers respond', async () => (await instances(c1, web.SecretID)) === 1)
   await leader.start()
 
   // Restarts, one after the other: the agents have their tokens again.
-  await until('it is back', async () => (await members(s1))[leader.name] === 1)
+  await until('the crashed server is back', async () => (await members(s1))[leader.name] === 1)
   for (const server of others) {
     await server.stop()
     await server.start()
@@ -196,8 +196,8 @@ void t.test('three servers and a client agent enforce default-deny ACLs in HTTP,
   )
   const deletedAt = Date.now()
   await send(s1, `/v1/acl/token/${web.AccessorID}`, root, { method: 'DELETE' })
-  await until('the old token is refused', async () => (await instances(c1, web.SecretID, '?stale')) === -403)
-  t.ok(Date.now() - deletedAt < tokenTtl + 3000, 'within the time that it is remembered')
-  for (const result of blocked) t.equal((await result).status, 403, 'and a blocked query that had it ends')
+  await until('the old token is rejected', async () => (await instances(c1, web.SecretID, '?stale')) === -403)
+  t.ok(Date.now() - deletedAt < tokenTtl + 3000, 'within the token cache TTL')
+  for (const result of blocked) t.equal((await result).status, 403, 'a blocking query with that token ends')
   t.equal(await instances(c1, next.SecretID, '?stale'), 1)
 })

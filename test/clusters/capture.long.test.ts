@@ -88,7 +88,7 @@ t.test('with an encryption key, captured traffic has no secrets and agents witho
     'encrypt.json': { encrypt: testKeys.one },
   })
   t.strictSame(secrets, [])
-  t.equal(plaintextStreams, 0, 'Raft included, from the first message on')
+  t.equal(plaintextStreams, 0, 'all streams start with TLS, including Raft')
 
   const [server] = cluster.servers
   if (server === undefined) throw new Error('no server')
@@ -106,7 +106,7 @@ t.test('with an encryption key, captured traffic has no secrets and agents witho
     /its certificate has an unknown issuer: CN=Strange CA/,
     /rejected connection.*certificate signed by unknown authority/,
   ])
-    await until(`the server says whom it refused: ${reason}`, () => reason.test(server.output))
+    await until(`the server logs the rejection: ${reason}`, () => reason.test(server.output))
   t.equal((await server.get<unknown[]>('/v1/agent/members')).length, 4)
   t.equal((await server.get<unknown[]>('/v1/status/peers')).length, 3)
 })

@@ -23,7 +23,7 @@ const negotiatedCipher = (host: string, ciphers: string): Promise<string | undef
     })
   })
 
-t.test('a cluster works with a Consul-style setup: an encryption key, certificate files and auto_encrypt', async t => {
+t.test('a cluster forms with a Consul-style setup: an encryption key, certificate files and auto_encrypt', async t => {
   const folder = temporaryDirectory(t)
   const issuer = testCa()
   const filesOf = (name: string, by = issuer): object => {
@@ -81,13 +81,13 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
 
   const [chosen, other] = ['ECDHE-ECDSA-AES128-GCM-SHA256', 'ECDHE-ECDSA-AES256-GCM-SHA384'] as const
   t.equal(await negotiatedCipher(one.address, `${other}:${chosen}`), chosen)
-  t.match(await negotiatedCipher(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'no other than the one named')
+  t.match(await negotiatedCipher(one.address, other), /_ALERT_HANDSHAKE_FAILURE$/, 'other cipher suites are rejected')
 
   const foreign = filesOf('client.x', testCa('Other CA'))
   const stranger = await cluster.add({ name: 'stranger', ...join, ...tls(foreign) })
   const clear = await cluster.add({ name: 'clear', ...join })
   await Promise.all([stranger, clear].map(agent => agent.start()))
-  await until('the server says whom it refused', () =>
+  await until('the server logs both rejections', () =>
     [/signed by CN=Other CA, is not trusted/, /it does not encrypt/].every(line => line.test(one.output)),
   )
   t.match(await stranger.cli('join', one.address), { code: 1 })
@@ -99,9 +99,9 @@ t.test('a cluster works with a Consul-style setup: an encryption key, certificat
     ['-remove', testKeys.one],
   ] as const)
     await until(step, async () => (await one.cli('keyring', step, key)).code === 0)
-  await until('the client agent that was handed a certificate has one of the new key', async () =>
+  await until('the client agent with an issued certificate has one for the new key', async () =>
     (await peerCertificate(handed.address, 8301))?.issuer.endsWith(readEncryptionKey(testKeys.other).id),
   )
   // The servers restart their etcd for the new key, one at a time.
-  await until('it is answered', async () => (await (await handed.api('/v1/kv/a?raw')).text()) === 'b')
+  await until('the key is readable', async () => (await (await handed.api('/v1/kv/a?raw')).text()) === 'b')
 })

@@ -5,7 +5,7 @@ import { until } from '../support/until.js'
 import { startSingleServer } from './single-server.js'
 
 t.test(
-  'an agent that became a client by joining stays a client after a restart without flags, and can join again',
+  'an agent that became a client agent by joining stays one after a restart without flags, and can join again',
   async t => {
     const { cluster, server } = await startSingleServer(t)
     const statusOf = async (name: string): Promise<number | undefined> =>
@@ -18,29 +18,29 @@ t.test(
       await cluster.add({ name: 'configured', role: 'lone', conf: quick, flags: [`-join=${server.address}`] })
     ).start()
     for (const agent of [joinedByApi, configured]) {
-      await until('it is there', async () => (await statusOf(agent.name)) === 1)
-      await until('as a client agent', async () => (await agent.cli('info')).out.includes('server = false\n'))
+      await until('the agent is alive', async () => (await statusOf(agent.name)) === 1)
+      await until('it is a client agent', async () => (await agent.cli('info')).out.includes('server = false\n'))
       t.equal(await agent.stop('SIGTERM'), 0, 'it leaves')
-      await until('it has left', async () => (await statusOf(agent.name)) === 3)
+      await until('the agent has left', async () => (await statusOf(agent.name)) === 3)
       agent.flags = ['-rejoin']
       await agent.start()
-      await until('it has come back by itself', async () => (await statusOf(agent.name)) === 1)
+      await until('the agent has rejoined by itself', async () => (await statusOf(agent.name)) === 1)
       t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } })
       await agent.stop('SIGINT')
       agent.flags = []
       await agent.start()
-      t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } }, 'without a word it stays what it is')
-      t.equal((await server.cli('join', agent.address)).code, 0, 'joined from the other side')
-      await until('it is there again', async () => (await statusOf(agent.name)) === 1)
+      t.match(await agent.get('/v1/agent/self'), { Config: { Server: false } }, 'it stays a client agent without flags')
+      t.equal((await server.cli('join', agent.address)).code, 0, 'the server can join it')
+      await until('the agent is alive again', async () => (await statusOf(agent.name)) === 1)
     }
     // Without known servers, it can only be joined from the other side.
     await joinedByApi.stop('SIGTERM')
-    await until('it has left', async () => (await statusOf(joinedByApi.name)) === 3)
+    await until('the agent has left', async () => (await statusOf(joinedByApi.name)) === 3)
     fs.rmSync(path.join(joinedByApi.dataDir, 'known-servers.json'))
     fs.writeFileSync(path.join(joinedByApi.dataDir, 'role.json'), '{"role":"client","joined":[]}')
     await joinedByApi.start()
     t.equal((await server.cli('join', joinedByApi.address)).code, 0)
-    await until('it has been fetched', async () => (await statusOf(joinedByApi.name)) === 1)
+    await until('the server has joined the agent', async () => (await statusOf(joinedByApi.name)) === 1)
   },
 )
 

@@ -42,12 +42,12 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
   })
   t.match((await server.cli('members', '-wan')).out, /^far-s1\.dc2 .* alive +server .* dc2 /m)
 
-  await until('web is there', async () => (await remote.get<unknown[]>('/v1/catalog/service/web')).length === 2)
+  await until('web is registered', async () => (await remote.get<unknown[]>('/v1/catalog/service/web')).length === 2)
   for (const agent of [server, client]) {
     t.strictSame(await agent.get('/v1/catalog/datacenters'), ['dc1', 'dc2'], agent.name)
     t.equal((await agent.get<unknown[]>('/v1/health/service/web?dc=dc2')).length, 2)
     t.strictSame(await agent.get('/v1/health/service/web'), [])
-    const result = await until('it answers for the other datacenter', async () => {
+    const result = await until('DNS resolves the other datacenter', async () => {
       const found = await agent.dig('web.service.dc2.consul', 'SRV')
       return found.answer.length === 2 && found
     })
@@ -96,14 +96,14 @@ t.test('a WAN-joined datacenter serves forwarded requests and query failover, an
     for (const agent of [server, client]) statuses.add((await agent.api('/v1/catalog/service/web?dc=dc2&stale')).status)
   }
   t.strictSame([...statuses], [200])
-  t.equal((await client.dig('web.service.dc2.consul', 'SRV')).answer.length, 2, 'views live on')
+  t.equal((await client.dig('web.service.dc2.consul', 'SRV')).answer.length, 2, 'DNS still answers')
   await Promise.all(far.servers.map(agent => agent.crash()))
   t.equal((await server.api('/v1/catalog/service/web?dc=dc2')).status, 500)
   t.match(await server.api('/v1/catalog/nodes?dc=nowhere').then(response => response.text()), /No path to datacenter/)
-  t.equal((await server.api('/v1/catalog/nodes')).status, 200, 'at home all is well')
+  t.equal((await server.api('/v1/catalog/nodes')).status, 200, 'local requests still succeed')
   await Promise.all(far.servers.map(agent => agent.start()))
   await until(
-    'it is found again',
+    'the other datacenter is reachable again after its restart',
     async () => (await client.get<unknown[]>('/v1/catalog/service/web?dc=dc2')).length === 2,
   )
 })

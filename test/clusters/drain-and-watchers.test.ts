@@ -12,7 +12,7 @@ t.test('a stopping client agent deregisters its services, then waits for leave_d
   const [server] = cluster.servers
   if (client === undefined || server === undefined) throw new Error('no agents')
   client.write('web.json', { service: { name: 'web', port: 80 } })
-  await until('web is answered', async () => (await server.dig('web.service.consul')).answer.length === 1)
+  await until('web is in DNS', async () => (await server.dig('web.service.consul')).answer.length === 1)
   let last = 0
   let polling = true
   const poller = (async () => {
@@ -22,7 +22,7 @@ t.test('a stopping client agent deregisters its services, then waits for leave_d
   const ended = performance.now()
   polling = false
   await poller
-  t.ok(ended - last >= 1900, `the last answer with it was ${Math.round(ended - last)} ms before its end`)
+  t.ok(ended - last >= 1900, `the service was last listed ${Math.round(ended - last)} ms before the agent exited`)
 })
 
 t.test('one service change wakes 600 blocking queries spread over three servers', async t => {
@@ -31,7 +31,7 @@ t.test('one service change wakes 600 blocking queries spread over three servers'
     conf: { 'limits.json': { limits: { http_max_conns_per_client: 1000 } } },
   })
   await cluster.servers[0]?.put('/v1/agent/service/register', { Name: 'web', Port: 1 })
-  const index = await until('all know it', async () => {
+  const index = await until('all servers list the service', async () => {
     const responses = await Promise.all(cluster.servers.map(server => server.api('/v1/health/service/web')))
     const counts = await Promise.all(responses.map(async response => ((await response.json()) as unknown[]).length))
     return counts.every(count => count === 1) && responses[0]?.headers.get('x-consul-index')

@@ -36,7 +36,7 @@ async function rollingRestart(cluster: Cluster, writers: Writers, settings: obje
       agent.write('encrypt.json', settings)
       if (!('encrypt' in settings)) fs.rmSync(path.join(agent.dataDir, 'serf/local.keyring'), { force: true })
       await agent.start()
-      await until(`${agent.name} takes writes`, async () => (await agent.api('/v1/agent/ready')).ok)
+      await until(`${agent.name} accepts writes`, async () => (await agent.api('/v1/agent/ready')).ok)
       await until(
         'all servers vote and have caught up',
         async () => (await agent.get<{ Healthy: boolean }>('/v1/operator/autopilot/health')).Healthy,
@@ -46,7 +46,7 @@ async function rollingRestart(cluster: Cluster, writers: Writers, settings: obje
 
 /** Waits until every server reports the Raft encryption state that the settings require. */
 const waitForRaftEncryption = (cluster: Cluster, settings: object): Promise<unknown> =>
-  until('Raft has followed', async () => {
+  until('Raft has the expected encryption state', async () => {
     const seen = await Promise.all(
       cluster.servers.map(one => one.get<{ Stats: { raft: Record<string, string> } }>('/v1/agent/self')),
     )

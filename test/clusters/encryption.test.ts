@@ -30,7 +30,7 @@ t.test(
     await joined.put('/v1/kv/a', 'b')
     t.equal(await (await full.api('/v1/kv/a?raw')).text(), 'b')
     joined.write('web.json', { service: { name: 'web', port: 80 } })
-    await until('it is answered everywhere', async () =>
+    await until('every agent has the service in DNS', async () =>
       (await Promise.all(cluster.agents.map(agent => agent.dig('web.service.consul')))).every(
         ({ answer }) => answer.length === 1,
       ),
@@ -42,12 +42,12 @@ t.test(
       await cluster.add({ name: 'other', ...join(server.address), conf: encrypted(testKeys.other) })
     ).start()
     const none = await (await cluster.add({ name: 'none', ...join(server.address) })).start()
-    await until('the server says whom it refused', () =>
+    await until('the server logs both rejections', () =>
       ['it has another encryption key (09633f1e', 'it does not encrypt'].every(reason =>
         server.output.includes(reason),
       ),
     )
-    await until('the agent says so too', () => other.output.includes('it has another encryption key (75a3283d'))
+    await until('the agent logs the rejection', () => other.output.includes('it has another encryption key (75a3283d'))
     t.match(await other.cli('join', server.address), { code: 1, err: /it has another encryption key/ })
     t.match(await none.cli('join', server.address), { code: 1, err: /both need the same "encrypt"/ })
     t.equal((await server.get<unknown[]>('/v1/agent/members')).length, 3)

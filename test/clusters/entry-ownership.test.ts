@@ -14,7 +14,7 @@ t.test('the agent that registered a service remains its owner when other agents 
     "deregistering a service through another agent reaches the owning agent, and lasts across the owner's restart",
     async t => {
       await owner.put('/v1/agent/service/register', { ID: 'web1', Name: 'web', Port: 80 })
-      await until('it is there', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
+      await until('web1 is listed', async () => (await other.get<unknown[]>('/v1/catalog/service/web')).length === 1)
       const removed = await other.cli('services', 'deregister', '-id=web1')
       t.equal(removed.code, 0, removed.err)
       t.strictSame(await server.get('/v1/catalog/service/web'), [], 'at once')
@@ -23,7 +23,7 @@ t.test('the agent that registered a service remains its owner when other agents 
       await owner.crash()
       await owner.start()
       await cluster.waitForMembers({ s1: 'alive', c1: 'alive', c2: 'alive' })
-      t.strictSame(await server.get('/v1/catalog/service/web'), [], 'its owner does not bring it back')
+      t.strictSame(await server.get('/v1/catalog/service/web'), [], 'the owner does not register it again')
     },
   )
 
@@ -43,10 +43,10 @@ t.test('the agent that registered a service remains its owner when other agents 
       await owner.crash()
       await owner.start()
       await until(
-        'it is gone again',
+        'the foreign service is removed from the catalog',
         async () => (await server.get<unknown[]>('/v1/catalog/service/foreign')).length === 0,
       )
-      await until('the owner says so', () => owner.output.includes('foreign'))
+      await until('the owner logs the removal', () => owner.output.includes('foreign'))
     },
   )
 })

@@ -20,7 +20,7 @@ async function restartWith(agent: ClusterAgent, { program }: EtcdProgram): Promi
   await agent.start()
 }
 
-void t.test('a cluster handles servers with two different minor versions of etcd', async t => {
+void t.test('a cluster forms and upgrades safely when its servers have different minor versions of etcd', async t => {
   const versions = await twoEtcdVersions()
   if (versions === undefined) {
     t.pass('needs a second etcd', { skip: 'set OTHER_ETCD to an etcd of another minor version' })
@@ -66,7 +66,7 @@ void t.test('a cluster handles servers with two different minor versions of etcd
   await t.test('a rolling upgrade of etcd preserves the data', async t => {
     for (const server of [second, first]) {
       await restartWith(server, newer)
-      t.equal(await until('it reads again', () => rawValue(server, 'key')), 'value')
+      t.equal(await until('the key is readable', () => rawValue(server, 'key')), 'value')
       await untilHealthy()
     }
   })
@@ -85,12 +85,12 @@ void t.test('a cluster handles servers with two different minor versions of etcd
     await restartWith(third, older).catch(() => undefined)
     await untilLogged(third, 'etcd cannot be downgraded')
     await restartWith(third, newer)
-    t.equal(await until('it reads again', () => rawValue(third, 'key')), 'value')
+    t.equal(await until('the key is readable', () => rawValue(third, 'key')), 'value')
     t.notMatch(third.output, 'its data is moved aside')
   })
 })
 
-void t.test('encrypted servers start an etcd that has no experimental flags', async t => {
+void t.test('servers with encryption form a cluster on an etcd that rejects --experimental flags', async t => {
   // The installed etcd behind the command line of 3.7.
   const program = path.join(temporaryDirectory(t), 'etcd')
   const script = `#!/bin/bash

@@ -9,7 +9,7 @@ import { Ledger, waitForAllAlive, followers } from './ledger.js'
 import { readinessLevels } from './readiness-levels.js'
 
 const waitForLevels = (agent: ClusterAgent, statuses: string): Promise<unknown> =>
-  until(`${agent.name} answers ${statuses}`, async () => (await readinessLevels(agent)).statuses === statuses)
+  until(`${agent.name} reports readiness ${statuses}`, async () => (await readinessLevels(agent)).statuses === statuses)
 
 t.test('a three-server cluster recovers from killed, paused and partitioned servers', async t => {
   const network = await startNetwork(t, 4)
@@ -51,7 +51,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
     if (host === undefined) throw new Error('no host')
     await network.partition(host)
     const remaining = followers(cluster, leader)
-    await until('who is cut off says so', async () => (await leader.api('/v1/agent/ready')).status === 503)
+    await until('the cut-off leader is not ready', async () => (await leader.api('/v1/agent/ready')).status === 503)
     t.equal((await leader.api('/v1/agent/ready?level=serving')).status, 200)
     for (const agent of [...remaining, client]) await ledger.write(agent)
     for (const agent of [...remaining, client])
@@ -63,9 +63,9 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
       leader.cli('operator', 'raft', 'list-peers'),
       leader.cli('snapshot', 'save', file),
     ])
-    t.not(consistent?.status, 200, 'who is cut off cannot know what is so')
+    t.not(consistent?.status, 200, 'a cut-off server cannot serve a consistent read')
     for (const result of [peers, saved]) t.match(result, { code: 1, err: /No cluster leader/ })
-    t.equal((await leader.api('/v1/kv/ledger/0?stale')).status, 200, 'it tells what it knew to who asks for that')
+    t.equal((await leader.api('/v1/kv/ledger/0?stale')).status, 200, 'it still serves a stale read')
     t.match((await leader.cli('operator', 'raft', 'list-peers', '-stale')).out, /^s1 [^]*^s2 [^]*^s3 .* follower /m)
     t.match(await leader.cli('snapshot', 'save', '-stale', file), { code: 0, out: /^Saved and verified snapshot/ })
     t.match(await leader.cli('snapshot', 'inspect', '-kvdetails', '-kvdepth=1', file), {
@@ -104,7 +104,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
         t.match(await remaining.cli('ready'), { code: 1, err: /^The agent is not ready: there is no leader/ })
         t.equal((await remaining.cli('ready', '-level=serving')).out, 'The agent is serving.\n')
         t.equal((await remaining.dig('web.service.consul')).answer.length > 0, true)
-        await until('the members are not vouched for', async () =>
+        await until('the member statuses are marked as unconfirmed', async () =>
           new RegExp(`^${names}, c1: not heard from since 20\\S+Z \\(no leader\\)$`, 'm').test(
             (await remaining.cli('members')).out,
           ),
@@ -119,8 +119,8 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
             .filter(([name]) => name === remaining.name),
           [[remaining.name, 1, false]],
         )
-        t.match(await readinessLevels(client), { statuses: /^200 ... 503$/ }, 'a client agent says the same')
-        await until('and of the members', async () =>
+        t.match(await readinessLevels(client), { statuses: /^200 ... 503$/ }, 'the client agent is not writable')
+        await until('the client agent marks the servers as unconfirmed', async () =>
           /^s1, s2, s3: not heard from since 20\S+Z/m.test((await client.cli('members')).out),
         )
         for (const other of others) await (how === 'pause' ? other.resume() : other.start())

@@ -40,12 +40,12 @@ t.test("writes continue while one server's disk is full, and that server recover
   // Write enough to use up the space that etcd has preallocated for its log.
   const value = 'x'.repeat(400_000)
   for (let i = 0; i < 200; i++)
-    await until('the others take it', async () => (await healthy.put(`/v1/kv/big/${i % 20}`, value)) === 'true')
+    await until('the write succeeds', async () => (await healthy.put(`/v1/kv/big/${i % 20}`, value)) === 'true')
   t.equal(await (await healthy.api('/v1/kv/before?raw&consistent')).text(), '1')
-  t.ok(full.running, 'the agent lives on')
+  t.ok(full.running, 'the agent still runs')
   fs.rmSync(ballast)
   await until(
-    'it takes part again',
+    'the server with the full disk writes and reads again',
     async () => (await full.put('/v1/kv/after', '2')) === 'true' && (await rawValue(full, 'after')) === '2',
   )
   t.equal((await full.get<string[]>('/v1/kv/big/?keys&consistent')).length, 20)

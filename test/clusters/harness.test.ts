@@ -22,18 +22,18 @@ t.test('the test network can partition hosts, drop their packets and change thei
   await network.partition(one)
   t.notOk(await reaches(one, `${second.url}/v1/agent/self`))
   t.notOk(await reaches(two, `${first.url}/v1/agent/self`))
-  t.equal((await first.api('/v1/agent/self')).status, 200, 'the test still reaches it')
+  t.equal((await first.api('/v1/agent/self')).status, 200, 'the test still reaches the agent')
   await network.heal()
   t.ok(await reaches(one, `${second.url}/v1/agent/self`))
 
   await network.cut(one, two)
-  t.notOk(await reaches(one, `${second.url}/v1/agent/self`), 'nothing comes back either')
+  t.notOk(await reaches(one, `${second.url}/v1/agent/self`), 'a one-way cut breaks TCP')
   await network.heal()
 
   await network.loss(two, 100)
   t.notOk(await reaches(one, `${second.url}/v1/agent/self`))
   await network.loss(two, 0)
-  await until('it is reached again', () => reaches(one, `${second.url}/v1/agent/self`))
+  await until('the host is reachable again', () => reaches(one, `${second.url}/v1/agent/self`))
 
   const before = second.address
   await second.stop()
@@ -56,7 +56,7 @@ t.test('the test harness can pause, kill and restart an agent, and query it by H
   t.equal(await cluster.leader(), agent)
   await cluster.waitForMembers({ alone: 'alive' })
   t.match((await agent.cli('members')).out, /^alone +/m)
-  await until('web is answered', async () => (await agent.dig('web.service.consul')).answer.length === 1)
+  await until('web is in DNS', async () => (await agent.dig('web.service.consul')).answer.length === 1)
   await agent.put('/v1/kv/a', 'b')
 
   agent.pause()

@@ -46,13 +46,13 @@ t.test('an agent is a member once its join request returns, and a live agent ref
     t.equal(await status(), 1)
     await server.put(`/v1/agent/force-leave/${role}`)
     t.equal(await status(), 2)
-    await until('it has refuted it', async () => (await status()) === 1)
+    await until('the agent has refuted the force-leave', async () => (await status()) === 1)
   }
   const taken = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
   await t.rejects(
     taken.put(`/v1/agent/join/${server.address}`),
     /lone/,
-    'a name in use is refused before anything is changed',
+    'a name in use is rejected before anything is changed',
   )
   t.match(await taken.get('/v1/agent/self'), { Config: { Server: true } })
 })

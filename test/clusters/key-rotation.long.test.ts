@@ -53,7 +53,7 @@ t.test('a three-server cluster rotates its encryption key without a failed looku
   client.write('web.json', { service: { name: 'web', port: 80 } })
   await client.put('/v1/kv/quiet')
   await client.put('/v1/kv/load', '0')
-  await until('it is there', async () => (await client.dig('web.service.consul')).answer.length === 1)
+  await until('web is in DNS', async () => (await client.dig('web.service.consul')).answer.length === 1)
   const arguments_ = (): readonly string[] =>
     cluster.servers.map(({ etcd: [pid] }) => fs.readFileSync(`/proc/${pid}/cmdline`, 'utf8'))
   await until('Raft is encrypted', () => arguments_().every(one => one.includes('advertise-peer-urls=https:')))
@@ -63,7 +63,7 @@ t.test('a three-server cluster rotates its encryption key without a failed looku
     t.matchStrict(await client.cli('keyring', flag), { code: 0, err: '' }, flag)
   const { id } = readEncryptionKey(other)
   await until(
-    'Raft trusts the other key alone',
+    'Raft trusts only the new key, on every server',
     () => arguments_().every(one => one.includes(`=trusted-${id}.pem`)),
     120_000,
   )
@@ -80,9 +80,9 @@ t.test('a three-server cluster rotates its encryption key without a failed looku
       await agent.start()
     }),
   )
-  await until('a key that was not told over the network is taken by all at once', async () => {
+  await until('all agents use the key from their replaced configuration', async () => {
     const { code, out } = await client.cli('keyring', '-list')
     return code === 0 && out.includes(`${third} [4/4]`)
   })
-  await until('there are writes again', () => client.put('/v1/kv/load', 'x'))
+  await until('writes succeed again', () => client.put('/v1/kv/load', 'x'))
 })

@@ -48,15 +48,15 @@ t.test('the keyring rotates the key on running agents, and an agent with only th
   t.strictSame(
     JSON.parse(fs.readFileSync(`${joined.dataDir}/serf/local.keyring`, 'utf8')),
     [readEncryptionKey(other).joinKey],
-    'a client agent gets what makes client agents',
+    'an agent with a join key stores only join keys',
   )
   t.equal(fs.statSync(`${server.dataDir}/serf/local.keyring`).mode & 0o777, 0o600)
   await server.stop('SIGTERM')
   await server.start()
-  await until('they find each other again', async () => (await joined.api('/v1/kv/a?raw')).status === 200)
+  await until('the client agent has reconnected', async () => (await joined.api('/v1/kv/a?raw')).status === 200)
   t.match(server.output, /using the keyring in the data directory and ignoring "encrypt"/)
   await away.start()
-  await until('it says why it is alone, and what to do', () =>
+  await until('the agent logs the key mismatch and the keyring file', () =>
     /it has another encryption key \(09633f1e.*serf\/local\.keyring/.test(away.output),
   )
   await away.stop()
@@ -78,7 +78,7 @@ t.test(
     const flags = ['-datacenter=dc2', `-retry-join-wan=${server.address}`, '-retry-interval-wan=1s']
     const far = await startCluster(t, { servers: 1, prefix: 'far-', flags, conf: encrypted(one) })
     const isOneWan = (): Promise<unknown> =>
-      until('both datacenters answer through either', async () => {
+      until('each datacenter is reachable through both servers', async () => {
         const names = await Promise.all(
           [server, ...far.servers].flatMap(agent =>
             ['dc1', 'dc2'].map(async dc => (await agent.api(`/v1/catalog/nodes?dc=${dc}`)).status),

@@ -16,7 +16,7 @@ export class Ledger {
 
   async verify(t: Test, agents: readonly ClusterAgent[]): Promise<void> {
     for (const agent of agents) {
-      const missing = await until(`${agent.name} answers`, async () => {
+      const missing = await until(`${agent.name} responds`, async () => {
         const lost: string[] = []
         for (const [key, value] of this.#written) {
           const response = await agent.api(`/v1/kv/${key}?raw&consistent`)

@@ -33,7 +33,7 @@ for (const [name, inject] of Object.entries(failures))
 
     // Only the server that gets this request logs its failure.
     await client.api('/v1/kv/which-server?dc=nowhere')
-    const current = await until('its server is known', () =>
+    const current = await until('the server of the client agent is known', () =>
       cluster.servers.find(one => one.output.includes('which-server')),
     )
     const other = cluster.servers.find(one => one !== current)

@@ -13,7 +13,7 @@ t.test('a renamed agent remains the same node, and a duplicate name is rejected 
   await client.crash()
   client.flags = [...client.flags, '-node=renamed']
   await client.start()
-  await until('there is one row of it', async () => {
+  await until('the member is listed once, under its new name', async () => {
     const members = await server.get<MemberEntry[]>('/v1/agent/members')
     return members.length === 2 && members.some(member => member.Name === 'renamed' && member.Tags.id === id)
   })
@@ -24,9 +24,9 @@ t.test('a renamed agent remains the same node, and a duplicate name is rejected 
 
   const rival = await cluster.add({ name: 'rival', role: 'client', flags: [...client.flags] })
   await rival.start().catch(() => undefined)
-  await until('it is told why, and for how long', () => /renamed[^\n]* \d+ ?s/.test(rival.output))
+  await until('the rival logs the conflict and the wait', () => /renamed[^\n]* \d+ ?s/.test(rival.output))
   await client.crash()
-  await until('it has the name once the lease is over', async () => {
+  await until('the rival gets the name once the lease has expired', async () => {
     if (!rival.running) await rival.start().catch(() => undefined)
     const members = await server.get<MemberEntry[]>('/v1/agent/members')
     return members.some(member => member.Name === 'renamed' && member.Tags.id !== id && member.Status === 1)

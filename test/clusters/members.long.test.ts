@@ -72,7 +72,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
         [client, 's3', 'alive', 'failed'],
       ] as const) {
         await until(
-          `${agent.name} has a line for it`,
+          `${agent.name} logs the status change`,
           () =>
             agent.output.includes(`the status of a member has changed: node=${node} `)
             && new RegExp(`status of a member has changed: node=${node} .*old=${old} new=${now} reason=`).test(
@@ -94,7 +94,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
   )
 
   await t.test(
-    'a crashed or paused client agent is marked failed and recovers; one that leaves is deregistered',
+    'a crashed or paused client agent is marked as failed and recovers, and an agent that leaves is deregistered',
     async t => {
       const [one, two] = cluster.clients
       const [server] = cluster.servers
@@ -103,7 +103,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
         (await server.get<Check[]>(`/v1/health/node/${node}`)).find(check => check.CheckID === 'serfHealth')
       const passing = async (): Promise<number> =>
         (await server.get<unknown[]>('/v1/health/service/web?passing')).length
-      await until('all five are there', async () => (await passing()) === 5)
+      await until('all five instances pass', async () => (await passing()) === 5)
 
       await one.crash()
       two.pause()
@@ -114,21 +114,21 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
       t.equal((await server.dig('web.service.consul')).answer.length, 3)
       t.match((await server.cli('members')).out, /^c1 .* failed /m)
       two.resume()
-      await until('it is back by itself', async () => (await serfHealth('c2'))?.Status === 'passing')
+      await until('c2 recovers by itself', async () => (await serfHealth('c2'))?.Status === 'passing')
       t.equal((await serfHealth('c2'))?.Output, 'Agent alive and reachable')
-      await until('with its service', async () => (await passing()) === 4)
+      await until('the service of c2 passes', async () => (await passing()) === 4)
 
       await one.start()
-      await until('all are there again', async () => (await passing()) === 5)
+      await until('all five instances pass again', async () => (await passing()) === 5)
       t.equal(await one.stop('SIGINT'), 0, 'a client leaves when it is interrupted')
-      // Not /v1/catalog/node/c1, which also finds a node whose random id begins with "c1".
-      await until('it is out of the catalog at once', async () =>
+      // Not /v1/catalog/node/c1, which also finds a node whose random ID starts with "c1".
+      await until('c1 is removed from the catalog', async () =>
         (await server.get<{ Node: string }[]>('/v1/catalog/nodes')).every(({ Node }) => Node !== 'c1'),
       )
       t.match((await server.cli('members')).out, /^c1 .* left /m)
 
       await two.crash()
-      await until('it has failed', async () => (await serfHealth('c2'))?.Status === 'critical')
+      await until('c2 has failed', async () => (await serfHealth('c2'))?.Status === 'critical')
       t.equal((await server.cli('force-leave', 'c2')).code, 0)
       await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'left', c2: 'left' }, cluster.servers)
       t.equal((await server.cli('force-leave', '-prune', 'c2')).code, 0)

@@ -17,14 +17,14 @@ t.test('a cluster survives server address changes and the loss of two of three s
       await server.start()
       await cluster.leader()
       await cluster.waitForMembers(Object.fromEntries(cluster.agents.map(agent => [agent.name, 'alive' as const])))
-      await until('it votes at its new address', async () =>
+      await until('the server votes at its new address', async () =>
         (await client?.get<string[]>('/v1/status/peers'))?.includes(`${server.address}:8300`),
       )
       t.equal(await (await server.api('/v1/kv/x?raw&consistent')).text(), 'kept')
       // The client agent learns each new address from its heartbeats. If it missed all of them, it would know no
       // server.
       if (client !== undefined)
-        await until('the client knows where it is', () =>
+        await until('the client agent has persisted the new address', () =>
           fs.readFileSync(path.join(client.dataDir, 'known-servers.json'), 'utf8').includes(`"${server.address}"`),
         )
     }
@@ -33,7 +33,7 @@ t.test('a cluster survives server address changes and the loss of two of three s
   await t.test('peers.json recovers a cluster from the last server after two of three are lost', async t => {
     const [last, ...lost] = cluster.servers
     if (last === undefined) throw new Error('no server')
-    await until('it has it', async () => (await (await last.api('/v1/kv/x?raw&stale')).text()) === 'kept')
+    await until('the key is replicated', async () => (await (await last.api('/v1/kv/x?raw&stale')).text()) === 'kept')
     await Promise.all(lost.map(server => server.crash()))
     await until('there is no leader any more', async () => (await last.get('/v1/status/leader')) === '')
     await last.stop()
@@ -44,7 +44,7 @@ t.test('a cluster survives server address changes and the loss of two of three s
     await last.start()
     t.equal(await cluster.leader([last]), last)
     t.equal(await (await last.api('/v1/kv/x?raw&consistent')).text(), 'kept')
-    t.notOk(fs.existsSync(file), 'it is used once')
+    t.notOk(fs.existsSync(file), 'the file is deleted')
     await last.put('/v1/kv/x', 'and changed')
     t.strictSame(await last.get('/v1/status/peers'), [`${last.address}:8300`])
   })

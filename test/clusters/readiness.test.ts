@@ -7,7 +7,7 @@ t.test('the first of three servers reports that it has started and is waiting fo
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 3 })
   await server.start()
-  await until('it has started', async () => (await server.cli('ready', '-level=started')).code === 0)
+  await until('the server has started', async () => (await server.cli('ready', '-level=started')).code === 0)
   t.match(await readinessLevels(server), {
     statuses: '200 503 503',
     reason: /^the cluster has not formed: 1 of the 3 servers .*; start the other servers/,

@@ -99,7 +99,7 @@ t.test('the CA and all certificates can be replaced under load without a failed 
   await step((agent, role) => {
     fs.writeFileSync(filesOf(agent).cert, renewed.pairs[role].cert)
   })
-  await until('a certificate without its key is told of', () => client.output.includes('private key does not match'))
+  await until('the key mismatch is logged', () => client.output.includes('private key does not match'))
   await step((agent, role) => {
     fs.writeFileSync(filesOf(agent).key, renewed.pairs[role].key)
   })

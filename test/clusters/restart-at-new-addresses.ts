@@ -13,13 +13,13 @@ export async function restartAtNewAddresses(t: Test, cluster: Cluster, oldAddres
   await cluster.leader()
   for (const server of cluster.servers) {
     t.equal(
-      await until('it answers', async () => {
+      await until('the server responds', async () => {
         const response = await server.api('/v1/kv/x?raw&consistent')
         return response.status === 200 && response.text()
       }),
       'kept',
     )
-    await until('all peers are where they are now', async () => {
+    await until('all peers have their new addresses', async () => {
       const peers = await server.get<string[]>('/v1/status/peers')
       return (
         JSON.stringify([...peers].sort()) === JSON.stringify(cluster.servers.map(one => `${one.address}:8300`).sort())

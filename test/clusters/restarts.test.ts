@@ -9,7 +9,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
   const cluster = await startCluster(t, { servers: 3, conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const ledger = new Ledger()
 
-  await t.test('a killed etcd is restarted without losing writes, on a follower, the leader or all', async t => {
+  await t.test('a killed etcd on a follower, the leader or all servers is restarted without losing writes', async t => {
     await ledger.write(await cluster.leader())
     const leader = await cluster.leader()
     const [follower] = followers(cluster, leader)
@@ -20,7 +20,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
         killAll(etcd)
       }
       for (const server of cluster.servers) await ledger.write(server)
-      await until('each runs one again', () => cluster.servers.every(server => server.etcd.length === 1))
+      await until('every server has an etcd', () => cluster.servers.every(server => server.etcd.length === 1))
       await ledger.verify(t, cluster.servers)
     }
     t.ok(cluster.servers.every(server => server.running))
@@ -33,7 +33,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
     const before = server.etcd
     const { Config } = await server.get<{ Config: { NodeID: string } }>('/v1/agent/self')
     await server.stop('SIGKILL')
-    t.strictSame(server.etcd, before, 'etcd goes on without its agent')
+    t.strictSame(server.etcd, before, 'etcd outlives its agent')
     // Its etcd is still the leader, but has no agent to report server health, so the queried server determines it.
     t.match(await other.get('/v1/operator/autopilot/state'), {
       Healthy: false,
@@ -46,7 +46,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
     await waitForAllAlive(cluster)
     t.strictSame(server.etcd, before)
     await server.stop()
-    t.strictSame(server.etcd, [], 'an ordered stop ends both')
+    t.strictSame(server.etcd, [], 'a graceful stop also stops etcd')
     await server.start()
     await waitForAllAlive(cluster)
   })
@@ -63,7 +63,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
       await ledger.verify(t, cluster.servers)
       for (const server of cluster.servers)
         await until(
-          'web is there three times',
+          'DNS has all three instances of web',
           async () => (await server.dig('web.service.consul')).answer.length === 3,
         )
       await ledger.write(await cluster.leader())

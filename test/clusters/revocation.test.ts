@@ -29,7 +29,7 @@ void t.test(
       return (await response.json()) as Record<'ID' | 'SecretID', string>
     }
     const policy = await until('a policy is created', () => put('policy', { Name: 'reader', Rules: rules }))
-    // A token for each request, so that none profits from the lookups of another.
+    // A token for each request, so that no request benefits from another one's token lookup.
     const open = async (path: string): Promise<Response> =>
       client.api(`/v1/${path}`, as((await put('token', { Policies: [{ Name: 'reader' }] })).SecretID))
     const [monitor, stream] = await Promise.all([open('agent/monitor'), open('agent/stream?watch=/v1/agent/self')])

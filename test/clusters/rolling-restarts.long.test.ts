@@ -61,7 +61,7 @@ async function start(t: Test): Promise<{ cluster: Cluster; client: ClusterAgent;
   const [client, paused] = cluster.clients
   if (client === undefined || paused === undefined) throw new Error('no client')
   await client.put('/v1/agent/service/register', { Name: 'web', Port: 80 })
-  await until('all know web', async () =>
+  await until('all agents list web', async () =>
     (await Promise.all(cluster.agents.map(agent => agent.get<unknown[]>('/v1/health/service/web?passing')))).every(
       list => list.length === 1,
     ),
@@ -76,7 +76,7 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
       .map(({ Node, ServicePort }) => `${Node}:${ServicePort}`)
       .sort()
       .join()
-  await until('all are there', async () => (await ports(client)) === 'c1:80,c2:80,s1:80,s2:80,s3:80')
+  await until('all instances are listed', async () => (await ports(client)) === 'c1:80,c2:80,s1:80,s2:80,s3:80')
   const present = { s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive' } as const
   const reachable = [...cluster.servers, client]
   paused.pause()
@@ -93,13 +93,13 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
     await server.start()
     await cluster.waitForMembers({ ...present, c2: 'failed' }, reachable)
     await until(
-      'it votes and is heard',
+      'all servers are healthy voters',
       async () => (await client.get<{ Healthy: boolean }>('/v1/operator/autopilot/health')).Healthy,
     )
     await ledger.write(client)
   }
   const { wrong, done } = await stopDns()
-  t.strictSame(wrong, [], `${done} questions`)
+  t.strictSame(wrong, [], `${done} queries`)
   t.ok(done > 100)
 
   const leader = await cluster.leader()
@@ -111,18 +111,18 @@ t.test('a rolling restart of the servers fails no DNS query and loses no data', 
   t.strictSame(
     seen.flatMap(({ wrong }) => wrong),
     [],
-    'neither stops nor elections ever show fewer than there are',
+    'no read lacks the web instance while a server stops or a leader is elected',
   )
   t.ok(seen.every(({ done }) => done > 50))
 
   paused.resume()
   await until(
-    'who was away is where its file says',
+    'the resumed agent has synced its changed service file',
     async () => (await ports(paused)) === 'c1:80,c2:81,s1:82,s2:82,s3:82',
   )
   await cluster.waitForMembers({ ...present, c2: 'alive' })
   await until(
-    'and answers anew',
+    'the resumed agent serves current DNS data',
     async () =>
       (await paused.dig('own.service.consul', 'SRV')).answer.filter(line => line.includes(' 82 ')).length === 3,
   )

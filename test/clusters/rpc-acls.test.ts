@@ -149,7 +149,7 @@ void t.test('every RPC method enforces its ACL permission, and an anonymous call
     }
   }
   const nodes = await server.get<readonly { readonly Node: string }[]>('/v1/catalog/nodes')
-  t.strictSame(nodes.map(({ Node }) => Node).sort(), ['s1', 's2'], 'nobody else came in')
+  t.strictSame(nodes.map(({ Node }) => Node).sort(), ['s1', 's2'], 'no node was added')
   const members = await server.get<readonly { readonly Name: string }[]>('/v1/agent/members')
   t.strictSame(members.map(({ Name }) => Name).sort(), ['s1', 's2'])
 
@@ -172,10 +172,10 @@ void t.test('every RPC method enforces its ACL permission, and an anonymous call
     t.match(
       await post(`/rpc/${name}`, sent, holder.lacks),
       { status: 403, text: /ACL_DENIED/ },
-      `${name} takes ${requires}`,
+      `${name} requires ${requires}`,
     )
     // Skipped: a successful call would add a server that never starts.
     if (name !== 'servers/enter')
-      t.notMatch((await post(`/rpc/${name}`, sent, holder.has)).text, /ACL_/, `${name} takes no more`)
+      t.notMatch((await post(`/rpc/${name}`, sent, holder.has)).text, /ACL_/, `${name} requires no more`)
   }
 })

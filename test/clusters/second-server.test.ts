@@ -19,7 +19,7 @@ t.test(
     const conf = { 'etcd.json': { store: { etcd: { program: etcd } } } }
     const first = await (await cluster.add({ name: 'first', role: 'server', flags: ['-bootstrap'], conf })).start()
     await untilLogged(first, 'etcd is not installed')
-    await until('it takes writes', async () => (await first.put('/v1/kv/before', 'a')) === 'true')
+    await until('the server accepts writes', async () => (await first.put('/v1/kv/before', 'a')) === 'true')
 
     const flags = [`-retry-join=${first.address}`, '-retry-interval=1s']
     const second = await (await cluster.add({ name: 'second', role: 'server', flags })).start()

@@ -14,7 +14,7 @@ t.test("a single server's LMDB data is preserved when it forms a cluster with a 
       conf: { 'web.json': { service: { name: 'web', port: 80 } } },
     })
   ).start()
-  await until('it takes writes', async () => (await first.put('/v1/kv/old/0', 'value 0')) === 'true')
+  await until('the server accepts writes', async () => (await first.put('/v1/kv/old/0', 'value 0')) === 'true')
   for (let i = 1; i < 300; i++) await first.put(`/v1/kv/old/${i}`, `value ${i}`)
   const { ID: session } = JSON.parse(await first.put('/v1/session/create', { Name: 'mine', LockDelay: '0s' })) as {
     ID: string
@@ -53,5 +53,5 @@ t.test("a single server's LMDB data is preserved when it forms a cluster with a 
   await Promise.all([first.start(), second.start()])
   await cluster.leader()
   t.equal(await until('both are back', () => rawValue(second, 'new')), 'x')
-  t.equal((await second.get<string[]>('/v1/kv/old/?keys')).length, 300, 'it was taken over once')
+  t.equal((await second.get<string[]>('/v1/kv/old/?keys')).length, 300, 'the data is imported once')
 })

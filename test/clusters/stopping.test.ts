@@ -4,7 +4,7 @@ import { startSingleServer } from './single-server.js'
 
 const signals = [
   {
-    name: 'SIGTERM of a client leaves, unless told otherwise',
+    name: 'SIGTERM: a client agent leaves by default',
     role: 'client',
     signal: 'SIGTERM',
     settings: {},
@@ -12,16 +12,16 @@ const signals = [
     status: 'left',
   },
   {
-    name: 'SIGTERM of a client with leave_on_terminate = false fails',
+    name: 'SIGTERM with leave_on_terminate = false: a client agent is marked as failed',
     role: 'client',
     signal: 'SIGTERM',
     settings: { leave_on_terminate: false },
     code: 1,
     status: 'failed',
   },
-  { name: 'SIGINT of a client leaves', role: 'client', signal: 'SIGINT', settings: {}, code: 0, status: 'left' },
+  { name: 'SIGINT: a client leaves', role: 'client', signal: 'SIGINT', settings: {}, code: 0, status: 'left' },
   {
-    name: 'SIGINT of a client with skip_leave_on_interrupt fails',
+    name: 'SIGINT with skip_leave_on_interrupt: a client agent is marked as failed',
     role: 'client',
     signal: 'SIGINT',
     settings: { skip_leave_on_interrupt: true },
@@ -40,7 +40,7 @@ t.test('leave_on_terminate and skip_leave_on_interrupt decide whether a stopped 
         conf: { 'a.json': { ...settings, performance: { leave_drain_time: '0s' } } },
       })
       await agent.start()
-      await until(`${agent.name} is there`, async () =>
+      await until(`${agent.name} is alive`, async () =>
         (await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')).some(
           member => member.Name === agent.name && member.Status === 1,
         ),

@@ -35,7 +35,7 @@ t.test("two clusters with different prefixes share an external etcd without seei
   const [other] = await onEtcd(cluster, etcd.endpoint, 'second/', ['other'])
   if (one === undefined || two === undefined || other === undefined) throw new Error('no agents')
   await until(
-    'they know each other',
+    'both servers list each other',
     async () =>
       (await one.get<unknown[]>('/v1/agent/members')).length === 2
       && (await two.get<unknown[]>('/v1/agent/members')).length === 2,
@@ -63,10 +63,10 @@ t.test('servers still replicate writes after an external etcd is repeatedly rest
   const [one, two] = await onEtcd(cluster, etcd.endpoint, 'muster/', ['one', 'two'])
   if (one === undefined || two === undefined) throw new Error('no agents')
   two.write('web.json', { service: { name: 'web', port: 80 } })
-  await until('web is there', async () => (await one.get<unknown[]>('/v1/health/service/web')).length === 1)
+  await until('web is registered', async () => (await one.get<unknown[]>('/v1/health/service/web')).length === 1)
   for (let round = 0; round < 4; round++) {
     await etcd.stop()
-    t.equal((await one.api('/v1/health/service/web?stale')).status, 200, 'who takes what is known is still answered')
+    t.equal((await one.api('/v1/health/service/web?stale')).status, 200, 'a stale read succeeds without etcd')
     etcd = await etcd.restart()
     for (let i = 0; i < 5; i++) await etcdctl(etcd.endpoint, 'put', `unrelated/${i}`, 'x')
     const found = /"revision":(\d+)/.exec((await etcdctl(etcd.endpoint, 'get', 'x', '-w', 'json')).out)?.[1] ?? ''

@@ -13,7 +13,7 @@ t.test('muster join forms a cluster of two servers and a client agent, and each 
   const two = await (await cluster.add({ name: 'agent-two', role: 'server', expect: 2 })).start()
   await cluster.waitForMembers({ 'agent-one': 'alive' }, [one])
   await cluster.waitForMembers({ 'agent-two': 'alive' }, [two])
-  t.equal(await one.get('/v1/status/leader'), '', 'one of two leads nobody')
+  t.equal(await one.get('/v1/status/leader'), '', 'one of two servers elects no leader')
 
   const joined = await two.cli('join', one.address)
   t.equal(joined.out, 'Successfully joined cluster by contacting 1 nodes.\n', joined.err)
@@ -35,7 +35,7 @@ t.test('muster join forms a cluster of two servers and a client agent, and each 
   t.match((await three.cli('info')).out, /server = false\n/)
 
   for (const agent of cluster.agents) {
-    const result = await until(`${agent.name} answers for both`, async () => {
+    const result = await until(`${agent.name} has both instances in DNS`, async () => {
       const lookup = await agent.dig('web3.service.consul', 'SRV')
       return lookup.answer.length === 2 && lookup
     })
@@ -70,14 +70,14 @@ t.test('the second server maintains quorum after the leader leaves, and the old 
   const other = leader === one ? two : one
   await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive' })
   await leader.put('/v1/kv/before', '1')
-  await until('both are answered', async () => (await other.dig('web3.service.consul')).answer.length === 2)
+  await until('DNS has both instances', async () => (await other.dig('web3.service.consul')).answer.length === 2)
 
   const left = await leader.cli('leave')
   t.match(left.out, /Graceful leave complete/, left.err)
-  await until('it is gone', () => !leader.running)
+  await until('the agent has exited', () => !leader.running)
   t.equal(await leader.stop(), 0)
-  t.equal(leader.etcd.length, 0, 'its etcd too')
-  t.notMatch(leader.output, /lost the watch on the store/, 'what is meant is no reason to warn')
+  t.equal(leader.etcd.length, 0, 'its etcd has exited too')
+  t.notMatch(leader.output, /lost the watch on the store/, 'a planned leave logs no warning')
   t.equal(await cluster.leader([other]), other)
   await cluster.waitForMembers({ [other.name]: 'alive', [leader.name]: 'left' }, [other])
   t.equal((await other.dig('web3.service.consul')).answer.length, 1)
@@ -88,11 +88,11 @@ t.test('the second server maintains quorum after the leader leaves, and the old 
   t.equal((await leader.cli('join', other.address)).code, 0)
   await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive' })
   await until(
-    'it has all',
+    'the rejoined server has all keys',
     async () =>
       (await (await leader.api('/v1/kv/before?raw&consistent')).text()) === '1'
       && (await (await leader.api('/v1/kv/between?raw')).text()) === '2',
   )
-  await until('both are answered again', async () => (await leader.dig('web3.service.consul')).answer.length === 2)
+  await until('DNS has both again', async () => (await leader.dig('web3.service.consul')).answer.length === 2)
   await until('both vote', async () => (await leader.get<string[]>('/v1/status/peers')).length === 2)
 })

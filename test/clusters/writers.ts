@@ -25,7 +25,7 @@ export class Writers {
   /** Sends no requests to an agent while `run` runs, as if a load balancer had drained it. */
   async whileDrained(agent: ClusterAgent, run: () => Promise<void>): Promise<void> {
     const writer = this.#writers.get(agent)
-    if (writer === undefined) throw new Error(`nobody uses ${agent.name}`)
+    if (writer === undefined) throw new Error(`there is no writer for ${agent.name}`)
     writer.isPaused = true
     await writer.currentWrite
     await run()
@@ -55,9 +55,9 @@ export class Writers {
 
   async #write(agent: ClusterAgent, key: string): Promise<void> {
     try {
-      if ((await agent.put(`/v1/kv/${key}`, key)) !== 'true') throw new Error('it was not written')
+      if ((await agent.put(`/v1/kv/${key}`, key)) !== 'true') throw new Error('the write was not applied')
       this.#acknowledged.push(key)
-      if ((await agent.get<unknown[]>(`/v1/kv/${key}`)).length !== 1) throw new Error('it is not there')
+      if ((await agent.get<unknown[]>(`/v1/kv/${key}`)).length !== 1) throw new Error('the key is missing')
     } catch (error) {
       this.#failures.push(`${new Date().toISOString()} ${key}: ${String(error)}`)
     }

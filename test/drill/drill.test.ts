@@ -8,7 +8,7 @@ const rounds = [
   ['all servers are killed'],
 ]
 
-// The slack is for a slow machine. A broken rule lasts as long as its fault.
+// The slack is for a slow machine. It hides no real violation, which lasts as long as its fault.
 void t.test('healthy services stay discoverable during a short run of injected failures', t =>
   checkRounds(
     t,

@@ -137,7 +137,7 @@ const expiringToken: Fault = {
   inject: (deployment, { client: name }) =>
     Promise.resolve(async () => {
       const { SecretID } = await until('a token is created', () => createAgentToken(deployment, name, {}))
-      await until('it is set', async () => {
+      await until('the agent token is set', async () => {
         await deployment.request(name, 'PUT', '/v1/agent/token/agent', { Token: SecretID })
         return true
       })
@@ -165,7 +165,7 @@ export const rollingUpgrade: Fault = {
       await deployment.stop(name, stops ? 'SIGTERM' : 'SIGUSR2')
       if (!isConsul) agent.command = undefined
       await deployment.start(name)
-      await until('it works again', () => deployment.request(name, 'GET', '/v1/catalog/nodes'), 15_000).catch(() => 0)
+      await until('the agent serves', () => deployment.request(name, 'GET', '/v1/catalog/nodes'), 15_000).catch(() => 0)
     }
     return () => Promise.resolve()
   },

@@ -11,9 +11,9 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   if (next === undefined || last === undefined) return
   await last.put('k', 'v')
   await last.formation.operator.transferLeader(next.id)
-  await until('the other leads', () => next.formation.leader.isSelf)
+  await until('the chosen server is the leader', () => next.formation.leader.isSelf)
   await last.formation.operator.transferLeader(undefined)
-  await until('another leads', () => !next.formation.leader.isSelf && next.formation.leader.address !== '')
+  await until('leadership moves again', () => !next.formation.leader.isSelf && next.formation.leader.address !== '')
   await t.rejects(leader.formation.operator.transferLeader('nobody'), {
     code: 'CLUSTER_UNKNOWN_PEER',
     message: 'id "nobody" was not found in the Raft configuration',
@@ -28,13 +28,13 @@ t.test('Raft leadership can be transferred, and a removed peer rejoins by itself
   const remover = all.find(one => one !== victim)
   if (victim === undefined || remover === undefined) return
   await remover.formation.operator.removePeer({ address: `${victim.address}:8300` })
-  await until('it noticed', () =>
+  await until('the removed server starts to rejoin', () =>
     victim.log.messages('warn').some(message => message.includes('rejoining from scratch')),
   )
   await servers.waitForCluster(all)
   t.equal(await victim.get('k'), 'v')
 
-  const health = await until('health is known', async () => {
+  const health = await until('autopilot reports three healthy voters', async () => {
     const found = await victim.formation.operator.health()
     // The health report may be two seconds old, from before the rejoined server became a voter.
     const voters = found.servers.filter(({ voter }) => voter)
@@ -62,7 +62,7 @@ t.test('a join tries every address of a host name, reports each failure, and sto
         : Promise.reject(new Error(`no such host ${host}`)),
   })
   await two.start()
-  t.equal(await two.formation.join(['servers.test']), 1, 'one of two addresses answers')
+  t.equal(await two.formation.join(['servers.test']), 1, 'one of two addresses responds')
   await t.rejects(two.formation.join(['nobody.test', '127.0.0.1:1']), {
     code: 'CLUSTER_JOIN_FAILED',
     message: /^Failed to join nobody\.test: no such host nobody\.test; Failed to join 127\.0\.0\.1:1: /,
@@ -75,11 +75,11 @@ t.test('a join tries every address of a host name, reports each failure, and sto
     })
   ).start()
   await t.rejects(three.formation.started, { code: 'CLUSTER_JOIN_FAILED' })
-  await until('attempts are used up', () => three.exhausted === 'agent: max join LAN retry exhausted, exiting')
+  await until('the join is given up', () => three.exhausted === 'agent: max join LAN retry exhausted, exiting')
   t.equal(
     three.log.messages('warn').filter(message => message.includes('join failed')).length,
     1,
-    'the same reason is said once',
+    'a repeated failure is logged once',
   )
-  t.equal(one.formation.state.phase, 'waiting', 'servers that expect nothing found nothing')
+  t.equal(one.formation.state.phase, 'waiting', 'without bootstrap_expect, no server bootstraps')
 })

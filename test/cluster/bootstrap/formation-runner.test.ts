@@ -2,7 +2,7 @@ import t from 'tap'
 import { FormationRunner, type Effects } from '../../../src/cluster/bootstrap/state-machine/runner.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
 
-void t.test('a step that throws fails the finished job, and the next job does not start', async t => {
+void t.test('cluster formation halts and starts no further task if saving its state fails at startup', async t => {
   const error = new Error('disk full')
   const disk = {
     hasData: false,

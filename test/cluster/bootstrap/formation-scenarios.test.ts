@@ -37,7 +37,7 @@ t.test('three servers that know each other form one cluster, and a fourth joins 
   const world = new MemoryServers()
   const all = await world.cluster(3)
   t.equal(clusters(world), 1)
-  t.equal(world.leader(all).name, 's1', 'the lowest id has founded it')
+  t.equal(world.leader(all).name, 's1', 'the server with the lowest ID has bootstrapped the cluster')
   t.strictSame(
     all.map(({ starts }) => starts),
     [['bootstrap'], ['join'], ['join']],
@@ -74,13 +74,13 @@ t.test('two halves of a partitioned set of servers do not bootstrap two clusters
       )
     }
   await world.clock.advance(120_000)
-  t.equal(clusters(world), 0, 'neither half is more than half of those that are known')
+  t.equal(clusters(world), 0, 'neither half is a majority of the known servers')
   world.network.heal()
   await world.waitForCluster(all)
   t.equal(clusters(world), 1)
 })
 
-t.test('a join between two existing clusters fails with an error that names both', async t => {
+t.test('a join between two existing clusters fails with an error that names both clusters', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(3)
   const alone = world.make({ expect: 1 }).start()
@@ -109,7 +109,7 @@ t.test('a server that leaves is removed from Raft, and does not rejoin by itself
   leader.start()
   await world.settle(leader.formation.started)
   await world.clock.advance(10_000)
-  t.equal(leader.phase, 'waiting', 'it does not look for its former fellows by itself')
+  t.equal(leader.phase, 'waiting', 'it does not contact its previous peers by itself')
   await leader.stop()
   leader.start({ startJoin: others.map(({ host }) => host) })
   await world.waitForCluster(all)
@@ -149,7 +149,7 @@ t.test('a server that is removed from Raft rejoins from scratch, whether or not 
   const world = new MemoryServers()
   const [leader, last, all] = await pair(world)
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
-  await world.until('it noticed', () => warned(last, 'this server cannot resume') === 1)
+  await world.until('the removed server starts to rejoin', () => warned(last, 'this server cannot resume') === 1)
   await world.waitForCluster(all)
   await last.kill()
   t.equal(await world.settle(leader.formation.remove(last.id)), true)
@@ -183,7 +183,7 @@ t.test('damaged etcd data fails the start if no other server has a copy', async 
   one.disk.damaged = true
   one.start()
   await t.rejects(world.settle(one.formation.started), { code: 'ETCD_FAILED' })
-  t.ok(one.etcd.hasData, 'what may be saved yet is not moved aside')
+  t.ok(one.etcd.hasData, 'the damaged data is not moved aside')
 })
 
 t.test(
@@ -236,7 +236,7 @@ t.test('raft/peers.json: of two survivors, the one with the longer Raft log reco
   )
 })
 
-t.test('startup fails if raft/peers.json omits this server; with no data to recover, the file is deleted', async t => {
+t.test('raft/peers.json fails the start if it omits this server, and is deleted if there is no data', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 })
   writeSurvivors(one, '["10.0.9.9:8300"]')
@@ -295,7 +295,7 @@ t.test(
     t.strictSame(
       [one.starts, two.starts],
       [['join'], ['bootstrap', 'bootstrap']],
-      'whatever its id, and anew after a failure',
+      'the server with data bootstraps despite its higher ID, and retries after a failure',
     )
     const store = await one.formation.store
     t.equal((await store.load()).entries.length, singleServerSnapshot.entries.length)

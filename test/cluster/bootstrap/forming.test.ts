@@ -10,9 +10,9 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
   t.strictSame(one.formation.leader, { address: '', isSelf: false })
   t.equal(one.formation.state.phase, 'waiting')
   // A join can time out on a busy machine, so retry it.
-  t.equal(await until('they have met', () => two.formation.join([one.address])), 1)
+  t.equal(await until('the join succeeds', () => two.formation.join([one.address])), 1)
   await servers.waitForCluster([one, two])
-  t.equal(servers.leader([one, two]), one, 'the lowest id has founded it')
+  t.equal(servers.leader([one, two]), one, 'the server with the lowest ID has bootstrapped the cluster')
   await one.put('k', 'v')
   t.equal(await two.get('k'), 'v')
   const { servers: raft } = await two.formation.operator.raft()
@@ -59,7 +59,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
     await other.stop()
   })
 
-  t.test('a join between two existing clusters fails with an error that names both', async t => {
+  t.test('a join between two existing clusters fails with an error that names both clusters', async t => {
     const alone = await (await servers.make({ expect: 1 })).start()
     await servers.waitForCluster([alone])
     const rejection: unknown = await alone.formation.join([one.address]).catch((error: unknown) => error)
@@ -78,7 +78,7 @@ t.test('two servers with bootstrap_expect 2 form a cluster once one joins the ot
     for (const server of [...all].reverse()) await server.start({ startJoin: [] })
     await Promise.all(all.map(({ formation }) => formation.started))
     await servers.waitForCluster(all)
-    t.equal(await until('the store', () => two.get('k')), 'v')
+    t.equal(await until('the store is readable', () => two.get('k')), 'v')
   })
 })
 

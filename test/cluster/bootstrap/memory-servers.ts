@@ -110,7 +110,7 @@ export class MemoryServer {
       retryJoin: { addresses: [], interval: 100, maxAttempts: 0 },
       openStore: () => {
         const store = this.disk.data?.cluster.store
-        if (store === undefined) throw new Error('no etcd is there')
+        if (store === undefined) throw new Error('no etcd is running')
         // The servers share the store, so closing it must only close this server's connection.
         return new Proxy(store, {
           get: (target, key) => {
@@ -229,7 +229,7 @@ export class MemoryServers {
   /** Returns the Raft leader. */
   leader(servers: readonly MemoryServer[]): MemoryServer {
     const leader = servers.find(({ formation }) => formation.leader.isSelf)
-    if (leader === undefined) throw new Error('nobody leads')
+    if (leader === undefined) throw new Error('no server is the leader')
     return leader
   }
 

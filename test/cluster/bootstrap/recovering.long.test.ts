@@ -135,14 +135,14 @@ t.test(
     await two.start()
     await two.formation.join([one.address])
     await servers.waitForCluster([one, two])
-    t.equal(servers.leader([one, two]), two, 'the one with the catalog founded')
+    t.equal(servers.leader([one, two]), two, 'the server with the catalog has bootstrapped the cluster')
     t.equal(await one.get('key249'), 'value 249')
     t.equal((await (await one.formation.store).load()).entries.length, singleServerSnapshot.entries.length)
     t.ok(done >= 1)
     t.equal(
       two.log.messages('warn').filter(message => message.startsWith('failed to join or maintain')).length,
       1,
-      'after a failure it began anew',
+      'the bootstrap failed once and was retried',
     )
   },
 )
@@ -159,7 +159,7 @@ t.test('a server that stopped in the middle of a bootstrap repeats it after a re
     one.log.messages('warn').some(message => message.startsWith('failed to join or maintain')),
   )
   await one.stop()
-  t.equal(two.formation.state.phase, 'waiting', 'nobody enters what is not founded')
+  t.equal(two.formation.state.phase, 'waiting', 'no server joins before the bootstrap is complete')
   t.strictSame(
     { decided: (one.persisted.founding as { decided?: boolean }).decided, cluster: one.persisted.cluster },
     { decided: true, cluster: undefined },

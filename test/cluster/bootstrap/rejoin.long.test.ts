@@ -15,12 +15,12 @@ t.test('when the leader leaves a two-server cluster, the other continues and the
   t.strictSame(
     other.formation.servers().map(({ name }) => name),
     [other.name],
-    'it is forgotten at once',
+    'the server that left is no longer listed',
   )
   await leader.stop()
   await leader.start()
   await leader.formation.started
-  t.equal(leader.formation.state.phase, 'waiting', 'it does not look for its former fellows by itself')
+  t.equal(leader.formation.state.phase, 'waiting', 'it does not contact its previous peers by itself')
   t.equal(await leader.formation.join([other.address]), 1)
   await servers.waitForCluster([one, two])
   t.equal(await leader.get('k'), 'w')

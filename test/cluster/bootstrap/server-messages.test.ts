@@ -59,7 +59,7 @@ for (const [name, read] of invalidMessages) {
   void t.test(`control characters in ${name} are rejected, and escaped in the error`, t => {
     try {
       read()
-      t.fail('it was taken')
+      t.fail('the message was accepted')
     } catch (error) {
       t.match(error, { code: 'CLUSTER_MESSAGE', status: 400, message: /evil\\u001b\[2J\\nname/ })
       t.notMatch((error as Error).message, /\p{Cc}/u)

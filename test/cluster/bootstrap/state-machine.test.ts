@@ -267,7 +267,7 @@ t.test(
       t.strictSame(
         jobs(next(states.serving, { type: 'maintained', at })),
         [{ do: 'pause', ms }],
-        'a young cluster is tended often',
+        'a new cluster is maintained more often',
       )
     const lost = steps(next(states.resuming, { type: 'membership-lost', reason: 'its data is damaged' }))
     t.match(lost, [
@@ -318,18 +318,18 @@ t.test(
         { state: { phase: 'leaving', step: 'awaiting-job' }, actions: [{ do: 'abort-job-and-rpcs' }] },
         phase,
       )
-      t.equal(reportedPhase(after.state), 'left', 'nobody takes it for one that waits or is a member')
+      t.equal(reportedPhase(after.state), 'left', 'it is reported as left at once')
       for (const outcome of inFlight.flatMap(outcomesOf)) {
         const ended = next(after.state, outcome)
         t.strictSame(ended.state, { phase: 'leaving', step: 'releasing-membership' }, `${phase}, ${outcome.type}`)
         t.strictSame(
           jobs(ended),
           [{ do: 'release-membership', when: outcome.type === 'joined' ? 'always' : 'if-joining' }],
-          'a vote that came in this moment is given back as well',
+          'a membership gained during the abort is released too',
         )
         t.ok(
           steps(ended).every(step => step.do === 'complete-call' && step.call === 'start'),
-          'nothing else is done',
+          'the only other action is to complete the start call',
         )
       }
     }
@@ -348,14 +348,14 @@ t.test('closing a server in any phase of cluster formation stops etcd once the r
       ['abort-job-and-rpcs', 'reject-store-waiters', 'request-etcd-stop', 'complete-call'],
       state.phase,
     )
-    t.equal(reportedPhase(after.state), reportedPhase(state), 'until its end it is what it was')
+    t.equal(reportedPhase(after.state), reportedPhase(state), 'the reported phase does not change')
     t.equal(clusterOf(after.state), clusterOf(state))
     const idle = state.phase === 'left' || state.phase === 'halted'
     t.match(after.state, { phase: 'closing', awaits: idle ? 'etcd' : 'job' })
     t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
   }
-  t.match(next({ phase: 'leaving', step: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' }, 'given up')
-  t.strictSame(names(next(states.closing, { type: 'left-raft' })), [], 'nobody waits for leaving')
+  t.match(next({ phase: 'leaving', step: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' })
+  t.strictSame(names(next(states.closing, { type: 'left-raft' })), [], 'a late result of a leave is ignored')
   t.strictSame(names(next(states.closing, { type: 'failed', job: 'leave-raft', error })), [])
 })
 
@@ -407,7 +407,7 @@ function simulate(choices: readonly number[]): Simulation {
 const idlePhases: readonly FormationPhase[] = ['left', 'halted', 'closed']
 
 t.test(
-  'for any sequence of events, the cluster formation state machine has a task running until a final phase',
+  'for any sequence of events, the cluster formation state machine always has a task running until it terminates',
   async () => {
     fc.assert(
       fc.property(fc.array(fc.nat(1 << 16), { maxLength: 60 }), choices => {

@@ -222,7 +222,7 @@ export class TestServers {
 
   leader(servers: readonly TestServer[]): TestServer {
     const leader = servers.find(({ formation }) => formation.leader.isSelf)
-    if (leader === undefined) throw new Error('nobody leads')
+    if (leader === undefined) throw new Error('no server is the leader')
     return leader
   }
 }

@@ -150,10 +150,10 @@ void t.test('a client agent joins through a server, appears in the members and t
   const s1 = await startServer(t)
   const c1 = await startClient(t)
   await c1.membership.start()
-  t.match(c1.membership.members(), [{ name: 'c1', status: 'alive' }], 'alone at first')
+  t.match(c1.membership.members(), [{ name: 'c1', status: 'alive' }], 'before the join')
   t.equal(c1.membership.leader(), '')
   t.equal(await c1.membership.join([s1.address], false), 1)
-  await until('it knows the members', () => c1.membership.members().length === 2)
+  await until('the client agent lists both members', () => c1.membership.members().length === 2)
   t.match(
     c1.membership.members().map(({ name, status, tags }) => [name, status, tags.role]),
     [
@@ -167,14 +167,14 @@ void t.test('a client agent joins through a server, appears in the members and t
   )
   t.equal(s1.catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
   t.equal(c1.membership.leader(), s1.membership.leader())
-  t.equal(c1.contacts(), 1, 'whoever compares entries was told of the server')
+  t.equal(c1.contacts(), 1, 'onConnected is called once')
   t.match(await c1.membership.stats(), {
     consul: { known_servers: '1' },
     serf_lan: { members: '2', failed: '0', left: '0' },
   })
   t.match(c1.remembered.at(-1), [{ name: 's1' }])
   await c1.membership.leave()
-  await until('it is out of the catalog', () => s1.catalog.nodes.find('c1') === undefined)
+  await until('the node is removed from the catalog', () => s1.catalog.nodes.find('c1') === undefined)
   t.match(s1.membership.members(), [{ name: 'c1', status: 'left' }, Object])
 })
 
@@ -218,7 +218,7 @@ void t.test('a client agent gives up when retry_join runs out of attempts', asyn
     },
   })
   await c1.membership.start()
-  await until('it gives up', () => ended !== undefined)
+  await until('the join attempts are exhausted', () => ended !== undefined)
   t.match(ended, { code: 'CLUSTER_JOIN_EXHAUSTED' })
 })
 
@@ -230,17 +230,17 @@ void t.test('a client agent fails to start if a live agent already has its node 
   await t.rejects(twin.membership.start(), { message: /c1/ })
 })
 
-void t.test('a client agent notices that its server is gone, and reconnects through another one', async t => {
+void t.test('a client agent notices that its server is down, and reconnects through another server', async t => {
   const s1 = await startServer(t)
   const c1 = await startClient(t, { known: [s1.self()] })
   await c1.membership.start()
   t.equal(c1.membership.connected, true)
   await s1.stop()
-  await until('it is missed', () => !c1.membership.connected)
+  await until('the client agent is disconnected', () => !c1.membership.connected)
   const s2 = await startServer(t, 's2')
   t.equal(await c1.membership.join([s2.address], false), 1)
-  await until('the other one takes over', () => s2.catalog.nodes.find('c1') !== undefined)
-  await until('whoever compares entries is told', () => c1.contacts() === 2)
+  await until('the new server has registered the node', () => s2.catalog.nodes.find('c1') !== undefined)
+  await until('onConnected is called again', () => c1.contacts() === 2)
 })
 
 void t.test('a client agent forwards force-leave to a server and returns its error', async t => {
@@ -277,18 +277,18 @@ void t.test('thousands of client agents spread evenly over the servers, and a ne
   )
   t.ok(
     [...four].every(([id, address]) => address === three.get(id) || address.startsWith('127.0.0.4')),
-    'nobody moves but to the new one',
+    'agents move only to the new server',
   )
   const pool = new ServerPool({ agentId: uuid('1'), initial: servers, rpc, clock: systemClock })
   const [best = '', next] = pool.addresses()
   pool.failed(best)
   t.equal(pool.addresses()[0], next)
-  t.equal(pool.addresses()[2], best, 'one that failed is asked last')
+  t.equal(pool.addresses()[2], best, 'a failed server is tried last')
   pool.succeeded(best)
   t.equal(pool.addresses()[0], best)
 })
 
-void t.test('a client agent persists its known servers, and retries a failed write', async t => {
+void t.test('a client agent saves its list of known servers to disk, and retries a failed write', async t => {
   const directory = temporaryDirectory(t)
   const log = new RecordingLog()
   const clock = new FakeClock()
@@ -305,10 +305,10 @@ void t.test('a client agent persists its known servers, and retries a failed wri
   rmSync(directory, { recursive: true })
   const again = serversFile(directory, clock, log)
   again.write(servers)
-  await until('that it failed is told', () => log.messages('warn').length === 1)
+  await until('the failure is logged', () => log.messages('warn').length === 1)
   await clock.advance(10_000)
-  await until('it failed again', () => clock.pending === 1)
-  t.strictSame(log.messages('warn'), ['failed to persist the known servers; retrying'], 'said once')
+  await until('the retry has failed too', () => clock.pending === 1)
+  t.strictSame(log.messages('warn'), ['failed to persist the known servers; retrying'], 'logged once')
   mkdirSync(directory)
   await clock.advance(10_000)
   await again.close()
@@ -395,7 +395,7 @@ void t.test('a client agent syncs its services and checks to the catalog in batc
   })
 })
 
-void t.test('a client agent has its prepared queries run by a server', async t => {
+void t.test('a client agent forwards a prepared query to a server; an unknown name has no result', async t => {
   const s1 = await startServer(t)
   await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
   const c1 = await startClient(t, { known: [s1.self()] })
@@ -416,7 +416,7 @@ void t.test('a client agent repeats auto-join when its known servers are stale o
   const [clock, script] = [new FakeClock(), scriptEntry(t, `echo ${s1.address}`)]
   const c1 = await startClient(t, { known, clock, autoJoin: newAutoJoin(t, [script.entry], { clock }) })
   const reaches = (name: string) =>
-    until(`it reaches ${name}`, async () => {
+    until(`the client agent connects to ${name}`, async () => {
       await clock.advance(2000)
       return c1.membership.connected && c1.membership.servers().some(server => server.name === name)
     })

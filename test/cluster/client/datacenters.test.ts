@@ -2,7 +2,7 @@ import t from 'tap'
 import { KnownDatacenters } from '../../../src/cluster/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-void t.test('a datacenter is forgotten only after the servers have not listed it for a minute', async t => {
+void t.test('a client agent forgets a datacenter only after the servers have omitted it for a minute', async t => {
   const clock = new FakeClock()
   let listed: readonly string[] | undefined
   const call = () => (listed ? Promise.resolve({ datacenters: listed }) : Promise.reject(new Error('no server')))

@@ -10,7 +10,7 @@ import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
-void t.test('the last result of a prepared query is served while no server responds', async t => {
+void t.test('a client agent serves the last result of a prepared query while no server responds', async t => {
   const clock = new FakeClock()
   const state = { error: '', isDown: false, token: 'one', mayUseCache: true }
   const call = async (): Promise<unknown> => {
@@ -49,7 +49,7 @@ void t.test('the last result of a prepared query is served while no server respo
 })
 
 void t.test(
-  'a client agent recognizes the DNS name prod as the parent of prepared query web.prod, if its token can use it',
+  'a client agent treats prod as an existing DNS name if prepared query web.prod exists and its token can see it',
   async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))

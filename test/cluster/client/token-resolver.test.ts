@@ -43,7 +43,7 @@ function setUp(overrides: Partial<Options> = {}) {
   return { clock, calls, server, resolver, sees }
 }
 
-void t.test('concurrent lookups of a token share one RPC, and the result is cached until its TTL ends', async t => {
+void t.test('concurrent lookups of an ACL token share one RPC, and the result is cached for its TTL', async t => {
   const { clock, calls, resolver } = setUp()
   const found = await Promise.all(Array.from({ length: 50 }, async () => resolver.of('x')))
   t.strictSame(calls, ['x'])
@@ -51,13 +51,13 @@ void t.test('concurrent lookups of a token share one RPC, and the result is cach
   t.equal(found[0]?.authorizer.allows('node', 'read', 'n1'), true)
   t.equal(found[0]?.authorizer.allows('node', 'write', 'n1'), false)
   await clock.advance(29_000)
-  t.notOk(resolver.of('x') instanceof Promise, 'it is known at once')
+  t.notOk(resolver.of('x') instanceof Promise, 'the cached token is returned synchronously')
   await clock.advance(2000)
   await resolver.of('x')
   t.strictSame(calls, ['x', 'x'])
 })
 
-void t.test('a deleted token stops working within the cache TTL, and an expiring one at its expiry time', async t => {
+void t.test('a cached ACL token stops working at its expiry time, or one cache TTL after its deletion', async t => {
   const { clock, server, sees } = setUp()
   t.equal(await sees(), true)
   server.response = unknown
@@ -65,10 +65,10 @@ void t.test('a deleted token stops working within the cache TTL, and an expiring
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
   server.response = { ...reads, expires: clock.now() + 5000 }
   await clock.advance(1001)
-  t.equal(await sees(), true, 'one that was made since is found soon')
+  t.equal(await sees(), true, 'a failed lookup is cached only briefly')
   await clock.advance(5000)
   server.response = gone
-  t.equal(await sees(), false, 'no down policy makes it live longer')
+  t.equal(await sees(), false, 'the down policy does not extend an expired token')
 })
 
 void t.test('the ACL down policy decides the permissions of a token while no server responds', async t => {
@@ -83,18 +83,18 @@ void t.test('the ACL down policy decides the permissions of a token while no ser
     await sees()
     server.response = gone
     await clock.advance(31_000)
-    t.equal(await sees(), known, `${downPolicy}, of a token that was known`)
-    t.equal(await sees('y'), fresh, `${downPolicy}, of one that was not`)
+    t.equal(await sees(), known, `${downPolicy}, cached token`)
+    t.equal(await sees('y'), fresh, `${downPolicy}, uncached token`)
     const before = calls.length
     await sees('y')
-    t.equal(calls.length, before, 'not every request waits for servers that are away')
+    t.equal(calls.length, before, 'a lookup that just failed is not repeated')
   }
   const { server, sees } = setUp({ defaultPolicy: 'allow' })
   server.response = gone
-  t.equal(await sees(), true, 'where nothing was ever known, the default policy counts')
+  t.equal(await sees(), true, 'without a cached token, the default policy applies')
 })
 
-void t.test('down policy async-cache returns the cached token at once and refreshes it in the background', async t => {
+void t.test('ACL down policy async-cache returns a cached token at once, and refreshes it afterward', async t => {
   const { clock, calls, server, resolver, sees } = setUp({ downPolicy: 'async-cache' })
   await sees()
   server.response = unknown
@@ -102,10 +102,10 @@ void t.test('down policy async-cache returns the cached token at once and refres
   t.match(resolver.of('x'), { token: { accessor: 'a1' } })
   t.equal(calls.length, 2)
   await new Promise(setImmediate)
-  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next one hears of it')
+  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'the next lookup sees the deletion')
 })
 
-void t.test('a token refresh replaces the cached permissions, unless no server responds', async t => {
+void t.test('refreshing an ACL token replaces its cached permissions, unless no server responds', async t => {
   const { server, resolver, sees } = setUp({ downPolicy: 'deny' })
   t.equal(await sees(), true)
   server.response = gone
@@ -116,7 +116,7 @@ void t.test('a token refresh replaces the cached permissions, unless no server r
   t.equal(await sees(), false)
 })
 
-void t.test('an ACL denial states that no server could resolve the token', async t => {
+void t.test('the hint of an ACL denial explains when no server could be reached to resolve the token', async t => {
   const { server, resolver } = setUp()
   server.response = gone
   const caller = await resolver.of('x')
@@ -133,7 +133,7 @@ for (const [downPolicy, firstWait, isAllowed] of [
   ['async-cache', 0, true],
   ['deny', 9000, false],
 ] as const) {
-  void t.test(`down policy ${downPolicy}: no token lookup waits once the servers are known to be down`, async t => {
+  void t.test(`ACL down policy ${downPolicy}: token lookups do not wait for servers known to be down`, async t => {
     const { clock, server, sees } = setUp({ downPolicy })
     await sees()
     await clock.advance(31_000)
@@ -153,7 +153,7 @@ for (const [downPolicy, firstWait, isAllowed] of [
     Object.assign(server, { response: unknown, delay: 0, isDown: false })
     await sees().catch(() => undefined)
     await clock.advance(0)
-    await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'a revocation takes effect when they are back')
+    await t.rejects(sees(), { code: 'ACL_NOT_FOUND' }, 'a revocation takes effect when the servers are back')
   })
 }
 

@@ -84,16 +84,16 @@ void t.test('agents measure round-trip times to each other and report their netw
   const all = await agents(t, ['a', 'b', 'c', 'd'], ['d'])
   const [a, , , d] = all
   for (const { name, coordinates } of all.slice(0, 3))
-    await until(`${name} is sure of its place`, () => (coordinates.local?.error ?? 2) < 1)
-  await until('it reports', () => a !== undefined && a.sent.length > 0)
+    await until(`the error estimate of ${name} is below 1`, () => (coordinates.local?.error ?? 2) < 1)
+  await until('agent a has reported its coordinate', () => a !== undefined && a.sent.length > 0)
   t.match(a?.sent[0], { node: 'a', coordinate: { vec: { length: 8 } } })
-  t.equal(d?.coordinates.local, undefined, 'with coordinates off there is none')
+  t.equal(d?.coordinates.local, undefined, 'an agent with coordinates disabled has none')
   t.strictSame(d?.sent, [])
 })
 
 void t.test('an agent without peers reports the initial network coordinate', async t => {
   const [alone] = await agents(t, ['a'])
-  await until('it reports', () => alone?.sent.length === 1)
+  await until('the agent has reported its coordinate', () => alone?.sent.length === 1)
   t.strictSame(alone?.sent, [{ node: 'a', coordinate: startCoordinate }])
 })
 
@@ -137,17 +137,17 @@ void t.test(
       unrestricted: false,
     })
     who = holderOf('node "B" { policy = "write" }')
-    await t.rejects(Promise.resolve(report({ node: 'B', coordinate: at(1) })), { code: 'ACL_DENIED' }, 'it is b')
+    await t.rejects(Promise.resolve(report({ node: 'B', coordinate: at(1) })), { code: 'ACL_DENIED' }, 'B is node b')
     who = holderOf('node "b" { policy = "write" }')
     await report({ node: 'B', coordinate: at(1) })
     who = unrestrictedCaller
     await clock.advance(4900)
-    t.strictSame(catalog.coordinates.all(), [], 'not at once')
+    t.strictSame(catalog.coordinates.all(), [], 'the write is delayed')
     const before = catalog.revision
     await clock.advance(200)
-    await until('it is written', () => catalog.coordinates.all().length === 2)
+    await until('the batch is written', () => catalog.coordinates.all().length === 2)
     t.equal(catalog.revision, before + 1, 'in one write')
-    t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'the newest')
+    t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'the newest update wins')
 
     for (let i = 0; i < 1000; i++) batch.add({ node: `n${i}`, coordinate: at(1) })
     batch.add({ node: 'n3', coordinate: at(2) })
@@ -187,7 +187,7 @@ void t.test(
     const seen = new Set(Array.from({ length: 3000 }, () => neighbours.next(candidates)?.id))
     t.equal(seen.size, 30)
     t.ok(lost.length > 200)
-    t.equal(neighbours.next([{ id: 'm99' }])?.id, 'm99', 'those that went are no neighbours')
+    t.equal(neighbours.next([{ id: 'm99' }])?.id, 'm99', 'departed members are dropped')
     t.equal(neighbours.next([]), undefined)
     t.end()
   },
@@ -200,13 +200,13 @@ void t.test('a network coordinate is reported again only if it changed by more t
     ...more,
   })
   const cases: readonly [string, ReturnType<typeof at>, ReturnType<typeof at>, boolean][] = [
-    ['nothing new', at(0.1), at(0.1), false],
-    ['a hundredth', at(0.1), at(0.101), false],
-    ['a tenth', at(0.1), at(0.11), true],
+    ['no change', at(0.1), at(0.1), false],
+    ['a change of 1 %', at(0.1), at(0.101), false],
+    ['a change of 10 %', at(0.1), at(0.11), true],
     ['20 µs', at(0), at(20e-6), false],
     ['height', at(0), at(0, { height: 1e-3 }), true],
     ['adjustment', at(0), at(0, { adjustment: -1e-3 }), true],
-    ['surer', at(0), at(0, { error: 1 }), true],
+    ['lower error', at(0), at(0, { error: 1 }), true],
   ]
   for (const [name, before, now, expected] of cases) t.equal(movedEnough(before, now), expected, name)
   t.end()

@@ -67,7 +67,7 @@ const matrices: readonly {
     most: 0.15,
   },
   {
-    name: 'each its own way to the network',
+    name: 'an access link of different length per machine',
     machines: 12,
     measure: (a, b) => 0.002 * (a + 1) + 0.002 * (b + 1) + 0.01,
     most: 0.15,
@@ -82,10 +82,10 @@ void t.test('Vivaldi estimates converge toward the measured round-trip times', t
     )
     const states = settle(machines, 1000, measure, seeded(7))
     const after = relativeError(states, measure)
-    t.ok(after < most, `${name}: ${after.toFixed(3)} wrong, ${before.toFixed(3)} at the start`)
+    t.ok(after < most, `${name}: error ${after.toFixed(3)}, initially ${before.toFixed(3)}`)
     t.ok(
       states.every(({ coordinate }) => coordinate.error < 1),
-      `${name}: they know that they are`,
+      `${name}: every machine's own error estimate has fallen below 1`,
     )
   }
   t.end()
@@ -106,7 +106,7 @@ void t.test('Vivaldi puts machines of the same datacenter nearer than others, de
     }),
     { numRuns: 30 },
   )
-  t.pass('for thirty beginnings')
+  t.pass('for thirty seeds')
   t.end()
 })
 
@@ -121,7 +121,7 @@ const anyCoordinate = fc.record({
   height: anyNumber,
 })
 
-void t.test('no measurement or peer coordinate, however hostile, produces an invalid coordinate', t => {
+void t.test('no measurement or peer coordinate, however hostile, produces an invalid Vivaldi coordinate', t => {
   fc.assert(
     fc.property(fc.array(fc.tuple(anyCoordinate, anyNumber), { maxLength: 30 }), fc.integer(), (measures, seed) => {
       const random = seeded(seed)
@@ -152,12 +152,12 @@ void t.test('Vivaldi ignores invalid round-trip times and invalid peer coordinat
     'another number of dimensions',
   )
   t.equal(applyMeasurement(initialVivaldiState, { ...far, height: Number.NaN }, 0.1, random), undefined)
-  t.ok(applyMeasurement(initialVivaldiState, far, 0, random), 'none at all is a short one')
+  t.ok(applyMeasurement(initialVivaldiState, far, 0, random), 'a round-trip time of 0 is valid')
   t.ok(applyMeasurement(initialVivaldiState, far, 10, random))
   t.end()
 })
 
-void t.test('the median filter discards one outlier among three round-trip times', t => {
+void t.test('the network coordinate estimator ignores a single outlier among round-trip times', t => {
   const estimator = new CoordinateEstimator(seeded(3))
   for (let i = 0; i < 50; i++) estimator.observe('a', 0.01, startCoordinate)
   const before = roundTrip(estimator.coordinate, startCoordinate)

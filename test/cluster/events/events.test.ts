@@ -90,7 +90,7 @@ void t.test('an agent accepts a user event only if its node, service and tag fil
   t.equal(
     acceptsEvent(event('e', { serviceFilter: '.', tagFilter: '(x|xx|xxx)*(x|xx|xxx)*(x|xx|xxx)*y' }), 'n1', many),
     false,
-    'what costs too much is for nobody',
+    'a filter that is too expensive matches nothing',
   )
   t.end()
 })
@@ -100,7 +100,7 @@ void t.test("a server's event feed delivers new events in order, and the catalog
   await catalog.execute(fireEvent(event('before')))
   const names = collectNames(t, catalogFeed(catalog, systemClock))
   for (let i = 0; i < 20; i++) await catalog.execute(fireEvent(event(`e${i}`)))
-  await until('all came', () => names.length === 20)
+  await until('all events are delivered', () => names.length === 20)
   t.strictSame(
     names,
     Array.from({ length: 20 }, (_, i) => `e${i}`),
@@ -116,10 +116,10 @@ void t.test("a server's event feed delivers new events in order, and the catalog
   await catalog.execute(fireEvent(event('last')))
   t.ok(
     catalog.events.all().length >= 1024 && catalog.events.all().length <= 2048 + 100,
-    `${catalog.events.all().length} wait`,
+    `${catalog.events.all().length} events are retained by the catalog`,
   )
   t.equal(catalog.events.all().at(-1)?.name, 'last')
-  await until('none was missed', () => names.length === 3021)
+  await until('no event is missed', () => names.length === 3021)
 })
 
 void t.test('a client agent receives each event once, including those fired while no server was reachable', async t => {
@@ -128,7 +128,7 @@ void t.test('a client agent receives each event once, including those fired whil
   const lost: string[] = []
   const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
   // It is not enough that the agent has sent its poll, which may still be in flight.
-  const waitsAtServer = () => until('it waits at the server', () => waits.calls.at(-1)?.args[1] === catalog.revision)
+  const waitsAtServer = () => until('the poll is waiting', () => waits.calls.at(-1)?.args[1] === catalog.revision)
   const start = async (port = 0) => {
     const server = testRpcServer({
       lan: { bind: '127.0.0.1', port, allowed: [] },
@@ -159,21 +159,21 @@ void t.test('a client agent receives each event once, including those fired whil
   )
   await waitsAtServer()
   await catalog.execute(fireEvent(event('one')))
-  await until('it came', () => names.length === 1)
+  await until('the first event is delivered', () => names.length === 1)
   await first.close()
   await catalog.execute(fireEvent(event('two')))
   await catalog.execute(fireEvent(event('three')))
   await start(port)
-  await until('they came', () => names.length === 3)
+  await until('the missed events are delivered', () => names.length === 3)
   t.strictSame(names, ['one', 'two', 'three'])
   await waitsAtServer()
   const before = lost.length
   client.close()
-  await until('the server is told that the agent went away', () => lost.length > before)
+  await until('the server notices that the agent has disconnected', () => lost.length > before)
   t.equal(lost.at(-1), 'n1')
 })
 
-void t.test('switching to a lagging server or a new store neither repeats nor loses user events', async t => {
+void t.test('a client agent neither repeats nor loses user events when it switches to a lagging server', async t => {
   const at = (id: string, created: number): UserEvent => ({
     ...event(id),
     id,
@@ -209,7 +209,7 @@ void t.test('switching to a lagging server or a new store neither repeats nor lo
       log: new RecordingLog(),
     }),
   )
-  await until('all came', () => requestedRevisions.length === 7)
+  await until('all responses are consumed', () => requestedRevisions.length === 7)
   t.strictSame(names, ['a', 'b', 'c', 'd'])
   t.strictSame(requestedRevisions, [undefined, 100, 105, 90, 106, 106, 107])
 })
@@ -240,7 +240,7 @@ void t.test(
     t.equal(EventLog.index(log.list('')), 2n)
     fire(stored(event('b', { id: 'ffffffff-ffff-ffff-0000-000000000000' })))
     t.equal(EventLog.index(log.list('')), 2n ** 64n - 1n)
-    t.equal(EventLog.index(log.list('a')), 2n, 'of this name')
+    t.equal(EventLog.index(log.list('a')), 2n, 'filtered by name')
     fire(stored(event('c', { nodeFilter: 'other' })))
     fire(stored(event('_internal')))
     fire(stored(event('_internal', { nodeFilter: 'other' })))
@@ -254,8 +254,8 @@ void t.test(
     const waiting = log.wait('a', 2n, 60_000, signal)
     fire(stored(event('b')))
     fire(stored(event('a')))
-    t.equal((await waiting).length, 2, 'events of other names do not wake')
-    t.equal((await log.wait('a', 7n, 60_000, signal)).length, 2, 'any other index is answered at once')
+    t.equal((await waiting).length, 2, 'events with other names do not end the wait')
+    t.equal((await log.wait('a', 7n, 60_000, signal)).length, 2, 'a different index returns at once')
     const inVain = log.wait('none', 1n, 60_000, signal)
     await clock.advance(60_000)
     t.equal((await inVain).length, 0, 'after the wait')

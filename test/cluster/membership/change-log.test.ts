@@ -38,7 +38,7 @@ for (const [old, now, reason] of [
       t.match(memberChanges(list(old), list(now)), [
         { node: 'n2', id: 'id-n2', address: '192.0.2.1', old: old ?? 'unknown', new: now ?? 'forgotten', reason },
       ])
-      t.strictSame(memberChanges(list(now), list(now)), [], 'what is the same is no news')
+      t.strictSame(memberChanges(list(now), list(now)), [], 'an unchanged list has no changes')
       t.end()
     },
   )
@@ -62,7 +62,7 @@ void t.test('a leader change is reported with the node name and a reason', t => 
   t.end()
 })
 
-void t.test("each change of a member's status is logged on one line, and a burst of such lines is capped", async t => {
+void t.test('each member status change is logged on one line, and a burst of such lines is capped', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const catalog = await Catalog.open({ store, clock })
@@ -77,7 +77,7 @@ void t.test("each change of a member's status is logged on one line, and a burst
       .splice(0)
       .map(({ level, message, fields }) => [level, message, fields.node ?? fields.count, fields.old, fields.new])
   }
-  t.strictSame(await takeLogLines(), [], 'what is so at the start is no change')
+  t.strictSame(await takeLogLines(), [], 'the initial state is not logged')
   members = [member('n1'), server('s1', '192.0.2.1')]
   leader = '192.0.2.1:8300'
   t.strictSame(await takeLogLines(), [
@@ -96,7 +96,7 @@ void t.test("each change of a member's status is logged on one line, and a burst
   t.strictSame(many.at(-1)?.slice(0, 3), ['info', 'the status of more members has changed', 150])
   running.close()
   members = []
-  t.strictSame(await takeLogLines(), [], 'closed')
+  t.strictSame(await takeLogLines(), [], 'nothing is logged after close')
   members = [member('me')]
   leader = '192.0.2.1:8300'
   const leaving = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
@@ -106,7 +106,7 @@ void t.test("each change of a member's status is logged on one line, and a burst
   t.strictSame(
     await takeLogLines(),
     [['info', 'the status of a member has changed', 'me', 'alive', 'left']],
-    'then no leader is due',
+    'an agent that has left does not log the loss of the leader',
   )
   leaving.close()
   catalog.close()

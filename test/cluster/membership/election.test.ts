@@ -11,7 +11,7 @@ const [s1, s2, s3] = [1, 2, 3].map(n => serverInfo(`s${n}`, String(n), { address
 ]
 
 void t.test(
-  'the Raft leader runs the leader tasks; if its agent is down, the live server with the lowest ID does',
+  'the Raft leader runs cluster-wide background tasks; if its agent is down, the live server with the lowest ID does',
   async t => {
     const { catalog } = await openCatalog(t)
     const mark = {} as LeaseMark
@@ -42,7 +42,7 @@ void t.test(
         }),
         () => self,
       )
-      const what = `${leader} leads, ${living.map(({ name }) => name).join()} live, ${self.name} looks`
+      const what = `leader ${leader}, alive ${living.map(({ name }) => name).join()}, seen from ${self.name}`
       t.equal(election.self, expected?.id === self.id, what)
       t.equal(election.address(), expected === undefined ? '' : `${expected.address}:8301`, what)
       t.equal(election.leader(), leader)

@@ -88,26 +88,26 @@ void t.test('the members and the catalog track a client agent as it joins, fails
   t.ok((await catalog.execute(kvAcquire({ key: 'lock', flags: 0n, value: Buffer.from('x') }, uuid('1')))).result)
   const settled = catalog.revision
   await pass(clock, 60_000)
-  t.equal(catalog.revision, settled, 'as long as it lives nothing is written')
+  t.equal(catalog.revision, settled, 'heartbeats of a live agent write nothing')
 
   c1.stop()
   await pass(clock, 13_000)
   t.strictSame(memberStatuses(membership), ['c1 failed', 's1 alive'])
   t.match(catalog.checks.get('c1', 'serfHealth'), { status: 'critical', output: 'Agent not live or unreachable' })
-  t.equal(catalog.checks.get('c1', 'web')?.status, 'passing', 'other checks keep their last status')
+  t.equal(catalog.checks.get('c1', 'web')?.status, 'passing', 'other checks retain their last status')
   t.equal(catalog.sessions.get(uuid('1')), undefined)
   t.equal(catalog.kv.get('lock')?.session, '')
   t.equal(
     catalog.checks.get('c1', 'serfHealth')?.modified,
     catalog.kv.get('lock')?.modified,
-    'its locks are free at the very same revision',
+    'its locks are released in the same revision',
   )
   t.equal(catalog.members.get(uuid('c'))?.modified, catalog.kv.get('lock')?.modified)
 
   await c1.beat()
   t.strictSame(memberStatuses(membership), ['c1 alive', 's1 alive'])
   t.equal(catalog.checks.get('c1', 'serfHealth')?.status, 'passing')
-  t.ok(catalog.services.get('c1', 'web'), 'nothing lost')
+  t.ok(catalog.services.get('c1', 'web'), 'its services are retained')
 
   await calls.call(method.leave, { id: uuid('c') })
   t.strictSame(memberStatuses(membership), ['c1 left', 's1 alive'])
@@ -122,7 +122,7 @@ void t.test('the members and the catalog track a client agent as it joins, fails
   t.strictSame(memberStatuses(membership), ['s1 alive'], 'forgotten after a day')
 })
 
-void t.test('a failed member is reaped with its node, unless it returns in time', async t => {
+void t.test('a failed member and its node are reaped after reconnect_timeout, unless it returns first', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'), { reconnectTimeout: hours(1) })
   const { catalog, clock, membership } = server
   const [c1, c2] = [client(server, 'c1', 'c'), client(server, 'c2', 'd')]
@@ -157,15 +157,15 @@ void t.test('force-leave marks a failed member as left or prunes it, and a live 
   t.strictSame(
     memberStatuses(membership),
     ['c1 left', 'c3 leaving', 's1 alive'],
-    'left, pruned, and one that lives is shown as leaving',
+    'c1 has left, c2 is pruned, and the live c3 is shown as leaving',
   )
   t.match(
     await calls.call(method.list, {}),
     { members: [{ name: 'c1' }, { name: 'c3', status: 'alive' }, { name: 's1' }] },
-    'agents that keep the list are not told of it',
+    'the member list for client agents does not show the leaving status',
   )
   await pass(clock, 500)
-  t.strictSame(memberStatuses(membership), ['c1 left', 'c3 alive', 's1 alive'], 'until it has refuted it')
+  t.strictSame(memberStatuses(membership), ['c1 left', 'c3 alive', 's1 alive'], 'c3 has refuted it')
   t.strictSame(
     [...catalog.nodes.all()].map(({ node }) => node),
     ['c3', 's1'],
@@ -179,7 +179,7 @@ void t.test('force-leave marks a failed member as left or prunes it, and a live 
   c3.stop()
 })
 
-void t.test('renaming a node takes one transaction and leaves one member', async t => {
+void t.test('renaming a node is atomic, and leaves no member or service under the old name', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   const { catalog, membership } = server
   await client(server, 'old', 'c').beat()
@@ -233,9 +233,9 @@ void t.test(
     t.strictSame(memberStatuses(membership), ['WEB alive', 's1 alive'])
     t.match(catalog.nodes.find('web'), { id: uuid('d'), node: 'WEB', address: '127.0.0.10' })
     t.equal(catalog.services.get('web', 'old'), undefined)
-    t.equal(catalog.sessions.get(uuid('1')), undefined, 'what the former owner held is free')
+    t.equal(catalog.sessions.get(uuid('1')), undefined, "the previous owner's session is destroyed")
     t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
-    await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, "the name is the other's now")
+    await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, 'the name has a new owner')
     await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
     await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
   },
@@ -261,7 +261,7 @@ void t.test('members of a large cluster get liveness leases with a longer TTL', 
   const beat = (info = agentInfo('', '')) => server.calls.call(method.heartbeat, heartbeatOf(info))
   const [first] = infos
   for (const info of infos.slice(0, 130)) await beat(info)
-  t.match(await beat(first), { ttl: 8000 }, 'a lease that is a little short stays for now')
+  t.match(await beat(first), { ttl: 8000 }, 'a slightly short lease is not replaced at once')
   for (const info of infos.slice(130)) await beat(info)
   t.match(await beat(first), { ttl: 24_000 })
   t.equal(server.catalog.livenessMarkers.get(uuid('1000'))?.ttl, 24_000)
@@ -272,7 +272,7 @@ void t.test('members of a large cluster get liveness leases with a longer TTL', 
 })
 
 void t.test(
-  'reconciling hundreds of members yields to the event loop and does not undo concurrent changes',
+  'reconciling hundreds of members with the catalog yields to the event loop and does not undo concurrent changes',
   async t => {
     const { catalog, calls, clock } = await startServer(t, serverInfo('s1', 'a'))
     const beat = (i: number, address = '127.0.0.9') =>

@@ -28,9 +28,9 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
     reason: RegExp | undefined,
     hasLostContact: boolean,
   ][] = [
-    ['all is well', {}, undefined, false],
+    ['a healthy member', {}, undefined, false],
     [
-      'it waits for others',
+      'it waits for other servers',
       {
         state: { phase: 'waiting', expect: 3, known: [serverInfo('s1', '1')] },
         hasLeader: false,
@@ -41,29 +41,29 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
       false,
     ],
     [
-      'it enters',
+      'it is joining',
       { state: { phase: 'entering' }, hasLeader: false, msSinceQuorum: undefined, loaded: false },
       /becoming part/,
       false,
     ],
     ['it has left', { state: { phase: 'left' }, hasLeader: false }, /has left/, false],
     [
-      'no leader, although a majority answered a moment ago',
+      'no leader, although a majority responded a moment ago',
       { hasLeader: false },
       /no leader: a majority of the servers was last heard 2026-01-02T03:04:04\.700Z/,
       true,
     ],
     ['its disk is full', { hasLeader: false, isDiskFull: () => true }, /the disk of the data directory is full/, true],
-    ['a leader that hears no majority', { msSinceQuorum: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
-    ['almost', { msSinceQuorum: 3999 }, undefined, false],
+    ['a leader without contact to a majority', { msSinceQuorum: 4000 }, /last heard 2026-01-02T03:04:01\.000Z/, true],
+    ['just below the quorum timeout', { msSinceQuorum: 3999 }, undefined, false],
     [
-      'a restart without the others',
+      'a restart while the other servers are down',
       { hasLeader: false, msSinceQuorum: undefined, loaded: false },
       /has not answered since the start/,
       true,
     ],
-    ["an etcd of someone else's is gone", { state: undefined, msSinceQuorum: 60_000 }, /the etcd was last heard/, true],
-    ['it is about to load', { loaded: false }, /being loaded/, false],
+    ['an external etcd is down', { state: undefined, msSinceQuorum: 60_000 }, /the etcd was last heard/, true],
+    ['the catalog is loading', { loaded: false }, /being loaded/, false],
     ['etcd is full', { isQuotaExhausted: true }, /space quota/, false],
   ]
   for (const [what, overrides, reason, hasLostContact] of cases) {
@@ -71,14 +71,14 @@ t.test("a server's readiness reports whether it can write, and otherwise the rea
     if (readiness.writable) t.equal(reason, undefined, what)
     else {
       t.match(readiness.reason, reason ?? /never/, what)
-      t.ok(readiness.hint.length > 10 && readiness.serving === (overrides.loaded ?? true), `${what}: what to do`)
+      t.ok(readiness.hint.length > 10 && readiness.serving === (overrides.loaded ?? true), `${what}: hint`)
     }
     t.strictSame(
       readServerReadiness(JSON.parse(JSON.stringify(encodeServerReadiness(readiness)))),
       readiness,
-      `${what}: what another agent reads`,
+      `${what}: wire round trip`,
     )
-    t.equal(serverLostContact({ ...input, ...overrides }) !== undefined, hasLostContact, `${what}: the members`)
+    t.equal(serverLostContact({ ...input, ...overrides }) !== undefined, hasLostContact, `${what}: lost contact`)
   }
   t.strictSame(serverLostContact({ ...input, msSinceQuorum: 10_000 }), { since: now - 10_000, reachable: ['a'] })
   t.throws(() => readServerReadiness({ writable: false }), { code: 'CLUSTER_MESSAGE' })
@@ -114,7 +114,7 @@ t.test('a server checks once a second whether it has a quorum, with at most one 
   t.strictSame([probes.length, quorum.msSinceContact], [2, 1000])
   await clock.advance(9000)
   await turn()
-  t.strictSame([probes.length, quorum.msSinceContact], [2, 10_000], 'nobody has answered the second')
+  t.strictSame([probes.length, quorum.msSinceContact], [2, 10_000], 'the second check is pending')
   probes[1]?.(false)
   await turn()
   await clock.advance(1000)
@@ -125,5 +125,5 @@ t.test('a server checks once a second whether it has a quorum, with at most one 
   await turn()
   await clock.advance(5000)
   await turn()
-  t.equal(probes.length, 3, 'closed, it asks no more')
+  t.equal(probes.length, 3, 'no checks after close')
 })

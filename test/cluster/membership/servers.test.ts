@@ -49,7 +49,7 @@ async function twoServers(t: Test) {
 }
 
 void t.test(
-  'one of two servers runs the leader tasks; when it stops, the other takes over and marks it failed',
+  'one of two servers runs the cluster-wide background tasks; when it stops, the other takes over and marks it failed',
   async t => {
     const { s1, s2, fake } = await twoServers(t)
     t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false])
@@ -67,7 +67,7 @@ void t.test(
       t.match(membership.wanMembers(), [{ name: 's1.dc1' }, { name: 's2.dc1' }])
     }
     await pass(fake, 120_000)
-    t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false], 'and goes on')
+    t.strictSame([s1.membership.isTaskLeader, s2.membership.isTaskLeader], [true, false], 'the leader is stable')
     await s1.stop()
     await pass(fake, 1000)
     t.equal(s2.membership.isTaskLeader, true)
@@ -137,7 +137,7 @@ void t.test('a server that leaves rejects member RPCs, is removed from the catal
     ['member/list', {}],
     ['member/leave', { id: client.id }],
   ] as const)
-    await t.rejects(s1.calls.call(method, body), { code: 'CLUSTER_UNREACHABLE' }, 'another server has to be asked')
+    await t.rejects(s1.calls.call(method, body), { code: 'CLUSTER_UNREACHABLE' }, 'the caller must try another server')
   await s1.stop()
   await pass(fake, 1000)
   t.strictSame(memberStatuses(s2.membership), ['s1 left', 's2 alive'])
@@ -228,11 +228,11 @@ void t.test('with two servers on one etcd, a silent client agent and a killed se
   await until('the first server leads', () => s1.membership.isTaskLeader)
   const s2 = await start('s2', 'b', 2)
   await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))
-  await until('all are members everywhere', () =>
+  await until('both servers list all members', () =>
     [s1, s2].every(({ membership }) => memberStatuses(membership).join() === 'c1 alive,s1 alive,s2 alive'),
   )
   await s1.stop()
-  await until('both are found failed', () => memberStatuses(s2.membership).join() === 'c1 failed,s1 failed,s2 alive')
+  await until('c1 and s1 have failed', () => memberStatuses(s2.membership).join() === 'c1 failed,s1 failed,s2 alive')
   t.equal(s2.membership.isTaskLeader, true)
   t.equal(s2.catalog.checks.get('c1', 'serfHealth')?.status, 'critical')
   await s2.calls.call('member/heartbeat', heartbeatOf(agentInfo('c1', 'c')))

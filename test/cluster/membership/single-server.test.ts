@@ -148,7 +148,7 @@ void t.test('restarting a single server writes nothing to the catalog', async t 
 })
 
 void t.test(
-  "reconciliation restores a member's deleted catalog entries, and removes nodes without a member",
+  "periodic reconciliation restores a live member's serfHealth check, and removes agent nodes that are not members",
   async t => {
     const { catalog, clock } = await startServer(t, serverInfo('n1', 'a'))
     await catalog.execute(
@@ -176,7 +176,7 @@ void t.test('a single server that leaves removes its node from the catalog', asy
   t.strictSame(catalog.checks.inState('any'), [])
   t.strictSame(memberStatuses(membership), ['n1 left'])
   await pass(clock, 120_000)
-  t.strictSame([...catalog.nodes.all()], [], 'nothing brings it back')
+  t.strictSame([...catalog.nodes.all()], [], 'the node is not registered again')
 })
 
 void t.test('the operator API of a single server lists one voter, and rejects Raft changes', async t => {

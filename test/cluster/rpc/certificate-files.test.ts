@@ -109,10 +109,10 @@ void t.test('a peer counts as a server only if its certificate is for server.<da
   t.equal(await callAs(agent(t, { name: 'server.dc2.consul' }), lan), 'client', 'a server of another datacenter')
   t.equal(await callAs(agent(t, { name: 'server.dc2.consul' }), wan, 'remote-servers'), 'server')
   t.match(await callAs(agent(t, { name: 'server.dc1.elsewhere' }), wan, 'remote-servers'), /closed the connection/)
-  await until('it is logged', () =>
+  await until('the rejection is logged', () =>
     log.lines.some(({ fields }) => /is not for server.<datacenter>.consul/.test(String(fields.reason))),
   )
-  t.equal(await callAs(agent(t, { name: 'any', hostname: false }), lan), 'client', 'it is the called agent that judges')
+  t.equal(await callAs(agent(t, { name: 'any', hostname: false }), lan), 'client', "the called agent's settings apply")
 })
 
 void t.test(
@@ -125,7 +125,7 @@ void t.test(
   },
 )
 
-void t.test('a peer without a valid certificate is rejected, and the reason is logged', async t => {
+void t.test('an RPC peer without a valid TLS certificate is rejected, and the reason is logged', async t => {
   const { lan, log } = await listen(t, agent(t, server))
   const cases: readonly (readonly [AgentIdentity | undefined, RegExp])[] = [
     [agent(t), /it presented no certificate/],
@@ -141,7 +141,7 @@ void t.test('a peer without a valid certificate is rejected, and the reason is l
   t.match(await callAs(agent(t, { ...server, trusts: stranger }), lan), /signed by CN=Test CA, is not trusted/)
 })
 
-void t.test('a renewed certificate is presented on the next connection', async t => {
+void t.test('an agent presents its renewed TLS certificate on the next RPC connection', async t => {
   const called = agent(t, { name: 'client.dc1.consul' })
   const { lan } = await listen(t, called)
   const caller = agent(t, server)
@@ -162,17 +162,17 @@ void t.test(
     t.equal(await callAs(client, (await listen(t, agent(t, { ...server, key: one, incoming: false }))).lan), 'client')
     const strict = await listen(t, agent(t, { ...server, key: one }))
     t.match(await callAs(client, strict.lan), /./)
-    await until('it is logged', () =>
+    await until('the rejection is logged', () =>
       strict.log.lines.some(({ fields }) => String(fields.reason).includes('by an encryption key alone')),
     )
     const another = await listen(t, agent(t, { ...server, key: other, auto: { allowTls: true } }))
     t.match(await callAs(client, another.lan), /./)
-    await until('it is logged', () =>
+    await until('the rejection is logged', () =>
       another.log.lines.some(({ fields }) => String(fields.reason).includes('another encryption key')),
     )
     const whole = agent(t, { key: one, kind: 'server', incoming: false })
     const lenient = await listen(t, agent(t, { ...server, key: one, auto: { allowTls: true } }))
-    t.equal(await callAs(whole, lenient.lan), 'client', 'no key makes a server where files are demanded')
+    t.equal(await callAs(whole, lenient.lan), 'client', 'a key alone cannot authenticate a server here')
     const posing = await listen(t, whole)
     t.match(await callAs(agent(t, { ...server, key: one }), posing.lan), /by an encryption key alone/)
     t.equal(await callAs(agent(t, { ...server, key: one }), posing.lan, 'agents'), 'server')
@@ -183,10 +183,10 @@ void t.test('with auto_encrypt, an agent without a certificate is still denied o
   const { lan, wan, log } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
   await t.rejects(callAs(agent(t), lan), { code: 'PEER_NO_CERTIFICATE' })
   t.match(log.lines.at(-1), { level: 'warn', fields: { reason: 'it presented no certificate' } })
-  t.match(await callAs(agent(t), wan, 'remote-servers'), /./, 'servers of other datacenters have one')
+  t.match(await callAs(agent(t), wan, 'remote-servers'), /./, 'the WAN port requires a certificate')
 })
 
-void t.test('a cluster can migrate to certificate files one agent at a time', async t => {
+void t.test('a cluster can migrate its RPCs to TLS certificate files one agent at a time', async t => {
   const steps = { incoming: false, outgoing: false, hostname: false }
   for (const key of [undefined, testKeys.one]) {
     const with_ = key === undefined ? {} : { key }

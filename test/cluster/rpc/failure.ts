@@ -8,5 +8,5 @@ export const failure = async (promise: Promise<unknown>): Promise<MusterError> =
     if (error instanceof MusterError) return error
     throw error
   }
-  throw new Error('it did not fail')
+  throw new Error('the promise did not reject')
 }

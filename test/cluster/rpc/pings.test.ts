@@ -35,7 +35,7 @@ async function silentServer(t: Test) {
       const before = pings
       for (let i = 0; i < seconds; i++) {
         await clock.advance(1000)
-        await until('the ping is answered', () => clock.pending === 1 + calls)
+        await until('the ping has a response', () => clock.pending === 1 + calls)
       }
       return pings - before
     },
@@ -70,7 +70,7 @@ void t.test(
     const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isContinuous: true }))
     await until('the call is sent', () => clock.pending === 2)
     await client.request(address, { method: 'GET', target: '/v1/quick' }, new AbortController().signal)
-    t.equal(await pingsWithin(14, 1), 0, 'a request that was answered is no reason to ask sooner')
+    t.equal(await pingsWithin(14, 1), 0, 'a completed request does not cause an earlier ping')
     t.equal(await pingsWithin(46, 1), 4)
     client.close()
     await waiting

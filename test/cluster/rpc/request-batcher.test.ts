@@ -81,7 +81,7 @@ const textResponse = (text: string, status = 200): CompleteResponse => {
 }
 
 void t.test(
-  'reads from one event loop turn are forwarded in one batch, and each client gets its own response',
+  'HTTP reads that arrive in one event loop turn are forwarded in one batch, and each client gets its own response',
   async t => {
     const seen = new Set<http.ServerResponse>()
     const headers: (readonly string[])[] = []
@@ -118,7 +118,7 @@ void t.test(
     t.strictSame(
       headers[0],
       sent,
-      'with the headers of their clients, but for those of the connection and of the agent',
+      'client headers are forwarded, except hop-by-hop headers and those that the agent sets',
     )
     t.strictSame(alone, [])
   },
@@ -154,13 +154,13 @@ void t.test(
     const targets = ['/v1/kv/failing', '/v1/kv/large', '/v1/kv/other']
     for (const times of [1, 2]) {
       t.strictSame(await Promise.all(get(targets)), ['200 c1  alone', '200 c1  alone', '200 c1  alone'])
-      t.strictSame(seen.sort(), targets, 'asked for together once')
+      t.strictSame(seen.sort(), targets, 'each target is batched only once')
       t.equal(alone.length, times * 3)
     }
   },
 )
 
-void t.test('a batched read whose response is not valid HTTP is resent separately', async t => {
+void t.test('a read forwarded in a batch is resent alone if its response is not valid HTTP', async t => {
   const wrong: readonly CompleteResponse[] = [
     { ...textResponse('a'), status: 99 },
     { ...textResponse('a'), status: 101 },
@@ -227,7 +227,7 @@ void t.test(
   },
 )
 
-void t.test('a batched write that may have run is never sent again', async t => {
+void t.test('a write that was forwarded in a batch is never resent if the server may have applied it', async t => {
   const { address, alone } = await open(t, ({ target }, { response }) => {
     const [, , , name] = target.split('/')
     if (name === 'large') return textResponse('x'.repeat(20_000))
@@ -252,7 +252,7 @@ void t.test('a batched write that may have run is never sent again', async t => 
   t.strictSame(alone, ['/v1/kv/not-run'])
 })
 
-void t.test('batched writes that no server has received may go to another server', async t => {
+void t.test('a batch of forwarded writes that the server never accepted can be retried on another server', async t => {
   const { address, port } = await open(t, () => textResponse('late'))
   const put = { method: 'PUT', body: 'v' }
   await port.retire()
@@ -289,10 +289,10 @@ void t.test(
     const gone = new AbortController()
     const pending = get(['/v1/kv/a', '/v1/kv/b'], { signal: gone.signal })
     const outcomes = Promise.allSettled(pending)
-    await until('both have come', () => come.length === 2)
+    await until('both requests have arrived', () => come.length === 2)
     gone.abort()
     await outcomes
-    await until('the server has noticed', () => closed.length === 2)
+    await until('the server has seen the disconnect', () => closed.length === 2)
   },
 )
 

@@ -75,7 +75,7 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   const put = (body: string) => sendRequest(port, '/v1/kv/a', { method: 'PUT', body })
 
   const early = put('early')
-  await until('it is under way', () => one.seen.length === 1)
+  await until('the write is in flight', () => one.seen.length === 1)
   let isDone = false
   const retired = one.port.retire().then(() => {
     isDone = true
@@ -85,14 +85,14 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   t.equal((await put(long)).body, 'two')
   t.equal((await sendRequest(port, '/v1/kv/a')).body, 'two')
   t.strictSame(two.seen, ['PUT late', `PUT ${long}`, 'GET '])
-  t.notOk(isDone, 'what it has taken it still does')
+  t.notOk(isDone, 'it waits for the accepted write')
   one.release()
   t.equal((await early).body, 'one')
   await retired
   t.strictSame(one.seen, ['PUT early'])
 
   const pending = client.request(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
-  t.ok(await pending.then(() => false, isUnreachable), 'its own requests go elsewhere, too')
+  t.ok(await pending.then(() => false, isUnreachable), "the agent's own requests are rejected too")
   await two.port.retire()
   t.equal((await put('nobody')).status, 502)
 })
@@ -105,7 +105,7 @@ void t.test('a read that a stopping agent has not finished is repeated on anothe
     client.close()
   })
   const read = sendRequest(await openAgent(t, client, [one, two]), '/v1/kv/a')
-  await until('it is in flight', () => one.seen.length === 1)
+  await until('the read is in flight', () => one.seen.length === 1)
   await one.port.retire()
   // The store closes next, so this agent could only respond with an error.
   one.release()

@@ -110,7 +110,7 @@ void t.test('an RPC error reaches the caller with its code, status, message and 
   t.match(
     await failure(client.call(wan, 'test/refuse', {})),
     { code: 'CLUSTER_UNKNOWN_METHOD' },
-    'what is not for the WAN port is not there',
+    'a LAN-only method is unknown on the WAN port',
   )
   t.equal(await client.call(wan, 'test/both', {}), 'both')
 })
@@ -131,7 +131,7 @@ void t.test('a peer with an incompatible protocol version is rejected with a cle
   t.equal(
     (await sendRequest(Number(port), '/rpc/ping', { headers: { 'muster-protocol': '1-9' } })).status,
     204,
-    'ranges with a version in common',
+    'overlapping version ranges are accepted',
   )
 
   const other = http.createServer((_request, response) => {
@@ -189,10 +189,10 @@ void t.test('an RPC handler is notified when its caller disconnects', async t =>
   })
   const controller = new AbortController()
   const call = failure(calls(t).call(lan, 'test/wait', 1, { signal: controller.signal, timeout: 60_000 }))
-  await until('it has begun', () => startedCalls === 1)
+  await until('the handler has started', () => startedCalls === 1)
   controller.abort()
   await call
-  await until('it has noticed', () => gone === 1)
+  await until('the handler is notified', () => gone === 1)
 })
 
 void t.test('the cluster ports accept only allowed networks, and limit the connections per address', async t => {
@@ -214,7 +214,7 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
       .on('close', () => {
         cut++
       })
-  await until('those above the limit are cut', () => cut >= 2)
+  await until('connections above the limit are closed', () => cut >= 2)
   server.setConnectionLimit(0)
   const another = net.connect(Number(lan.split(':')[1]), '127.0.0.1')
   another.write('GET /nothing HTTP/1.1\r\nHost: x\r\n\r\n')
@@ -224,7 +224,7 @@ void t.test('the cluster ports accept only allowed networks, and limit the conne
   for (const socket of sockets) socket.destroy()
 })
 
-void t.test('a cluster port that is already in use is named in the error', async t => {
+void t.test('an agent whose cluster port is already in use fails with an error that names the address', async t => {
   const { server } = await open(t)
   const second = testRpcServer({
     lan: { ...loopback, port: server.ports.lan },
@@ -279,9 +279,9 @@ void t.test('API requests are forwarded to another agent, and their responses ar
   t.equal(upload.body, '3000000')
   t.equal(upload.headers['x-consul-index'], '7')
   t.match(seen.at(-1), { 'x-consul-token': 'abc', 'x-forwarded-for': '127.0.0.1', 'muster-hops': '1' })
-  t.equal(seen.at(-1)?.['x-agent'], 'c1', 'what the agent says stands in place of what its client says')
+  t.equal(seen.at(-1)?.['x-agent'], 'c1', "the agent's header replaces the client's")
   t.equal(seen.at(-1)?.expect, undefined)
-  t.equal(seen.at(-1)?.['x-mine'], undefined, 'what Connection names is not handed on')
+  t.equal(seen.at(-1)?.['x-mine'], undefined, 'headers named in Connection are not forwarded')
 
   const chunked = http.request({ host: '127.0.0.1', port, path: '/v1/upload', method: 'PUT', agent: false })
   const responseBody = new Promise<string>(resolve =>
@@ -329,7 +329,7 @@ void t.test('a forwarded stream arrives as it is written, and ends when the clie
   )
   t.equal(first, 'one\n')
   stream.destroy()
-  await until('the far end has noticed', () => closed)
+  await until('the server has seen the disconnect', () => closed)
 })
 
 void t.test('a forwarded write may go to another server only if the first one never received it', async t => {
@@ -352,13 +352,13 @@ void t.test('a forwarded write may go to another server only if the first one ne
     })
   })
   const second = await front(t, calls(t), () => breaking.lan)
-  t.equal((await sendRequest(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be asked again')
+  t.equal((await sendRequest(second, '/v1/kv/a')).status, 502, 'a GET changes nothing and may be retried')
   const lost = await sendRequest(second, '/v1/kv/a', { method: 'PUT', body: 'value' })
   t.equal(lost.status, 500)
   t.match(lost.body, /before it responded/)
   await t.rejects(
     sendRequest(second, '/v1/half', { method: 'PUT', body: 'value' }),
-    'a broken answer is seen to be broken',
+    'a truncated response reaches the client as an error',
   )
 })
 
@@ -425,17 +425,17 @@ void t.test('after an idle period, a forwarded request reuses the heartbeat conn
   t.equal(connections, 1)
   await nextTurn()
   const blocked = get('/v1/held')
-  await until('it is held', () => held.length === 1)
-  t.equal(await client.call(address, 'test/beat', 1), 1, 'a blocked query holds up no heartbeat')
+  await until('the query blocks', () => held.length === 1)
+  t.equal(await client.call(address, 'test/beat', 1), 1, 'a blocking query does not delay a heartbeat')
   t.equal(connections, 2)
   const more = Array.from({ length: 20 }, () => get('/v1/held'))
-  await until('all are held', () => held.length === 21)
-  t.equal(await client.call(address, 'test/beat', 1), 1, 'nor do many')
+  await until('all queries block', () => held.length === 21)
+  t.equal(await client.call(address, 'test/beat', 1), 1, 'many blocking queries do not delay it either')
   for (const response of held) response.end('1')
   await Promise.all([blocked, ...more])
 })
 
-void t.test('requests to a host that stopped responding fail instead of hanging', async t => {
+void t.test('an RPC to a host that has stopped responding fails instead of hanging', async t => {
   // A listener that accepts connections and never responds.
   const mute = net.createServer(() => undefined)
   await new Promise<void>(resolve => mute.listen(0, '127.0.0.1', resolve))

@@ -77,7 +77,7 @@ void t.test('agents with the same encryption key can call each other, and server
     t.equal(await client.call(lan, 'test/echo', 'x'), 'x')
     t.strictSame(await client.call(lan, 'test/who', {}), { isClient: true, isServer: false })
     t.match(await failure(client.call(lan, 'test/secret', {})), { code: 'CLUSTER_SERVERS_ONLY', status: 403 })
-    t.ok(isUnreachable(await failure(client.call(wan, 'test/echo', 1))), 'other datacenters are for servers')
+    t.ok(isUnreachable(await failure(client.call(wan, 'test/echo', 1))), 'the WAN port accepts only servers')
   }
 })
 
@@ -131,7 +131,7 @@ void t.test(
   },
 )
 
-void t.test('an agent from outside the cluster is rejected, and both sides report why', async t => {
+void t.test('an agent with a wrong or missing encryption key, or a skewed clock, is rejected and logged', async t => {
   const { lan, log } = await open(t, testIdentity())
   const cases: readonly (readonly [string, ClusterIdentity | undefined, RegExp | undefined, RegExp])[] = [
     [
@@ -168,7 +168,7 @@ void t.test('the cluster port closes plaintext, silent and untrusted connections
     })
   t.equal((await ended('GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n')).length, 0, 'clear text')
   t.equal((await ended('')).length, 0, 'silence')
-  t.equal((await ended('\x16\x03\x01')).length, 0, 'a handshake that is not gone on with')
+  t.equal((await ended('\x16\x03\x01')).length, 0, 'an unfinished handshake')
   const stranger = testCa().sign('n1')
   const socket = tls.connect({ port, host: '127.0.0.1', ...stranger, rejectUnauthorized: false })
   socket.on('error', () => undefined)
@@ -177,18 +177,18 @@ void t.test('the cluster port closes plaintext, silent and untrusted connections
   t.ok(reasons().includes('its certificate has an unknown issuer: CN=Test CA'))
   const before = reasons().length
   for (let i = 0; i < 20; i++) await ended('GET / HTTP/1.1\r\n\r\n')
-  t.equal(reasons().length, before, 'nobody can fill the log')
+  t.equal(reasons().length, before, 'repeated rejections are not logged')
   server.setConnectionLimit(1)
   const one = net.connect(port, '127.0.0.1')
   await once(one, 'connect')
   t.ok(
     isUnreachable(await failure(calls(t, testIdentity()).call(lan, 'test/echo', 1))),
-    'there are too many of its address',
+    'an unfinished handshake counts toward the connection limit of its address',
   )
   one.destroy()
 })
 
-void t.test('the TLS handshake has a longer timeout than the TCP connect', async t => {
+void t.test('the TLS handshake of an RPC connection has a longer timeout than its TCP connect', async t => {
   const busy = net.createServer().listen(0, '127.0.0.1')
   t.teardown(() => busy.close())
   await once(busy, 'listening')
@@ -251,7 +251,7 @@ void t.test('RPCs continue during a key rotation, and connections that use a rem
     keyring => keyring.use(other),
   )
   soon.resolve()
-  t.equal(await busy, undefined, 'what was under way comes to its end')
+  t.equal(await busy, undefined, 'a call in flight completes')
   await both(keyring => keyring.remove(one))
   t.ok(isUnreachable(await cut))
   t.match(await failure(calls(t, testIdentity()).call(lan, 'test/echo', 1)), { message: /another encryption key/ })

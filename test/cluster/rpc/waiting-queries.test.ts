@@ -7,7 +7,7 @@ import { sendRequest } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
-void t.test('many pending blocking queries do not delay other reads and writes', async t => {
+void t.test('over a thousand forwarded blocking queries do not delay other forwarded reads and writes', async t => {
   const server = testRpcServer()
   let waiting = 0
   server.serveApi((request, response) => {
@@ -28,7 +28,7 @@ void t.test('many pending blocking queries do not delay other reads and writes',
   })
   const { port } = agent.address() as AddressInfo
   for (let i = 0; i < 1100; i++) void sendRequest(port, '/v1/kv/a?index=1').catch(() => undefined)
-  await until('as many wait as can', () => waiting >= 1024)
+  await until('the limit of blocking queries is reached', () => waiting >= 1024)
   for (const method of ['GET', 'PUT']) t.equal((await sendRequest(port, '/v1/kv/a', { method })).body, 'at once')
 })
 

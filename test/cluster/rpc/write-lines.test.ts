@@ -5,7 +5,7 @@ import t from 'tap'
 import { writeLines } from '../../../src/cluster/rpc/write-lines.js'
 import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
-t.test('a stream that repeatedly waits for a slow reader leaks no event listeners', async t => {
+t.test('an RPC response stream that repeatedly waits for a slow reader leaks no event listeners', async t => {
   const aborted = new AbortController()
   const line = Buffer.from(`${'x'.repeat(1 << 20)}\n`)
   let waits = 0

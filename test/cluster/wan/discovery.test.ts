@@ -65,7 +65,7 @@ void t.test(
     const e3 = await startPrimary('e3')
     for (const server of [e1, e2]) await waitForMembers(server, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
     await e3.wan.join([w1.address])
-    t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'), 'its own word is not enough')
+    t.strictSame(memberStatuses(w1), alive('e1.east', 'e2.east', 'w1.west'), 'the report of e3 itself is not trusted')
     await clock.advance(1000)
     await waitForMembers(w1, ...alive('e1.east', 'e2.east', 'e3.east', 'w1.west'))
     t.strictSame(w1.log.messages('warn'), [])
@@ -125,7 +125,7 @@ void t.test(
             })
     await clock.advance(1000)
     await w1.wan.join([e1.address])
-    await until('the directory is written', () => w1.catalog.wanServers.all().length === 2)
+    await until('the WAN servers are persisted', () => w1.catalog.wanServers.all().length === 2)
     for (const server of [e1, w1]) {
       t.strictSame(memberStatuses(server), alive('e1.east', 'e2.east', 'w1.west'))
       t.strictSame(addresses(server), before)

@@ -34,7 +34,7 @@ void t.test('a WAN join makes all servers of all datacenters known to each other
   for (const server of [e1, e2, w1, w2, s1])
     await waitForMembers(server, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
   t.strictSame([...e2.wan.datacenters()].sort(), ['east', 'south', 'west'])
-  t.equal(e2.wan.datacenters()[0], 'east', 'the own one first')
+  t.equal(e2.wan.datacenters()[0], 'east', 'the local datacenter is first')
   const member = e1.wan.members().find(({ name }) => name === 'w1.west')
   t.match(member, {
     address: '127.0.12.1',
@@ -43,7 +43,7 @@ void t.test('a WAN join makes all servers of all datacenters known to each other
   })
 
   await until(
-    'the servers are kept',
+    'the WAN servers are persisted in the catalogs of both east and south',
     () => e1.catalog.wanServers.all().length === 3 && s1.catalog.wanServers.all().length === 4,
   )
   await e2.crash()
@@ -51,7 +51,7 @@ void t.test('a WAN join makes all servers of all datacenters known to each other
   const again = await east.start('e2', { id: e2.info().id })
   await waitForMembers(again, ...alive('e1.east', 'e2.east', 's1.south', 'w1.west', 'w2.west'))
   await until(
-    'the others know where it is by now',
+    'the other servers know the new port of e2',
     () => w1.wan.members().find(({ name }) => name === 'e2.east')?.port === again.rpc.ports.wan,
   )
 })
@@ -66,7 +66,7 @@ void t.test('a WAN join fails for a duplicate datacenter name, a bad address or 
   })
   t.strictSame(memberStatuses(e1), alive('e1.east'))
   t.equal(await e1.wan.join([e1.address]), 1, 'itself')
-  t.equal(await e1.wan.join([e1.address.replace(/:\d+$/, '')]), 1, 'without a port: the one that it has itself')
+  t.equal(await e1.wan.join([e1.address.replace(/:\d+$/, '')]), 1, 'the port defaults to its own WAN port')
   t.equal(await e1.wan.join([e1.address, '127.0.11.1:1']), 1, 'one of two')
   await t.rejects(e1.wan.join(['127.0.11.1:1', 'a b']), {
     message: /Failed to join 127\.0\.11\.1:1: .*ECONNREFUSED; Failed to join a b: not a valid host/,
@@ -87,7 +87,7 @@ void t.test('retry_join_wan resolves host names, and joins a datacenter once it 
     retryJoin: [`servers.example:${port}`],
     resolve: host => Promise.resolve(host === 'servers.example' ? ['127.0.11.1'] : []),
   })
-  await until('it was tried in vain', () => w1.log.messages('warn').includes('failed to join other datacenters'))
+  await until('a join has failed', () => w1.log.messages('warn').includes('failed to join other datacenters'))
   await east.start('e1', { port })
   await waitForMembers(w1, ...alive('e1.east', 'w1.west'))
 
@@ -100,7 +100,7 @@ void t.test('retry_join_wan resolves host names, and joins a datacenter once it 
       gaveUp = error
     },
   })
-  await until('it is given up', () =>
+  await until('the join attempts are exhausted', () =>
     given.log.messages('error').includes('giving up on retry_join_wan: no address responded'),
   )
   t.match(gaveUp, { code: 'CLUSTER_JOIN_EXHAUSTED', hint: /none of 127\.0\.11\.1:1 answered in 2 attempts/ })
@@ -142,7 +142,7 @@ void t.test('requests to another datacenter are routed to one of its live server
   await waitForMembers(e1, ...alive('e1.east', 'w1.west', 'w2.west'))
   const first = await sendRequest()
   t.match(first, /^w[12] GET \/v1\/x\?dc=WEST$/)
-  t.equal(await sendRequest(), first, 'the same one for a while')
+  t.equal(await sendRequest(), first, 'the same server is reused')
   t.match(await sendRequest('PUT'), /^w[12] PUT/)
   const get = (): Promise<unknown> =>
     Promise.resolve(e1.wan.route('west')?.request({ method: 'GET', target: '/v1/y' }, AbortSignal.timeout(5000)))
@@ -154,9 +154,9 @@ void t.test('requests to another datacenter are routed to one of its live server
     t.match(
       await sendRequest(method),
       new RegExp(`^${other.info().name} ${method}`),
-      'the loss of a server is not noticed',
+      'requests succeed after the loss of a server',
     )
-  await until('it counts as failed', () => memberStatuses(e1).includes(`${used.info().name}.west failed`))
+  await until('the server has failed', () => memberStatuses(e1).includes(`${used.info().name}.west failed`))
   t.match(await get(), { body: new RegExp(`^${other.info().name}`) })
 
   await other.crash()
@@ -165,11 +165,11 @@ void t.test('requests to another datacenter are routed to one of its live server
   t.equal(await get(), undefined)
   t.strictSame(e1.wan.datacenters(), ['east', 'west'], 'it is still known')
   t.equal(e1.wan.route('north'), undefined)
-  await until('both failed', () => memberStatuses(e1).join() === 'e1.east alive,w1.west failed,w2.west failed')
+  await until('both have failed', () => memberStatuses(e1).join() === 'e1.east alive,w1.west failed,w2.west failed')
 
   const back = await west.start(used.info().name, { id: used.info().id, port: Number(used.address.split(':')[1]) })
   west.servers.splice(0, 2)
-  await until('one is back', () => memberStatuses(e1).includes(`${back.info().name}.west alive`))
+  await until('one server is back', () => memberStatuses(e1).includes(`${back.info().name}.west alive`))
   t.match(await sendRequest(), new RegExp(`^${back.info().name} GET`))
 })
 
@@ -183,24 +183,24 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
   await w1.wan.join([e1.address])
   for (const server of [e1, e2])
     await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west', 'w3.west'))
-  await until('all are kept', () => e1.catalog.wanServers.all().length === 3)
+  await until('all are persisted', () => e1.catalog.wanServers.all().length === 3)
 
   await w2.leave()
-  for (const server of [e1, e2]) await until('it left', () => memberStatuses(server).includes('w2.west left'))
-  await until('it is not kept', () => e1.catalog.wanServers.all().length === 2)
+  for (const server of [e1, e2]) await until('w2 has left', () => memberStatuses(server).includes('w2.west left'))
+  await until('the record of w2 is deleted', () => e1.catalog.wanServers.all().length === 2)
   for (const server of [e1, e2])
-    await until('it is forgotten', () => !memberStatuses(server).some(line => line.startsWith('w2')))
+    await until('w2 is no longer listed', () => !memberStatuses(server).some(line => line.startsWith('w2')))
 
-  t.equal(await e1.wan.forceLeave('w3.west', false), true, 'of a living one')
+  t.equal(await e1.wan.forceLeave('w3.west', false), true, 'of a live server')
   t.ok(memberStatuses(e1).includes('w3.west alive'))
   t.equal(await e1.wan.forceLeave('w9.west', false), false)
   west.servers.splice(west.servers.indexOf(w3), 1)
   await w3.crash()
-  await until('it failed', () => memberStatuses(e1).includes('w3.west failed'))
+  await until('w3 has failed', () => memberStatuses(e1).includes('w3.west failed'))
   t.equal(await e1.wan.forceLeave('W3.west', true), true)
   t.notOk(memberStatuses(e1).some(line => line.startsWith('w3')))
-  await until('it is not kept', () => e1.catalog.wanServers.all().length === 1)
-  await until('the other server does not list it', () => !memberStatuses(e2).some(line => line.startsWith('w3')))
+  await until('the record of w3 is deleted', () => e1.catalog.wanServers.all().length === 1)
+  await until('e2 no longer lists w3', () => !memberStatuses(e2).some(line => line.startsWith('w3')))
   t.ok(memberStatuses(e2).includes('w1.west alive'))
 })
 
@@ -208,10 +208,10 @@ void t.test('the catalog record of a live WAN server is written again if it expi
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1] = [await east.start('e1'), await west.start('w1')]
   await e1.wan.join([w1.address])
-  await until('it is kept', () => e1.catalog.wanServers.all().length === 1)
+  await until('the record is written', () => e1.catalog.wanServers.all().length === 1)
   await east.store.commit({ when: [], then: [{ kind: 'delete', key: `wan/west/${w1.info().id}` }] })
   t.strictSame(e1.catalog.wanServers.all(), [])
-  await until('it is kept again', () => e1.catalog.wanServers.all().length === 1)
+  await until('the record is written again', () => e1.catalog.wanServers.all().length === 1)
   t.strictSame(memberStatuses(e1), alive('e1.east', 'w1.west'))
 })
 
@@ -227,7 +227,7 @@ const plain: ServiceQuery = {
   connect: false,
 }
 
-void t.test('a prepared query runs in another datacenter', async t => {
+void t.test("a prepared query sent to another datacenter returns that datacenter's passing instances", async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, w1] = [await east.start('e1'), await west.start('w1')]
   await e1.wan.join([w1.address])
@@ -248,12 +248,12 @@ void t.test('a prepared query runs in another datacenter', async t => {
   }
   t.strictSame(e1.wan.remote.nearest(), ['west'])
   const found = await e1.wan.remote.remote('west', plain, 0, '')
-  t.strictSame(found?.map(({ node }) => node.node).sort(), ['a', 'c'], 'those that pass')
+  t.strictSame(found?.map(({ node }) => node.node).sort(), ['a', 'c'], 'only passing instances')
   const sent = w1.catalog.health.instances('db').find(({ node }) => node.node === 'a')
   t.strictSame(
     found?.find(({ node }) => node.node === 'a'),
     sent,
-    'whole',
+    'the instance arrives complete',
   )
   t.equal((await e1.wan.remote.remote('west', plain, 1, ''))?.length, 1)
   t.strictSame(await e1.wan.remote.remote('west', { ...plain, service: 'none' }, 0, ''), [])
@@ -262,7 +262,7 @@ void t.test('a prepared query runs in another datacenter', async t => {
   t.equal(await e1.wan.remote.remote('west', plain, 0, ''), undefined)
 })
 
-void t.test('WAN servers measure their network coordinates', async t => {
+void t.test('WAN-joined servers measure network coordinates and list them by datacenter', async t => {
   const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
   const [e1, e2, w1] = [await east.start('e1'), await east.start('e2'), await west.start('w1')]
   t.match(e1.wan.coordinates()[0], { datacenter: 'east', servers: [{ node: 'e1', coordinate: { error: 1.5 } }] })
@@ -313,7 +313,7 @@ void t.test('malformed WAN RPCs are rejected and change nothing', async t => {
     wanAddress: '127.0.77.1',
   }))
   await e1.client.call(e1.address, 'wan/hello', { self: good, servers: many })
-  t.ok(e1.wan.members().length <= 1025, 'no more than are good for anything')
+  t.ok(e1.wan.members().length <= 1025, 'the number of WAN members is capped')
 })
 
 void t.test(
@@ -334,11 +334,11 @@ void t.test(
     t.equal(await s1.wan.join([e1.address]), 1)
     await waitForMembers(s1, ...alive('e1.east', 's1.south'))
     t.equal(await s1.wan.join([e1.address]), 1, 'again')
-    t.strictSame(memberStatuses(e1), alive('e1.east', 'w1.west'), 'it is not taken in, nor hears of others')
+    t.strictSame(memberStatuses(e1), alive('e1.east', 'w1.west'), 'the untrusted server is not added')
     t.strictSame(
       e1.log.lines.filter(({ level }) => level === 'warn').map(({ fields }) => fields.server),
       ['s1.south'],
-      'which is said once',
+      'the untrusted server is logged once',
     )
     await s1.leave()
     await w1.leave()

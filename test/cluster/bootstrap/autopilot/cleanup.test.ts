@@ -71,15 +71,15 @@ t.test(
   'autopilot removes a dead or departed server from Raft, but not a failed server whose etcd still responds',
   async t => {
     const cases: readonly (readonly [string, ThirdServer, readonly string[]])[] = [
-      ['dead altogether', { status: 'failed', agent: false, etcd: false, voter: true }, ['three']],
-      ['its agent is killed, its etcd goes on', { status: 'failed', agent: false, etcd: true, voter: true }, []],
+      ['its agent and its etcd are both dead', { status: 'failed', agent: false, etcd: false, voter: true }, ['three']],
+      ['its agent is killed, but its etcd still runs', { status: 'failed', agent: false, etcd: true, voter: true }, []],
       [
         'it is back, and listed as failed until its next heartbeat',
         { status: 'failed', agent: true, etcd: true, voter: true },
         [],
       ],
       ['it has left', { status: 'left', agent: false, etcd: true, voter: true }, ['three']],
-      ['it enters again after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
+      ['it rejoins as a learner after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
       ['it died as a learner', { status: 'failed', agent: false, etcd: false, voter: false }, ['three']],
     ]
     for (const [name, third, removed] of cases) t.strictSame((await runForOneMinute(third)).removed, removed, name)

@@ -12,10 +12,10 @@ t.test("a server is healthy only if it is alive, recently seen, in the leader's 
   const well = { status: 'alive' as const, lastContact: 200, lastTerm: 3, lastIndex: 750 }
   const leader = { term: 3, index: 1000 }
   const rows: readonly (readonly [string, Partial<Parameters<typeof isHealthy>[0]>, boolean])[] = [
-    ['just in time and not too far behind', {}, true],
+    ['exactly at the limits for last contact and trailing logs', {}, true],
     ['failed', { status: 'failed' }, false],
-    ['too long ago', { lastContact: 201 }, false],
-    ['of another term', { lastTerm: 2 }, false],
+    ['last contact too long ago', { lastContact: 201 }, false],
+    ['in another term', { lastTerm: 2 }, false],
     ['too far behind', { lastIndex: 749 }, false],
   ]
   for (const [name, change, expected] of rows)
@@ -23,7 +23,7 @@ t.test("a server is healthy only if it is alive, recently seen, in the leader's 
   t.equal(
     isHealthy({ status: 'alive', lastContact: undefined, lastTerm: 3, lastIndex: 1000 }, leader, defaultAutopilot),
     false,
-    'never heard of',
+    'never in contact',
   )
 })
 
@@ -50,23 +50,23 @@ t.test(
       responds: kind === 'well',
     })
     const rows: readonly (readonly [string, readonly RemovalCandidate[], number, readonly string[]])[] = [
-      ['one of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
-      ['never of two', [server('a', 'well'), server('b', 'dead')], 0, []],
-      ['not below the minimum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],
+      ['one dead voter of three', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 0, ['c']],
+      ['one dead voter of two', [server('a', 'well'), server('b', 'dead')], 0, []],
+      ['a removal would violate minQuorum', [server('a', 'well'), server('b', 'well'), server('c', 'dead')], 3, []],
       [
-        'two of five',
+        'two dead voters of five',
         ['a', 'b', 'c'].map(id => server(id, 'well')).concat([server('d', 'dead'), server('e', 'dead')]),
         0,
         ['d', 'e'],
       ],
       [
-        'not while a majority does not answer',
+        'no majority of the voters responds, so the dead voter stays',
         [server('a', 'well'), server('b', 'silent'), server('c', 'dead')],
         0,
         [],
       ],
-      ['a learner always', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
-      ['nobody is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
+      ['a dead learner, despite minQuorum', [server('a', 'well'), server('b', 'dead learner')], 3, ['b']],
+      ['no server is dead', [server('a', 'well'), server('b', 'silent')], 0, []],
     ]
     for (const [name, servers, minQuorum, expected] of rows)
       t.strictSame(removableServers(servers, minQuorum), expected, name)

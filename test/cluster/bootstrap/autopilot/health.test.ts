@@ -5,7 +5,7 @@ import type { RaftServer } from '../../../../src/cluster/types.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 
-t.test("a follower checks the health of the servers on demand while the leader's agent is down", async t => {
+t.test("autopilot on a follower checks server health on demand while the leader's agent is down", async t => {
   const clock = new FakeClock()
   const dead = new Set(['one'])
   let statusRequests = 0
@@ -52,14 +52,14 @@ t.test("a follower checks the health of the servers on demand while the leader's
       ({ id, leader, healthy, status }) => `${id} ${leader ? 'leads ' : ''}${status}${healthy ? ' healthy' : ''}`,
     )
   await autopilot.tick(undefined)
-  t.equal(statusRequests, 0, 'nobody is asked before someone wants to know')
+  t.equal(statusRequests, 0, 'no server is queried until the health is requested')
   t.strictSame(
     await summary(),
     ['one leads failed', 'two alive healthy', 'three alive'],
-    'three is too far behind the furthest of those that answer',
+    'server three is too far behind the highest index of the responding servers',
   )
   t.match(await autopilot.health(), { healthy: false, failureTolerance: 0 })
-  t.equal(statusRequests, 3, 'a second question at once is answered from the first')
+  t.equal(statusRequests, 3, 'an immediate second request is served from the cache')
 
   dead.clear()
   await clock.advance(2000)
@@ -69,5 +69,5 @@ t.test("a follower checks the health of the servers on demand while the leader's
   await clock.advance(16_000)
   const [, later] = (await autopilot.health()).servers
   t.equal(statusRequests, 9)
-  t.ok((later?.stableSince ?? 0) > (two?.stableSince ?? 0), 'it does not vouch for the time in which it did not look')
+  t.ok((later?.stableSince ?? 0) > (two?.stableSince ?? 0), 'stableSince restarts after a gap without checks')
 })

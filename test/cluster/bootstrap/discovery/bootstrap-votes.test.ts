@@ -35,21 +35,21 @@ t.test(
   async t => {
     const withVote = { vote: { to: 'a', token: 't1' } }
     const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [
-      ['too few others', at('a'), peerSnapshot(['b']), []],
-      ['enough, but another has the lower id', at('b'), peerSnapshot(['a', 'c']), []],
+      ['too few servers are reachable', at('a'), peerSnapshot(['b']), []],
+      ['enough servers, but another has a lower ID', at('b'), peerSnapshot(['a', 'c']), []],
       [
-        'enough, and the lowest id',
+        'enough servers, and this one has the lowest ID',
         at('a'),
         peerSnapshot(['b', 'c']),
         [{ do: 'request-votes', ids: ['b', 'c'], token: 'fresh' }],
       ],
       [
-        'the lower id never founds',
+        'the server with the lower ID has no bootstrap_expect',
         at('b'),
         peerSnapshot([{ id: 'a', expect: 0 }, 'c']),
         [{ do: 'request-votes', ids: ['a', 'c'], token: 'fresh' }],
       ],
-      ['it never founds itself', at('a'), peerSnapshot(['b', 'c'], 0), []],
+      ['this server has no bootstrap_expect', at('a'), peerSnapshot(['b', 'c'], 0), []],
       [
         'a larger catalog does not count next to a server of an earlier release',
         at('b', {}, true),
@@ -59,94 +59,94 @@ t.test(
         ]),
         [],
       ],
-      ['another brings a catalog', at('a'), peerSnapshot(['b', { id: 'c', hasCatalog: true }]), []],
+      ['another server has a catalog', at('a'), peerSnapshot(['b', { id: 'c', hasCatalog: true }]), []],
       [
-        'it brings a catalog',
+        'this server has a catalog',
         at('b', {}, true),
         peerSnapshot(['a', 'c']),
         [{ do: 'request-votes', ids: ['a', 'c'], token: 'fresh' }],
       ],
-      ['alone is enough', at('a'), peerSnapshot([], 1), [{ do: 'bootstrap' }]],
-      ['more are known than half of which answer', at('a'), peerSnapshot(['b'], 2, 5), []],
+      ['bootstrap_expect is 1', at('a'), peerSnapshot([], 1), [{ do: 'bootstrap' }]],
+      ['only a minority of the known servers is reachable', at('a'), peerSnapshot(['b'], 2, 5), []],
       [
-        'a cluster is there',
+        'a reachable server is already in a cluster',
         at('a'),
         peerSnapshot(['b', { id: 'c', cluster: 'x' }]),
         [{ do: 'join', id: 'c', cluster: 'x' }],
       ],
-      ['a vote was given', at('c', withVote), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
+      ['it has already voted', at('c', withVote), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
       [
-        'a vote was given, but a cluster is there',
+        'it has already voted, but a cluster exists',
         at('c', withVote),
         peerSnapshot([{ id: 'b', cluster: 'x' }]),
         [{ do: 'join', id: 'b', cluster: 'x' }],
       ],
       [
-        'gathering goes on after a restart',
+        'it resumes collecting votes after a restart',
         at('a', withVote),
         peerSnapshot(['b', 'c']),
         [{ do: 'request-votes', ids: ['b', 'c'], token: 't1' }],
       ],
-      ['decided before a restart', at('a', { ...withVote, decided: true }), peerSnapshot([]), [{ do: 'bootstrap' }]],
+      ['it won before a restart', at('a', { ...withVote, decided: true }), peerSnapshot([]), [{ do: 'bootstrap' }]],
     ]
     for (const [name, state, peers, expected] of rows) t.strictSame(planBootstrap(state, peers).actions, expected, name)
     t.strictSame(
       planBootstrap(at('b', { vote: { to: 'b', token: 't' } }), peerSnapshot(['a', 'c'])).state.record,
       {},
-      'it gives its own attempt up for a lower id',
+      'it abandons its own candidacy for a server with a lower ID',
     )
     t.strictSame([votesNeeded(3, 3), votesNeeded(2, 5), votesNeeded(1, 1), votesNeeded(3, 2)], [3, 3, 1, 3])
   },
 )
 
 t.test(
-  'in the election of who bootstraps the cluster, a server has one vote at a time, and stale votes do not count',
+  'in the election of the bootstrapping server, a server has one vote at a time and stale votes do not count',
   async t => {
     const candidate = (id: string, hasCatalog = false): { id: string; hasCatalog: boolean } => ({ id, hasCatalog })
     const voted = handleVoteRequest(at('c'), candidate('a'), 't1')
     t.strictSame(voted.response, { granted: true })
     t.strictSame(voted.state.record, { vote: { to: 'a', token: 't1' } })
-    t.strictSame(handleVoteRequest(voted.state, candidate('a'), 't1').response, { granted: true }, 'again')
+    t.strictSame(handleVoteRequest(voted.state, candidate('a'), 't1').response, { granted: true }, 'a repeated request')
     t.strictSame(
       handleVoteRequest(voted.state, candidate('b'), 't2').response,
       { granted: false, to: 'a' },
-      'another founder',
+      'a request from another candidate is denied',
     )
     t.strictSame(
       handleVoteRequest(voted.state, candidate('a'), 't0').response,
       { granted: false, to: 'a' },
-      'another token of the same founder might be an old one',
+      'another token from the same candidate may be stale',
     )
     t.strictSame(
       handleVoteRequest(at('b', { vote: { to: 'b', token: 't' } }), candidate('a'), 't1').response,
       { granted: true },
-      'the own attempt is given up for a lower id',
+      'a candidate yields to a lower ID',
     )
     t.strictSame(
       handleVoteRequest(at('b', { vote: { to: 'b', token: 't' }, decided: true }), candidate('a'), 't1').response,
       { granted: false, to: 'b' },
-      'not when it was decided',
+      'a candidate that has already won does not yield',
     )
     t.strictSame(handleVoteRequest(at('a', { vote: { to: 'a', token: 't' } }), candidate('b'), 't1').response, {
       granted: false,
       to: 'a',
     })
     t.strictSame(withdrawVote(voted.state, 'a', 't1').record, {})
-    t.strictSame(withdrawVote(voted.state, 'a', 't0').record, voted.state.record, 'an answer about another token')
+    t.strictSame(withdrawVote(voted.state, 'a', 't0').record, voted.state.record, 'a response for another token')
     t.equal(isVoteValid(at('a', { vote: { to: 'a', token: 't' } }), 't'), true)
     t.equal(isVoteValid(at('a', { vote: { to: 'b', token: 't' } }), 't'), false)
     const collecting = planBootstrap(at('a'), peerSnapshot(['b', 'c'])).state
     t.strictSame(
       recordVote(collecting, 'b', 'former', peerSnapshot(['b', 'c'])).granted.size,
       0,
-      'a late answer for a former token does not count',
+      'a late vote for a previous token does not count',
     )
     const one = recordVote(collecting, 'b', 'fresh', peerSnapshot(['b', 'c']))
     t.equal(one.record.decided, undefined)
     t.equal(
       recordVote(one, 'b', 'fresh', peerSnapshot(['b', 'c'])).record.decided,
       undefined,
-      'the same one twice is one',
+      'a duplicate vote counts once',
     )
     t.equal(recordVote(one, 'c', 'fresh', peerSnapshot(['b', 'c'])).record.decided, true)
   },
@@ -317,7 +317,7 @@ t.test(
 )
 
 t.test(
-  "no server's vote on who bootstraps the cluster counts twice, even if the servers know only some of each other",
+  'no vote in the election of the bootstrapping server counts twice, even if servers know only some of each other',
   async () => {
     class PartialKnowledge extends World {
       override known(): number {

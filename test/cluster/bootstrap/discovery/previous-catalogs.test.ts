@@ -24,13 +24,13 @@ const warnings = ({ log }: MemoryServer) =>
   log.lines.filter(({ level }) => level === 'warn').map(({ fields: { used, unused } }) => ({ used, unused }))
 
 for (const [what, plans, expected] of [
-  ['the only one with data', [{ records: 0 }, { records: 0 }, { records: 1 }], 's3'],
-  ['the one with the most data', [{ records: 1 }, { records: 50 }, { records: 2 }], 's2'],
-  ['the one with the lower ID if two tie on data', [{}, { records: 5 }, { records: 5, expect: 0 }], 's2'],
-  ['the one with data, even if it has no bootstrap_expect', [{ records: 0 }, {}, { records: 1, expect: 0 }], 's3'],
-  ['never a server with neither data nor bootstrap_expect', [{ records: 0, expect: 0 }, {}, {}], 's2'],
+  ['the only server that has data', [{ records: 0 }, { records: 0 }, { records: 1 }], 's3'],
+  ['the server with the most data', [{ records: 1 }, { records: 50 }, { records: 2 }], 's2'],
+  ['the server with the lower ID if two tie on data', [{}, { records: 5 }, { records: 5, expect: 0 }], 's2'],
+  ['the server with data, even without bootstrap_expect', [{ records: 0 }, {}, { records: 1, expect: 0 }], 's3'],
+  ['a server with bootstrap_expect if no server has data', [{ records: 0, expect: 0 }, {}, {}], 's2'],
 ] as const)
-  void t.test(`the server that bootstraps the cluster is ${what}`, async t => {
+  void t.test(`a new cluster is bootstrapped by ${what}`, async t => {
     const servers = await bootstrap(plans)
     t.strictSame(
       servers.filter(({ starts }) => starts.includes('bootstrap')).map(({ name }) => name),
@@ -39,7 +39,7 @@ for (const [what, plans, expected] of [
   })
 
 void t.test(
-  'a cluster formed from single servers continues from their highest revision and logs unimported catalogs',
+  'a cluster formed from single servers starts at their highest revision, and logs whose data it did not import',
   async t => {
     const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
     t.equal(servers[2]?.etcd.firstRevision, 900)
@@ -61,7 +61,7 @@ void t.test(
         reported.push([cause, server.etcd.state, server.etcd.hasData, server.persisted.cluster]),
     })
     server.start()
-    await world.until('it has failed', () => reported.length > 0)
+    await world.until('the bootstrap has failed', () => reported.length > 0)
     t.strictSame(reported, [[error, 'stopped', false, undefined]])
   },
 )
@@ -73,6 +73,6 @@ void t.test('a bootstrap attempt fails if etcd does not start within 20 s', asyn
   const stopped = deferred<undefined>()
   server.etcd.start = () => stopped.promise
   server.etcd.stop = () => Promise.resolve(stopped.resolve(undefined))
-  await world.until('it has failed', () => reported.length > 0)
+  await world.until('the bootstrap has failed', () => reported.length > 0)
   t.match(reported, [{ message: 'etcd did not start within 20 s' }])
 })

@@ -72,8 +72,8 @@ void t.test('Raft encryption is enabled on one server at a time, the leader last
     'b leads',
     'a: encrypted, trusts k1, is k1',
   ])
-  t.strictSame(run(three(by('k1'), by('k1', ['k1'], false))).length, 4, 'and back')
-  t.strictSame(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'also without any key')
+  t.strictSame(run(three(by('k1'), by('k1', ['k1'], false))).length, 4, 'disabling takes as many steps')
+  t.strictSame(run(three(by('k1'), inClear)).at(-1), 'a: clear, trusts k1, is k1', 'without a target key')
 })
 
 void t.test('no server requires Raft encryption while another server has no key yet', async t => {
@@ -92,13 +92,13 @@ void t.test(
       'a: encrypted, trusts k1+k2, is k1',
     ])
     const used = run(three(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1'])))
-    t.strictSame(used.length, 3, 'no server starts again for that')
+    t.strictSame(used.length, 3, 'no restart is needed, so no leadership transfer')
     const removed = run(three(by('k2', ['k2', 'k1']), by('k2')))
     t.strictSame(removed.at(-1), 'a: encrypted, trusts k2, is k2')
     t.strictSame(
       run(three(by('k1'), by('k2'))).at(-1),
       'b: encrypted, trusts k2, is k2',
-      'all at once comes to the same',
+      'replacing the key in one change has the same result',
     )
   },
 )
@@ -110,8 +110,8 @@ void t.test('a Raft key change waits while the agent of one server does not resp
     server('b', current, target),
     away,
   ]
-  t.strictSame(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'it may not trust the other key')
-  t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'there is no majority without another one')
+  t.strictSame(run(others(by('k1', ['k1', 'k2']), by('k2', ['k2', 'k1']))), [], 'c may not trust the new key')
+  t.strictSame(run(others(by('k1'), by('k1', ['k1', 'k2']))), [], 'a restart would lose the quorum')
 })
 
 void t.test(
@@ -125,7 +125,7 @@ void t.test(
     t.strictSame(
       nextSecurityStep([a]),
       { do: 'reconfigure', server: 'a', next: by('k1', ['k1', 'k2']) },
-      'a lone one just does it',
+      'a single server is reconfigured at once',
     )
   },
 )

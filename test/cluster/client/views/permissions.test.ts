@@ -63,7 +63,7 @@ async function open() {
 const names = (catalog: CatalogReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
 
 void t.test(
-  "a client agent's cached catalog view is filtered by ACL token, and tokens with equal permissions share it",
+  "a client agent's cached catalog data is filtered by ACL token, and is shared by tokens with equal permissions",
   async t => {
     const { hub, views, fingerprintOf, close } = await open()
     t.teardown(close)
@@ -82,7 +82,7 @@ void t.test(
 )
 
 void t.test(
-  'a subscription to a catalog view is denied if the permissions hash that it claims is not that of its token',
+  "a client agent's catalog subscription is denied if it claims a permissions hash that does not match its token",
   async t => {
     const { views, fingerprintOf, close } = await open()
     t.teardown(close)
@@ -96,7 +96,7 @@ void t.test(
     t.equal(
       await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue').ready,
       true,
-      'the right token gets it',
+      'a matching token is accepted',
     )
   },
 )
@@ -113,18 +113,18 @@ void t.test(
     const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
     t.equal(await view.ready, true)
     for (const name of ['red', 'blue']) t.equal(await views.ready('service', name), true)
-    t.strictSame(names(seen), ['red'], 'DNS sees what the own token may')
+    t.strictSame(names(seen), ['red'], "DNS sees what the agent's token may read")
     holders.delete('red1')
     holders.set('own', callerWith('own', blue))
     await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
     await until(
-      'the view of whole entries is given up',
+      'the view of the deleted token is invalidated',
       () => view.catalog.source(view.catalog.topics.all()).index === -1,
     )
-    t.equal(view.catalog.services.get('n1', 'red')?.port, 80, 'without having heard of the change')
-    await until('DNS sees red no more', () => !names(seen).includes('red'))
+    t.equal(view.catalog.services.get('n1', 'red')?.port, 80, 'the change was not delivered')
+    await until('DNS no longer sees red', () => !names(seen).includes('red'))
     views.reopen()
-    await until('and blue, once its views are wanted anew', () => names(seen).join() === 'blue')
+    await until('DNS sees blue after the views are reopened', () => names(seen).join() === 'blue')
   },
 )
 
@@ -139,22 +139,22 @@ void t.test(
     holders.set('red1', new MusterError('STORE_NO_LEADER', 'No cluster leader'))
     const { length } = resolvedTokens
     await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
-    await until('the server has looked at the token', () => resolvedTokens.length > length)
+    await until('the server has tried to resolve the token', () => resolvedTokens.length > length)
     t.equal(port(), 80)
     holders.set('red1', callerWith('red1', red))
-    await until('it is told once that is known again', () => port() === 81)
+    await until('the change is delivered once the token resolves', () => port() === 81)
   },
 )
 
 void t.test(
-  'a cached catalog view is revoked when its ACL token loses the permission, even if the data does not change',
+  "a client agent's cached catalog data is invalidated when its ACL token loses access, even without a data change",
   async t => {
     const { holders, hub, views, fingerprintOf, close } = await open()
     t.teardown(close)
     const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
     t.equal(await ready, true)
     holders.set('red1', callerWith('red1', blue))
-    await until('the view is retired', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
+    await until('the view is invalidated', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
     t.equal(hub.size.views, 0)
   },
 )

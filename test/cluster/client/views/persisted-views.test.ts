@@ -102,7 +102,7 @@ void t.test(
     await pass(clock, 20_000)
     t.equal(await third.resolveDb(), undefined)
     await third.stop()
-    t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'and so does the token')
+    t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'the token expires too')
   },
 )
 

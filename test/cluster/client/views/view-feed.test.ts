@@ -103,7 +103,7 @@ void t.test('a client agent retains its cached catalog data when the server cann
   views.reopen()
   await pass(clock, 10_000)
   t.equal(await resolveDb(), '10.0.0.1')
-  t.ok(views.age() >= 10_000, 'and the view is not called current')
+  t.ok(views.age() >= 10_000, 'the view is reported as stale')
 })
 
 void t.test(

@@ -93,7 +93,7 @@ const web = (node: string, status = 'passing') =>
   })
 
 void t.test(
-  "a client agent's cached view of a service matches the server's catalog and tracks its changes",
+  "a client agent's cached copy of a service matches the server's catalog and is updated when it changes",
   async t => {
     const catalog = await catalogOf(t)
     await catalog.execute(web('n1'))
@@ -101,9 +101,9 @@ void t.test(
     const server = await serverOf(t, catalog)
     const { views, seen } = await client(t, () => [server.address])
     const first = views.ready('service', 'web')
-    t.ok(first instanceof Promise, 'it is not there yet')
+    t.ok(first instanceof Promise, 'the first lookup waits')
     t.equal(await first, true)
-    t.equal(views.ready('service', 'web'), true, 'now it is')
+    t.equal(views.ready('service', 'web'), true, 'the second lookup does not wait')
     t.match(seen.health.instances('web'), [
       {
         node: { node: 'n1', address: '192.0.2.1' },
@@ -111,21 +111,21 @@ void t.test(
         checks: [{ status: 'passing' }, { id: 'up', status: 'passing' }],
       },
     ])
-    t.strictSame(seen.health.instances('other'), [], 'nothing else is held')
+    t.strictSame(seen.health.instances('other'), [], 'other services are not cached')
     await catalog.execute(web('n2'))
     await until('the new instance is seen', () => seen.health.instances('web').length === 2)
     await catalog.execute(web('n2', 'critical'))
-    await until('its health is seen', () =>
+    await until('the health change is seen', () =>
       seen.health.instances('web').some(({ checks }) => checks.some(({ status }) => status === 'critical')),
     )
     await catalog.execute(deregister({ node: 'n1' }))
-    await until('the end of a node is seen', () => seen.health.instances('web').length === 1)
+    await until('the deregistration is seen', () => seen.health.instances('web').length === 1)
     t.equal(seen.nodes.find('n1'), undefined)
   },
 )
 
 void t.test(
-  "a client agent's cached view of a missing service or node is filled once the service or node is registered",
+  "a client agent's cached empty result for a service or node is updated once the service or node is registered",
   async t => {
     const catalog = await catalogOf(t)
     const server = await serverOf(t, catalog)
@@ -134,13 +134,13 @@ void t.test(
     t.equal(await views.ready('node', 'n1'), true)
     const before = seen.services.topics.names().index
     await catalog.execute(web('n1'))
-    await until('both see it', () => seen.health.instances('web').length === 1 && seen.nodes.find('n1') !== undefined)
-    t.ok(seen.services.topics.names().index > before, 'and who kept an answer without it knows')
+    await until('both are seen', () => seen.health.instances('web').length === 1 && seen.nodes.find('n1') !== undefined)
+    t.ok(seen.services.topics.names().index > before, 'the index of service names advances')
   },
 )
 
 void t.test(
-  "a client agent's cached catalog views find a node by ID prefix, and nodes and services by address",
+  "a client agent's catalog cache finds a node by ID prefix, and finds nodes and services by IP address",
   async t => {
     const catalog = await catalogOf(t)
     await catalog.execute(web('n7'))
@@ -171,7 +171,7 @@ void t.test('a client agent subscribes to thousands of services over one stream'
   const all = await Promise.all(Array.from({ length: 3000 }, async (_, i) => views.ready('service', `s${i}`)))
   t.ok(
     all.every(one => one),
-    'all of them are there',
+    'all 3,000 views are ready, whether or not their service exists',
   )
   t.equal(server.hub.size.streams, 1)
   t.equal(server.hub.size.views, 3000)
@@ -179,7 +179,7 @@ void t.test('a client agent subscribes to thousands of services over one stream'
 })
 
 void t.test(
-  'cached catalog views are served while no server is reachable, and are updated again by the next server',
+  'a client agent serves cached catalog data while no server is reachable, and catches up from the next server',
   async t => {
     const catalog = await catalogOf(t)
     await catalog.execute(web('n1'))
@@ -189,18 +189,18 @@ void t.test(
     t.equal(await views.ready('service', 'web'), true)
     await first.stop()
     await catalog.execute(web('n2'))
-    t.equal(views.ready('service', 'web'), true, 'what was seen is still there')
+    t.equal(views.ready('service', 'web'), true, 'a cached view is still served')
     t.equal(seen.health.instances('web').length, 1)
-    t.equal(await views.ready('service', 'new'), false, 'what was never seen is not')
-    await until('it knows that it is cut off', () => views.age() > 0)
+    t.equal(await views.ready('service', 'new'), false, 'an uncached view is unavailable')
+    await until('the views are reported as stale', () => views.age() > 0)
     addresses = [first.address, second.address]
-    await until('it has caught up', () => seen.health.instances('web').length === 2)
-    await until('the new name is there', () => views.ready('service', 'new') === true)
+    await until('the view has caught up', () => seen.health.instances('web').length === 2)
+    await until('the uncached view is ready', () => views.ready('service', 'new') === true)
     t.equal(views.age(), 0)
   },
 )
 
-void t.test("a client agent's lookup of uncached catalog data fails at once if no server is known", async t => {
+void t.test("a client agent's lookup of uncached catalog data fails if no server is known", async t => {
   const { views } = await client(t, () => [])
   t.equal(await views.ready('service', 'web'), false)
 })
@@ -214,9 +214,9 @@ void t.test("a client agent's full catalog cache evicts empty results before res
   for (let round = 0; round < 10; round++)
     await Promise.all(Array.from({ length: 20 }, async (_, i) => views.ready('service', `no${round}-${i}`)))
   t.equal(views.size, 50)
-  t.equal(views.ready('service', 'web'), true, 'what shows something stays')
+  t.equal(views.ready('service', 'web'), true, 'the view with content is not evicted')
   t.equal(seen.health.instances('web').length, 1)
-  await until('the server has forgotten the others', () => server.hub.size.views === 50)
+  await until('the server has dropped the evicted views', () => server.hub.size.views === 50)
 })
 
 void t.test('a catalog row is streamed to client agents as its store key and its stored JSON', async t => {
@@ -239,7 +239,7 @@ void t.test('a catalog row is streamed to client agents as its store key and its
       .catch(() => undefined),
   )
   const updates = () => lines.filter(({ rows }) => rows !== undefined)
-  await until('both have the view', () => updates().length === 2)
+  await until('both streams have the view', () => updates().length === 2)
   t.strictSame(updates()[0], updates()[1])
   const { index, rows = [], ...rest } = updates()[0] ?? {}
   t.strictSame(rest, { kind: 'service', name: 'web' })
@@ -258,10 +258,10 @@ void t.test('a catalog row is streamed to client agents as its store key and its
     ],
   )
   await catalog.execute(web('n1', 'critical'))
-  await until('both have the change', () => updates().length === 4)
+  await until('both streams have the change', () => updates().length === 4)
   const { rows: changed = [], ...change } = updates()[3] ?? {}
   t.match(change, { from: index, remove: EmptyArray, index: catalog.health.topics.instances('web').index })
-  t.equal(changed.length, 1, 'which is one row')
+  t.equal(changed.length, 1, 'only the changed row is sent')
   t.match(JSON.parse(changed[0]?.[1] ?? ''), { id: 'up', status: 'critical' })
   end.abort()
   await Promise.all(streams)
@@ -269,7 +269,7 @@ void t.test('a catalog row is streamed to client agents as its store key and its
 })
 
 void t.test(
-  'a client agent parses a valid update of a cached catalog view, and rejects an update in an unsupported format',
+  'a client agent parses a valid catalog update from a server, and rejects an update in an unsupported format',
   t => {
     const view = { kind: 'service', name: 'web', index: 1 }
     const rows = [['node/n1', '{}']]

@@ -47,7 +47,7 @@ type Started = Awaited<ReturnType<typeof startServer>>
 const speakUp = (server: Started, name: string, digit: string) =>
   server.calls.call('member/heartbeat', heartbeatOf(agentInfo(name, digit)))
 
-void t.test('fifty client agents share one lease, and their heartbeats cause no store operations', async t => {
+void t.test('fifty client agents share one liveness lease, and their heartbeats cause no store writes', async t => {
   const fake = new FakeClock()
   const { store, leaseCalls } = countingStore(fake)
   const server = await startServer(t, serverInfo('s1', 'a'), { memory: store, fake })
@@ -60,12 +60,12 @@ void t.test('fifty client agents share one lease, and their heartbeats cause no 
     await all()
   }
   t.equal(server.catalog.revision, settled, 'nothing was written in a minute')
-  t.equal(leaseCalls.renewed, 60, 'and one lease was renewed every second')
+  t.equal(leaseCalls.renewed, 60, 'one lease was renewed every second')
   await pass(fake, 8000)
   await pass(fake, 500)
   t.equal(server.membership.members().filter(({ status }) => status === 'failed').length, 50)
   await pass(fake, 60_000)
-  t.ok(leaseCalls.renewed <= 70, 'a lease that nobody needs is renewed no more')
+  t.ok(leaseCalls.renewed <= 70, 'an unused lease is no longer renewed')
   t.equal(server.catalog.livenessMarkers.get(uuid('1000')), undefined)
 })
 
@@ -103,7 +103,7 @@ void t.test("time in which the store is stalled does not count toward a client a
   await pass(fake, 3000)
   const late = speakUp(server, 'c1', 'c')
   await pass(fake, milliseconds(3000))
-  t.equal(await Promise.race([late, Promise.resolve('waits')]), 'waits', 'who is cut off vouches for nobody')
+  t.equal(await Promise.race([late, Promise.resolve('waits')]), 'waits', 'the heartbeat waits for the store')
   leaseCalls.stalled = false
   await pass(fake, 2000)
   t.match(await late, { ttl: 8000 })
@@ -112,7 +112,7 @@ void t.test("time in which the store is stalled does not count toward a client a
   t.strictSame(memberStatuses(server.membership), ['c1 alive', 'c2 failed', 's1 alive'])
 })
 
-void t.test('a client agent that becomes a server gets its own lease', async t => {
+void t.test('a client agent that becomes a server moves from a shared liveness lease to its own lease', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
   const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'shared' as const, expect: 0 }
@@ -124,7 +124,7 @@ void t.test('a client agent that becomes a server gets its own lease', async t =
   const x = await startServer(t, serverInfo('x', 'b', { address: '127.0.0.2' }), given)
   await pass(fake, 1000)
   t.not(s1.catalog.livenessMarkers.get(uuid('b'))?.lease, shared)
-  t.equal(s1.catalog.livenessMarkers.get(uuid('c'))?.lease, shared, 'and the one it shared goes on for the others')
+  t.equal(s1.catalog.livenessMarkers.get(uuid('c'))?.lease, shared, 'the other agent still has the shared lease')
   await Promise.all([speakUp(s1, 'c1', 'c'), pass(fake, 10)])
   t.strictSame(memberStatuses(s1.membership), ['c1 alive', 's1 alive', 'x alive'])
   await x.stop()

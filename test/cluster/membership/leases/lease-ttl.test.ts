@@ -24,7 +24,7 @@ void t.test(
 )
 
 void t.test(
-  'members replace a liveness lease at a random time if its TTL is near the target, and at once if far from it',
+  'a member replaces a liveness lease whose TTL is slightly wrong at a random time, and a very wrong one at once',
   async t => {
     const stays = (ttl: number, due: number, random: number): boolean =>
       shouldReuseLease(seconds(ttl), seconds(due), random)

@@ -29,7 +29,7 @@ void t.test('a dead agent whose connection closed is marked as failed long befor
   t.strictSame(
     memberStates(),
     ['failed', 'alive', 'alive', 'alive'],
-    'after the time that agents of a small cluster have',
+    'only the dead agent has failed, after the 8 s timeout of a small cluster',
   )
   await pass(fake, 13_000)
   t.strictSame(memberStates(), ['failed', 'alive', 'alive', 'alive'])
@@ -37,6 +37,6 @@ void t.test('a dead agent whose connection closed is marked as failed long befor
   t.strictSame(
     memberStates(),
     ['failed', 'alive', 'alive', 'failed'],
-    'an agent that only went silent has its whole lease, and one that responds to probes stays',
+    'an agent that only went silent fails when its lease expires, and one that responds to probes stays alive',
   )
 })

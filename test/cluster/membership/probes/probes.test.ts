@@ -21,7 +21,7 @@ for (const servers of [1, 3]) {
   const size = { servers, clients: 5 }
 
   void t.test(
-    `${servers} servers: a node that loses power or its agent is marked as failed within its lease TTL`,
+    `with ${servers} server(s), a node whose host or agent dies is marked as failed within its liveness lease TTL`,
     async t => {
       const cluster = await memoryCluster(t, size)
       cluster.powerOff('c1')
@@ -30,10 +30,10 @@ for (const servers of [1, 3]) {
     },
   )
 
-  void t.test(`${servers} servers: no member is marked as failed when the store revokes all leases`, async t => {
+  void t.test(`with ${servers} server(s), no member is marked failed if all liveness leases are revoked`, async t => {
     const cluster = await memoryCluster(t, size)
     const { catalog, clock, serverNames, clientNames } = cluster
-    // Without probes, as behind a firewall, only the restored markers prevent the client agents from failing.
+    // Without probes, as behind a firewall, only the restored liveness markers stop the client agents from failing.
     for (const { end } of cluster.clients.values())
       end.server.handle(probeMethods.probe, openToAgents, () => Promise.resolve({ proof: '' }))
     const marks = [...serverNames, ...clientNames].flatMap(name => catalog.livenessMarkers.get(idOf(name)) ?? [])
@@ -41,14 +41,14 @@ for (const servers of [1, 3]) {
     const unmarked = () => clientNames.filter(name => catalog.livenessMarkers.get(idOf(name)) === undefined)
     t.strictSame(unmarked(), clientNames)
     await clock.advance(400)
-    t.strictSame(unmarked(), [], 'the markers are back before the next heartbeats')
+    t.strictSame(unmarked(), [], 'the liveness markers are restored before the next heartbeats')
     const index = catalog.members.topics.all().index
     t.strictSame(await cluster.watch(20_000), {})
     t.equal(catalog.members.topics.all().index, index, 'no member was even listed as silent')
   })
 
   void t.test(
-    `${servers} servers: agents that only another client agent can reach are marked as failed after ten minutes`,
+    `with ${servers} server(s), agents that only another client agent can reach are marked as failed after ten minutes`,
     async t => {
       const cluster = await memoryCluster(t, size)
       const four = ['c1', 'c2', 'c3', 'c4']
@@ -63,7 +63,7 @@ for (const servers of [1, 3]) {
   )
 
   void t.test(
-    `${servers} servers: if no client agent is reachable, none is marked as failed for the first minute`,
+    `with ${servers} server(s), if all client agents become unreachable, they are marked as failed only after a minute`,
     async t => {
       const cluster = await memoryCluster(t, size)
       cluster.cut(cluster.clientNames, cluster.serverNames)
@@ -72,7 +72,7 @@ for (const servers of [1, 3]) {
   )
 
   void t.test(
-    `${servers} servers: after a partition from all client agents heals, only a dead node is marked as failed`,
+    `with ${servers} server(s), after a partition from all client agents heals, only a dead node is marked as failed`,
     async t => {
       const cluster = await memoryCluster(t, size)
       cluster.cut(cluster.clientNames, cluster.serverNames)
@@ -205,7 +205,7 @@ void t.test(
     await Promise.all([cluster.client('c1').membership.announceRestart({ grace: 1000, leaves: true }), pass(clock, 0)])
     cluster.kill('c1')
     await cluster.watch(2000)
-    t.ok(catalog.livenessMarkers.get(idOf('c1')), 'the marker outlasts the grace')
+    t.ok(catalog.livenessMarkers.get(idOf('c1')), 'the liveness lease outlasts the grace period')
     const deps = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
     await reconcile(deps, new AbortController().signal)
     await cluster.watch(20_000)
