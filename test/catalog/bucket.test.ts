@@ -8,7 +8,7 @@ interface Value {
   readonly order: string
 }
 
-t.test('a secondary index returns its rows in order after every change', async t => {
+t.test('a secondary index of a catalog table returns its rows sorted after every change', async t => {
   const change = fc.record({
     key: fc.constantFrom(...'abcde'),
     rank: fc.option(fc.nat(2)),

@@ -65,7 +65,7 @@ void t.test('300 catalog writes in one tick that each depend on the previous all
   t.equal(catalog.revision, 301)
 })
 
-void t.test('two servers that write the same entry retry, and lose no update', async t => {
+void t.test('two servers that concurrently update the same catalog entry lose no update', async t => {
   const { catalog, store } = await openCatalog(t)
   const other = await Catalog.open({ store, clock: systemClock })
   t.teardown(() => {
@@ -133,7 +133,7 @@ void t.test('orphaned services of a deleted node do not reappear when the node i
   t.strictSame(catalog.services.ofNode('n1'), [])
 })
 
-void t.test('a write whose condition never holds fails with CATALOG_CONFLICT after 10 attempts', async t => {
+void t.test('a catalog write whose precondition never holds fails with CATALOG_CONFLICT after 10 attempts', async t => {
   const { catalog } = await openCatalog(t)
   let plans = 0
   await t.rejects(
@@ -206,7 +206,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
     slow.hold()
     await ahead.execute(deregister({ node: 'n1' }))
     const again = behind.execute(register({ ...node, service: { name: 'web' } }))
-    t.equal(await settled(again), false, 'though it has just that service')
+    t.equal(await settled(again), false, 'the write waits, although the stale state has the service')
     slow.release()
     t.equal((await again).result.writes, 2)
     t.equal(ahead.health.instances('web').length, 1)
@@ -263,7 +263,7 @@ void t.test('catalog read barriers requested in the same tick share one barrier 
   t.equal(barriers, 2)
 })
 
-void t.test('an unreadable store value is reported and treated as absent', async t => {
+void t.test('the catalog reports a stored entry that it cannot decode, and treats it as absent', async t => {
   const store = openMemoryStore()
   await store.commit({
     when: [],
@@ -281,13 +281,13 @@ void t.test('an unreadable store value is reported and treated as absent', async
     },
   })
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
-  t.strictSame(reported, ['service/n1/bad CATALOG_UNREADABLE'], 'once, and tables of others are none of its business')
+  t.strictSame(reported, ['service/n1/bad CATALOG_UNREADABLE'], 'reported once; unknown tables are ignored')
   await store.commit({ when: [], then: [{ kind: 'put', key: serviceKey('n1', 'web'), value: Buffer.from('garbage') }] })
   t.strictSame(catalog.health.instances('web'), [])
   t.equal(reported.length, 2)
   t.equal(catalog.health.topics.instances('web').index, catalog.revision)
   await catalog.execute(register({ ...node, service: { name: 'web' } }))
-  t.equal(catalog.health.instances('web').length, 1, 'and are written over')
+  t.equal(catalog.health.instances('web').length, 1, 'a registration overwrites the unreadable entry')
   catalog.close()
   await store.close()
 })

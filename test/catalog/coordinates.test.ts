@@ -20,7 +20,7 @@ async function withNodes(...names: readonly string[]) {
   return { store, catalog }
 }
 
-void t.test('a coordinate batch writes only the changed coordinates of known nodes', async t => {
+void t.test('a batch update of network coordinates writes only the changed coordinates of known nodes', async t => {
   const { catalog } = await withNodes('a', 'B')
   const { result } = await catalog.execute(
     updateCoordinates([
@@ -37,7 +37,7 @@ void t.test('a coordinate batch writes only the changed coordinates of known nod
       ['B', 2],
       ['a', 1],
     ],
-    'the last one counts; names as they were registered',
+    'the last update of a node wins, and names have their registered case',
   )
   const topics = [
     catalog.coordinates.topics.all(),
@@ -59,7 +59,7 @@ void t.test('a coordinate batch writes only the changed coordinates of known nod
   t.strictSame(
     topics.map(({ index }, i) => index > (before[i] ?? 0)),
     [true, true, false, false],
-    'who asks for a is told, the table too',
+    'only the indexes of node a and of the coordinate list advance',
   )
   for (const bad of [
     { ...at(1), vec: [1] },
@@ -76,10 +76,10 @@ void t.test('a coordinate batch writes only the changed coordinates of known nod
       { code: 'COORDINATE_INVALID', status: 500 },
     )
   }
-  t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'of a refused batch nothing is written')
+  t.equal(catalog.coordinates.get('a')?.coordinate.vec[0], 3, 'a rejected batch writes nothing')
 })
 
-void t.test('a coordinate is deleted with its node, even if another server writes it concurrently', async t => {
+void t.test('a network coordinate is deleted with its node, even if another server writes it concurrently', async t => {
   const { store, catalog } = await withNodes('a', 'b', 'c')
   for (const node of ['a', 'b']) await catalog.execute(updateCoordinates([{ node, coordinate: at(1) }]))
   await catalog.execute(removeNode('a'))
@@ -100,7 +100,7 @@ void t.test('a coordinate is deleted with its node, even if another server write
   )
 })
 
-void t.test('an invalid stored coordinate is treated as absent', async t => {
+void t.test('an invalid stored network coordinate is treated as absent', async t => {
   const { store, catalog } = await withNodes('a')
   for (const value of [
     '{',
@@ -115,7 +115,7 @@ void t.test('an invalid stored coordinate is treated as absent', async t => {
 
 const name = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', 'g')
 
-void t.test('sorting by distance is stable, with the origin first and nodes without a coordinate last', t => {
+void t.test('sorting nodes by round-trip time is stable: the origin first, nodes without a coordinate last', t => {
   fc.assert(
     fc.property(
       fc.array(name, { maxLength: 20 }),

@@ -27,7 +27,7 @@ const sign = (value: number): number => Math.sign(value)
 const entry = (value: Uint8Array) => ({ key: 'k', value, created: revision(3), modified: revision(7) })
 const at = { created: 3, modified: 7 }
 
-void t.test('strings are compared in UTF-8 byte order', async () => {
+void t.test('compareText orders strings by their UTF-8 bytes', async () => {
   fc.assert(
     fc.property(text, text, (a, b) => sign(compareText(a, b)) === sign(Buffer.compare(Buffer.from(a), Buffer.from(b)))),
   )
@@ -45,7 +45,7 @@ void t.test('index keys made of two strings sort by the first, then by the secon
   )
 })
 
-void t.test('store keys are valid UTF-8 without control characters, and unique per entry', async () => {
+void t.test('the store key of a service is valid UTF-8 without control characters, and is unique', async () => {
   fc.assert(
     fc.property(anyUnits, anyUnits, anyUnits, anyUnits, (a, b, c, d) => {
       const [one, other] = [serviceKey(a, b), serviceKey(c, d)]
@@ -63,12 +63,12 @@ for (const [name, key, expected] of [
   ['leaves non-ASCII letters unescaped', nodeKey('Größe'), 'node/größe'],
   ['escapes an unpaired surrogate', nodeKey('a\ud800'), 'node/a%ud800'],
 ] as const) {
-  void t.test(`a store key ${name}`, async t => {
+  void t.test(`the store key of a catalog entry ${name}`, async t => {
     t.equal(key, expected)
   })
 }
 
-void t.test('nodes, services and checks survive encoding, and get their revisions from the store', async t => {
+void t.test('stored nodes, services and checks round-trip, and get their revisions from the store', async t => {
   const node = nodeData({ node: 'n1', meta: { a: 'ü' }, taggedAddresses: { wan: '198.51.100.1' } })
   t.strictSame(decodeNode(entry(encodeNode(node))), { ...node, ...at })
   const service = serviceData({
@@ -112,7 +112,7 @@ void t.test('empty fields that a stored catalog entry omits are restored when it
   t.notMatch(String(encodeService(serviceData({ id: 'web' }))), 'socketPath')
 })
 
-void t.test('missing fields of a stored entry decode as empty, and unknown fields are ignored', async t => {
+void t.test('missing fields of a stored catalog entry decode as empty, and unknown fields are ignored', async t => {
   const bytes = (value: unknown) => entry(Buffer.from(JSON.stringify(value)))
   t.strictSame(decodeNode(bytes({ node: 'n1', colour: 'red' })), { ...nodeData({ node: 'n1', address: '' }), ...at })
   t.strictSame(decodeService(bytes({ node: 'n1', id: 'a', name: 'a', meta: 5, tags: 'x' })), {
@@ -138,7 +138,7 @@ for (const [name, bytes] of [
   })
 }
 
-void t.test('IPv6 addresses and host names are normalized to one spelling', async t => {
+void t.test('IPv6 addresses are normalized to their canonical form, and host names to lowercase', async t => {
   for (const [given, expected] of [
     ['192.0.2.1', '192.0.2.1'],
     ['2001:DB8:0:0::1', '2001:db8::1'],

@@ -10,8 +10,8 @@ import { countCommits, engines, type CountedStore, type TestEngine } from '../su
 import { Model } from './model.js'
 import { checkData, nodeData, serviceData, uuid } from './samples.js'
 
-// Few names, so that entries collide: two spellings of one node, one that sorts between them and a neighbour, one
-// that needs escaping.
+// Few names, so that entries collide: two spellings of one node, a name that starts with it, and a name that needs
+// escaping.
 const nodeNames = ['n1', 'N1', 'n1-b', 'ü/%']
 const serviceIds = ['web', 'web-2', 'db']
 const serviceNames = ['web', 'Web', 'db']
@@ -201,7 +201,7 @@ interface Run {
   readonly engine: TestEngine
 }
 
-/** Assertions throw in here, so that fast-check can look for the shortest sequence that fails. */
+/** Uses assertions that throw, so that fast-check can shrink a failing sequence. */
 async function runStep({ catalog, model, written, engine }: Run, { text, step }: LabeledStep): Promise<void> {
   const watched = topics(catalog, engine).map(({ topic, resultOf }) => ({
     topic,
@@ -222,21 +222,21 @@ async function runStep({ catalog, model, written, engine }: Run, { text, step }:
   // A change gets the revision that the store gave it.
   model.revision = Math.max(model.revision, written.revision - 1)
   const accepted = step.run(model)
-  assert.equal(rejected, !accepted, `${text} ${accepted ? 'is accepted' : 'is refused'}`)
-  assert.equal(written.commits - commits, model.changed ? 1 : 0, `${text} writes only what changes something`)
-  assert.deepEqual(canonical(reads(catalog)), canonical(expected(model)), `${text} leaves what the model has`)
+  assert.equal(rejected, !accepted, `${text} ${accepted ? 'is accepted' : 'is rejected'}`)
+  assert.equal(written.commits - commits, model.changed ? 1 : 0, `${text} commits only if it changes something`)
+  assert.deepEqual(canonical(reads(catalog)), canonical(expected(model)), `${text} leaves the same state as the model`)
   for (const stop of stops) stop.abort()
   const woken = await Promise.all(waits)
   watched.forEach(({ topic, resultOf, index, before }, i) => {
     const changed = JSON.stringify(resultOf(model)) !== before
     assert.equal(topic.index, changed ? model.revision : index, `${text}: ${topic.name} ${changed ? 'moves' : 'stays'}`)
-    assert.equal(woken[i], changed, `${text}: waiters on ${topic.name} ${changed ? 'wake' : 'sleep on'}`)
+    assert.equal(woken[i], changed, `${text}: waiters on ${topic.name} ${changed ? 'wake' : 'still wait'}`)
   })
 }
 
 for (const engine of engines(t)) {
   void t.test(
-    `random writes match a reference model, and advance only the indexes of changed queries (${engine.name})`,
+    `random catalog writes match a reference model, and wake only the affected blocking queries (${engine.name})`,
     async () => {
       await fc.assert(
         fc.asyncProperty(steps, async sequence => {
@@ -253,14 +253,14 @@ for (const engine of engines(t)) {
             assert.deepEqual(
               canonical(reads(fresh)),
               canonical(reads(catalog)),
-              'a load gives the state that watching gave',
+              'a freshly loaded catalog equals the catalog that watched the changes',
             )
             if (engine.usesInjectedClock) assert.equal(fresh.revision, catalog.revision)
             for (const [i, { topic }] of topics(fresh, engine).entries()) {
               assert.equal(topic.index, fresh.revision, 'after a load everything is at the loaded revision')
               assert.ok(
                 topic.index >= (topics(catalog, engine)[i]?.topic.index ?? 0),
-                'which is not before what was told earlier',
+                'no index is lower after a load than before it',
               )
             }
             fresh.close()

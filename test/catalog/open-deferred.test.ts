@@ -8,7 +8,7 @@ import { laggingStore } from './kv/lagging-store.js'
 
 const noLeader = { code: 'STORE_NO_LEADER', message: 'No cluster leader', status: 500 }
 
-void t.test('a catalog opened before its store is ready holds writes until it loads or they time out', async t => {
+void t.test('writes to a catalog whose store is not ready wait until the catalog loads, or time out', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const before = await Catalog.open({ store, clock })
@@ -122,7 +122,7 @@ void t.test('a failure to load the catalog from the store is reported and retrie
   t.match(reported, [{ code: 'STORE_NO_LEADER' }, { code: 'STORE_NO_LEADER' }])
 })
 
-void t.test('if the store never opens, the catalog load gets its error, and close ends pending writes', async t => {
+void t.test('a catalog fails to load if its store fails to open, and closing it rejects waiting writes', async t => {
   const clock = new FakeClock()
   const lost = Catalog.openDeferred({
     store: Promise.reject(new MusterError('CLUSTER_CLOSED', 'the agent stops')),

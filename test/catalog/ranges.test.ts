@@ -43,7 +43,7 @@ void t.test('the key range of a prefix contains exactly the keys with that prefi
     t.notOk(inRange(prefixRange(prefix), key))
 })
 
-void t.test('a store transaction writes each key once, and never inside a range that it deletes', async t => {
+void t.test('catalog writes are merged so that a transaction writes no key twice or in a deleted range', async t => {
   const put = (key: string): PlannedWrite => ({ kind: 'put', key, value: Buffer.from(key) })
   const del = (key: string): PlannedWrite => ({ kind: 'delete', key })
   const range = (from: string, keys: string[]): PlannedWrite => ({ kind: 'delete-range', ...prefixRange(from), keys })
@@ -91,7 +91,7 @@ void t.test('removing a node with 5,000 services or a large KV tree takes under 
   t.ok(Math.max(...sizes) < 20, `at most ${Math.max(...sizes)} operations`)
 })
 
-void t.test('deleting a KV tree deletes the locks in it and no others', async t => {
+void t.test('deleting a KV tree removes the locks on its keys, and no other locks', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1' }))
   const session = {
@@ -156,7 +156,7 @@ void t.test('a node deleted and recreated in one transaction has only the servic
   t.equal(catalog.nodes.find('n1')?.id, uuid('a'))
 })
 
-void t.test('a node ID belongs to at most one node', async t => {
+void t.test('registering a node ID under several names leaves only the last node with that ID', async t => {
   const { catalog } = await openCatalog(t)
   const putNode = (name: string, id: string) =>
     catalog.execute(drafted(draft => upsertNode(draft, nodeData({ node: name, id }))))

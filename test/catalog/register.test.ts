@@ -88,7 +88,7 @@ for (const [name, request, code, message, status] of [
     400,
   ],
 ] as readonly [string, RegisterRequest, string, string | RegExp, number][]) {
-  void t.test(`a registration is rejected if it has ${name}`, async t => {
+  void t.test(`a catalog registration is rejected if it has ${name}`, async t => {
     const { catalog } = await openCatalog(t)
     await t.rejects(catalog.execute(register(request)), { code, message, status })
     t.strictSame([...catalog.nodes.all()], [])
@@ -96,7 +96,7 @@ for (const [name, request, code, message, status] of [
   })
 }
 
-void t.test('omitted fields of a registration get their defaults', async t => {
+void t.test('omitted fields of a catalog registration get their defaults', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(
     register({
@@ -122,7 +122,7 @@ void t.test('omitted fields of a registration get their defaults', async t => {
   t.match(catalog.checks.get('x', 'c'), { status: 'odd', serviceName: 'web' })
 })
 
-void t.test('repeating a registration writes nothing and does not advance the revision', async t => {
+void t.test('repeating a catalog registration writes nothing and does not advance the revision', async t => {
   const { catalog } = await openCatalog(t)
   const request: RegisterRequest = {
     ...node,
@@ -145,7 +145,7 @@ void t.test('repeating a registration writes nothing and does not advance the re
   )
 })
 
-void t.test('SkipNodeUpdate leaves an existing node alone, and creates a missing one', async t => {
+void t.test('a registration with SkipNodeUpdate does not change an existing node, but creates a new node', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ ...node, meta: { rack: 'a' } }))
   await catalog.execute(register({ node: 'X', address: '192.0.2.99', skipNodeUpdate: true, service: { name: 'web' } }))
@@ -165,7 +165,7 @@ void t.test('a check has the tags that its service had when the check was last w
   t.strictSame(catalog.checks.get('x', 'up')?.serviceTags, ['new'])
 })
 
-void t.test('a check definition is normalized, and determines the type if the check has none', async t => {
+void t.test('a registered check definition is normalized, and sets the check type if none is specified', async t => {
   const { catalog } = await openCatalog(t)
   const cases = [
     [
@@ -195,7 +195,7 @@ void t.test('a check definition is normalized, and determines the type if the ch
   t.equal(catalog.checks.get('x', 'c')?.type, 'mine')
 })
 
-void t.test('a node is identified by its ID', async t => {
+void t.test('the catalog uses node IDs to find nodes, rename them and reserve their names', async t => {
   const a = uuid('a')
   const b = uuid('b')
   const serfHealth = (status: string) => ({ id: 'serfHealth', status })
@@ -231,10 +231,10 @@ void t.test('a node is identified by its ID', async t => {
     })
     await catalog.execute(register({ ...node, checks: [serfHealth('critical')] }))
     await catalog.execute(register({ ...node, id: b }))
-    t.equal(catalog.nodes.find('x')?.id, b, 'and may be taken over once the owner is down')
+    t.equal(catalog.nodes.find('x')?.id, b, 'the name can be taken over once its node has failed')
   })
 
-  await t.test('a live node without an ID can get one, but another node cannot be renamed to its name', async t => {
+  await t.test('a live node without an ID can get an ID, but no other node can be renamed to its name', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, checks: [serfHealth('passing')] }))
     await catalog.execute(register({ ...node, node: 'y', id: a }))
@@ -245,7 +245,7 @@ void t.test('a node is identified by its ID', async t => {
     t.equal(catalog.nodes.find('x')?.id, b)
   })
 
-  await t.test('a node without an agent can get another ID at any time, and retains its services', async t => {
+  await t.test('a node without a serfHealth check can get a new ID, and retains its services', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a, service: { name: 'web' } }))
     await catalog.execute(register({ ...node, id: b, service: { name: 'db' } }))
@@ -260,7 +260,7 @@ void t.test('a node is identified by its ID', async t => {
     t.strictSame(
       [...catalog.nodes.all()].map(one => [one.node, one.id]),
       [['x', a]],
-      'also that of a node that is renamed',
+      'another node can be renamed to its name',
     )
   })
 
@@ -289,7 +289,7 @@ void t.test('a node is identified by its ID', async t => {
     ] as const)
       t.equal(catalog.nodes.find(nameOrId)?.node, found, nameOrId)
     await catalog.execute(register({ ...node, node: 'abcdef02' }))
-    t.equal(catalog.nodes.find('abcdef02')?.node, 'abcdef02', 'a name comes before an id')
+    t.equal(catalog.nodes.find('abcdef02')?.node, 'abcdef02', 'a name wins over an ID prefix')
   })
 })
 
@@ -345,7 +345,7 @@ void t.test('a deregistration removes a check, a service or a node', async t => 
   })
 })
 
-void t.test('removeNode with an ID does not remove a node that has the same name and another ID', async t => {
+void t.test('removing a node by name and ID does nothing if the node of that name has another ID', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ ...node, id: uuid('a'), service: { name: 'web' } }))
   t.equal((await catalog.execute(removeNode('x', uuid('b')))).result, false)

@@ -88,7 +88,7 @@ void t.test('a snapshot restore is batched by size and count, and an oversized e
   t.end()
 })
 
-void t.test("a restored node named like a cluster member gets that member's ID, which other nodes lose", t => {
+void t.test("a snapshot restore gives each cluster member's ID to the node of that name, and to no other", t => {
   const nodes = { n1: 'a', N2: 'b', old: 'c', ext: '', other: 'd' }
   const saved = Object.entries(nodes).map(([node, id]) => ({
     key: nodeKey(node),
@@ -106,7 +106,7 @@ void t.test("a restored node named like a cluster member gets that member's ID, 
     .map(({ node, id }) => [node, id])
   t.strictSame(Object.fromEntries(ids), { n1: 'x', N2: 'C', old: '', ext: '', other: 'd' })
   t.strictSame(adopted.slice(saved.length), rest)
-  t.equal(adopted.at(4), saved[4], 'what fits stays as it is')
+  t.equal(adopted.at(4), saved[4], 'a node with the right ID is not re-encoded')
   t.end()
 })
 
@@ -151,7 +151,7 @@ void t.test('a snapshot can be restored into the same catalog and into an empty 
   const at = catalog.revision
   t.ok((await catalog.restore(saved.entries)) > at)
   t.strictSame(shown(catalog), before)
-  t.equal(await catalog.restore(saved.entries), catalog.revision, 'again: nothing to write')
+  t.equal(await catalog.restore(saved.entries), catalog.revision, 'a second restore writes nothing')
   const other = await open()
   await other.restore(saved.entries)
   t.strictSame(shown(other), before)

@@ -34,7 +34,7 @@ function counting(clock: FakeClock): { store: Store; granted: Duration[]; fail: 
   }
 }
 
-void t.test('a store lease with a long TTL is reused for ten seconds, and a short lease is never reused', async t => {
+void t.test('requests for a store lease with a long TTL share one lease for 10 s; short TTLs never share', async t => {
   const clock = new FakeClock()
   const { store, granted } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -46,7 +46,7 @@ void t.test('a store lease with a long TTL is reused for ten seconds, and a shor
   t.strictSame(
     granted,
     [minutes(10) + seconds(10), minutes(10) + seconds(10)],
-    'the last who gets it has it for its ttl',
+    'the TTL is extended by the sharing period',
   )
   t.not((await leases.get(store, seconds(15))).id, (await leases.get(store, seconds(15))).id)
   t.strictSame(granted.slice(2), [seconds(15), seconds(15)])
@@ -54,7 +54,7 @@ void t.test('a store lease with a long TTL is reused for ten seconds, and a shor
   await store.close()
 })
 
-void t.test('a store lease is not reused if its grant failed or it may have expired', async t => {
+void t.test('a shared store lease is requested again after its grant failed or it was reported lost', async t => {
   const clock = new FakeClock()
   const { store, granted, fail } = counting(clock)
   const leases = new SharedLeases(clock)
@@ -89,7 +89,7 @@ void t.test('a thousand user events share one store lease and expire with it', a
   t.equal(catalog.events.all().length, 1000)
   t.equal(granted.length, 1)
   await clock.advance(minutes(10))
-  t.equal(catalog.events.all().length, 1000, 'none too early')
+  t.equal(catalog.events.all().length, 1000, 'no event expires before its TTL')
   await clock.advance(seconds(10))
   t.equal(catalog.events.all().length, 0)
   catalog.close()

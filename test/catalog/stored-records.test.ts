@@ -25,10 +25,16 @@ const named = { id: '', name: '' }
 const grants = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] }
 const optional = { expirationTime: 0, login: { method: 'm', instance: 'i' } }
 
-storedAs('a policy', acl.decodePolicy, acl.encodePolicy, {}, { ...named, description: '', rules: '', datacenters: [] })
-storedAs('a role', acl.decodeRole, acl.encodeRole, {}, { ...named, description: '', ...grants })
 storedAs(
-  'a token',
+  'an ACL policy',
+  acl.decodePolicy,
+  acl.encodePolicy,
+  {},
+  { ...named, description: '', rules: '', datacenters: [] },
+)
+storedAs('an ACL role', acl.decodeRole, acl.encodeRole, {}, { ...named, description: '', ...grants })
+storedAs(
+  'an ACL token',
   acl.decodeToken,
   acl.encodeToken,
   { type: 'unknown', ...optional },
@@ -46,7 +52,7 @@ storedAs(
   },
 )
 storedAs(
-  'an auth method',
+  'an ACL auth method',
   acl.decodeAuthMethod,
   acl.encodeAuthMethod,
   { tokenLocality: 'global' },
@@ -78,14 +84,14 @@ storedAs(
   },
 )
 storedAs(
-  'an event',
+  'a user event',
   decodeEvent,
   encodeEvent,
   {},
   { ...named, payload: '', nodeFilter: '', serviceFilter: '', tagFilter: '' },
 )
 storedAs(
-  'a member',
+  'a cluster member',
   decodeMember,
   encodeMember,
   { info: { acls: false } },

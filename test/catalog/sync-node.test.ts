@@ -18,7 +18,7 @@ const web = serviceData({ id: 'web', tags: ['old'] })
 const webCheck = checkData({ id: 'service:web', serviceId: 'web' })
 const first = request([web, serviceData({ id: 'db' })], [webCheck, checkData({ id: 'node' })])
 
-void t.test('a node sync writes node, services and checks in one transaction; repeating it writes nothing', async t => {
+void t.test('an anti-entropy sync commits node, services and checks atomically; a repeat writes nothing', async t => {
   const { catalog } = await openCatalog(t)
   const { result, revision } = await catalog.execute(syncNode(first))
   t.strictSame(result, { writes: 5, complete: true, denials: [] })
@@ -46,7 +46,7 @@ void t.test('an anti-entropy sync writes only the entries that differ from the c
   )
 })
 
-void t.test('renaming a service updates its checks, but its new tags reach a check only when that syncs', async t => {
+void t.test("a check gets its service's new tags and name when anti-entropy syncs that check", async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(syncNode(request([{ ...web, tags: ['new'] }], [])))
@@ -61,7 +61,7 @@ void t.test('renaming a service updates its checks, but its new tags reach a che
   t.strictSame(catalog.checks.ofService('web'), [])
 })
 
-void t.test('a node sync removes the listed checks, the listed services and their checks, and no more', async t => {
+void t.test("an anti-entropy sync removes only the listed checks and services, and those services' checks", async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(
@@ -85,14 +85,14 @@ void t.test('a check that moves to another service survives the removal of its p
   t.match(catalog.checks.get('n1', 'service:web'), { serviceId: 'db', serviceName: 'db' })
 })
 
-void t.test('a service or check that one node sync both writes and removes ends up written', async t => {
+void t.test('a service or check that one anti-entropy sync both writes and removes is written', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode({ ...first, remove: { services: ['web'], checks: ['node'] } }))
   t.ok(catalog.services.get('n1', 'web'))
   t.ok(catalog.checks.get('n1', 'node'))
 })
 
-void t.test('a node sync is rejected for a check of an unknown service, or a node name that is taken', async t => {
+void t.test('an anti-entropy sync is rejected for a check of an unknown service, or a node name in use', async t => {
   const { catalog } = await openCatalog(t)
   await t.rejects(catalog.execute(syncNode(request([], [webCheck]))), { code: 'CATALOG_MISSING_SERVICE' })
   await catalog.execute(
@@ -106,7 +106,7 @@ for (const [title, limits] of [
   ['a few bytes', { writes: Infinity, bytes: 600 }],
 ] as const) {
   void t.test(
-    `a node sync limited to ${title} per batch never exposes a service without its own and its node's checks`,
+    `an anti-entropy sync in batches of ${title} never exposes a service without its service and node checks`,
     async t => {
       const { catalog } = await openCatalog(t)
       const ids = Array.from({ length: 20 }, (_, i) => `s${i}`)
@@ -128,15 +128,15 @@ for (const [title, limits] of [
           )
         if (result.complete) break
       }
-      t.ok(pieces > 5, `${pieces} pieces`)
+      t.ok(pieces > 5, `${pieces} batches`)
       t.equal(catalog.health.instances('web').length, 20)
       t.strictSame((await pushNode(catalog, large, limits)).writes, 0)
     },
   )
 }
 
-void t.test('a node sync is split into smaller transactions if etcd rejects it as too large', async t => {
-  // Its own limits are 128 operations and 1.5 MiB.
+void t.test('an anti-entropy sync is split into smaller transactions if etcd rejects it as too large', async t => {
+  // etcd's default limits are 128 operations and 1.5 MiB.
   for (const [args, size] of [
     [[], 10],
     [['--max-txn-ops=10000', '--max-request-bytes=100000'], 1000],
@@ -168,7 +168,7 @@ void t.test('a node sync is split into smaller transactions if etcd rejects it a
   }
 })
 
-void t.test('a node sync of 5,000 services and their checks commits at one revision', async t => {
+void t.test('an anti-entropy sync of 5,000 services and their checks commits at one revision', async t => {
   const { catalog } = await openCatalog(t)
   const ids = Array.from({ length: 5000 }, (_, i) => `s${i}`)
   const { writes, revision } = await pushNode(

@@ -115,14 +115,14 @@ void t.test('the blocking-query index of a missing service advances only on its 
   t.equal(catalog.health.topics.instances('web').index, end)
 })
 
-void t.test('a blocking query on an unknown node ID wakes when it appears, and its index never decreases', async t => {
+void t.test('a blocking query on an unknown node ID wakes when that node registers; its index never drops', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(on('n2', 'web'))
   for (const idOrPrefix of [uuid('a'), uuid('a').slice(0, 8)]) {
     const topic = catalog.nodes.topics.one(idOrPrefix)
     const woken = catalog.wait(topic, topic.index, 60_000)
     await catalog.execute(register({ node: 'n3', address: '192.0.2.3' }))
-    t.not(topic.index, catalog.revision, 'other nodes do not concern it')
+    t.not(topic.index, catalog.revision, 'another node does not advance the index')
     await catalog.execute(register({ node: 'n1', id: uuid('a'), address: '192.0.2.1' }))
     t.equal(await woken, true)
     const { index } = catalog.nodes.topics.one(idOrPrefix)
@@ -142,8 +142,8 @@ void t.test('tombstones for blocking-query indexes are bounded, and dropping the
     ends.set(name, (await catalog.execute(deregister({ node: 'n1', serviceId: name }))).revision)
     for (const [gone, end] of ends) t.ok(catalog.health.topics.instances(gone).index >= end, `${gone} after ${name}`)
   }
-  t.ok(catalog.health.topics.instances('never').index > 1, 'what was forgotten has raised the floor')
-  t.ok(catalog.health.topics.instances('never').index < catalog.revision, 'but not to the present')
+  t.ok(catalog.health.topics.instances('never').index > 1, 'dropped tombstones raise the minimum index')
+  t.ok(catalog.health.topics.instances('never').index < catalog.revision, 'the minimum is below the revision')
   t.equal(catalog.health.topics.instances('s39').index, ends.get('s39'))
 })
 
@@ -154,16 +154,16 @@ void t.test('blocking-query state for unknown names is garbage collected, unless
   const before = catalog.topicCount
   const retained = catalog.health.topics.instances('kept')
   for (let i = 0; i < 20_000; i++) catalog.health.topics.instances(`stranger-${i}`)
-  await until('the strangers are forgotten', () => {
+  await until('the unused topics are collected', () => {
     collect()
     return catalog.topicCount <= before + 1
   })
   t.equal(catalog.health.topics.instances('kept'), retained)
   const { revision: at } = await catalog.execute(on('n1', 'kept'))
-  t.equal(retained.index, at, 'and it learns of the birth')
+  t.equal(retained.index, at, 'the retained topic sees the registration')
 })
 
-void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a close', async t => {
+void t.test('a blocking query on the catalog ends on a change, a timeout, an abort or a close', async t => {
   const clock = new FakeClock()
   const setUp = async () => {
     const { catalog } = await openCatalog(t, { clock })
@@ -171,13 +171,13 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     return { catalog, topic: catalog.health.topics.instances('web') }
   }
 
-  await t.test('a blocking catalog wait resolves immediately if the index has already advanced', async t => {
+  await t.test('a blocking query returns immediately if the index has already advanced', async t => {
     const { catalog, topic } = await setUp()
     t.equal(await catalog.wait(topic, revision(topic.index - 1), 1000), true)
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a blocking catalog wait resolves to false after its timeout', async t => {
+  await t.test('a blocking query reports no change when it times out', async t => {
     const { catalog, topic } = await setUp()
     let result: boolean | undefined
     void catalog.wait(topic, topic.index, 1000).then(moved => {
@@ -187,11 +187,11 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.equal(result, undefined)
     await clock.advance(1)
     t.equal(result, false)
-    t.equal(await catalog.wait(topic, topic.index, 0), false, 'no time at all')
+    t.equal(await catalog.wait(topic, topic.index, 0), false, 'a timeout of 0')
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a blocking catalog wait resolves to false when it is aborted', async t => {
+  await t.test('a blocking query reports no change when it is aborted', async t => {
     const { catalog, topic } = await setUp()
     const stop = new AbortController()
     const waiting = catalog.wait(topic, topic.index, 1000, stop.signal)
@@ -201,7 +201,7 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a blocking catalog wait on a future index continues until that index is exceeded', async t => {
+  await t.test('a blocking query on a future index waits until that index is exceeded', async t => {
     const { catalog, topic } = await setUp()
     let over = false
     const waiting = catalog.wait(topic, revision(topic.index + 1), 1000).then(moved => {
@@ -214,7 +214,7 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.equal(await waiting, true)
   })
 
-  await t.test('one change wakes 10,000 blocking catalog waits and leaves no timer', async t => {
+  await t.test('one change wakes 10,000 blocking queries and leaves no timer', async t => {
     const { catalog, topic } = await setUp()
     const waiting = Array.from({ length: 10_000 }, () => catalog.wait(topic, topic.index, 1000))
     t.equal(clock.pending, 10_000)
@@ -223,7 +223,7 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a whole batch of changes is readable when a blocking catalog wait wakes', async t => {
+  await t.test('a blocking query that wakes sees all changes of the transaction that woke it', async t => {
     const { catalog, topic } = await setUp()
     const seen = catalog
       .wait(topic, topic.index, 1000)
@@ -239,7 +239,7 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.strictSame(await seen, [['192.0.2.77', 2]])
   })
 
-  await t.test('a blocking catalog wait resolves to false when the catalog closes', async t => {
+  await t.test('a blocking query reports no change when the catalog closes', async t => {
     const { catalog, topic } = await setUp()
     const waiting = catalog.wait(topic, topic.index, 1000)
     catalog.close()
@@ -248,7 +248,7 @@ void t.test('a blocking catalog wait ends on a change, a timeout, an abort or a 
     t.equal(clock.pending, 0)
   })
 
-  await t.test('catalog.wait throws a TypeError for a watch target that no catalog created', async t => {
+  await t.test('a blocking query throws a TypeError for a watch target that the catalog did not create', async t => {
     const { catalog } = await setUp()
     t.throws(() => catalog.wait({ name: 'x', index: revision(1) }, revision(1), 1), { name: 'TypeError' })
     t.equal(new Topics(clock).floor, 1)

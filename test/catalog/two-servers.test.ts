@@ -61,7 +61,7 @@ async function servers(inner: Store, clock: FakeClock, lag: () => number) {
   return Promise.all([Catalog.open({ store, clock }), Catalog.open({ store, clock })])
 }
 
-void t.test('two servers converge after any concurrent writes, and leave no orphaned entries', async () => {
+void t.test('the catalogs of two servers converge after any concurrent writes, without orphaned entries', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.array(step, { minLength: 1, maxLength: 8 }), { maxLength: 8 }),
@@ -169,16 +169,16 @@ void t.test('two servers converge after any concurrent writes, and leave no orph
 function assertSound(catalog: Catalog): void {
   const nodes = [...catalog.nodes.all()]
   const taken = nodes.map(({ id }) => id).filter(id => id !== '')
-  assert.equal(new Set(taken).size, taken.length, 'a node id has one node')
+  assert.equal(new Set(taken).size, taken.length, 'node IDs are unique')
   for (const { name } of catalog.services.names()) {
     assert.ok(catalog.health.instances(name).length > 0, `no instance of ${name} has a node`)
   }
   for (const check of catalog.checks.inState('any')) {
-    assert.ok(catalog.nodes.find(check.node), `check ${check.id} is on node ${check.node}, which is not there`)
+    assert.ok(catalog.nodes.find(check.node), `check ${check.id} is on node ${check.node}, which is missing`)
     if (check.serviceId !== '')
       assert.ok(
         catalog.services.get(check.node, check.serviceId),
-        `check ${check.id} is of service ${check.serviceId}, which is not there`,
+        `check ${check.id} is of service ${check.serviceId}, which is missing`,
       )
   }
   for (const { node, nodeChecks } of catalog.sessions.all()) {
@@ -188,11 +188,11 @@ function assertSound(catalog: Catalog): void {
   }
   for (const key of catalog.kv.keysBelow('')) {
     const holder = catalog.locks.get(key)?.session ?? ''
-    if (holder !== '') assert.ok(catalog.sessions.get(holder), `${key} is held by a session that lives`)
+    if (holder !== '') assert.ok(catalog.sessions.get(holder), `${key} is held by an existing session`)
   }
 }
 
-void t.test('two servers lose no acknowledged write to a counter or to the services of one node', async () => {
+void t.test("two servers lose no acknowledged concurrent write to a KV counter or to one node's services", async () => {
   const clock = new FakeClock()
   const inner = openMemoryStore({ clock })
   let turn = 0

@@ -20,7 +20,7 @@ const cases: readonly (readonly [string, readonly CatalogCommand<unknown>[], Rea
   ['its own node', [register({ node: 'OWN', address: '192.0.2.1' })], {}],
   ['its own node under an earlier name', [register({ node: 'before', id: owner.id, address: '192.0.2.1' })], {}],
   ['the configured token', [initializeAcls({ now: 1, initial: { accessor: uuid('d'), secret: uuid('b') } })], {}],
-  ['a declared policy', [builtIn, policy, declared], {}],
+  ['a policy from a config file', [builtIn, policy, declared], {}],
   ['a replicated policy', [builtIn, policy, updateReplicationState('dc1', {})], {}],
   ['a key', [kvPut({ key: 'a', value: Buffer.from('1'), flags: 0n })], { keys: 1 }],
   ['an external node', [register({ node: 'db', address: '192.0.2.2' })], { 'other nodes': 1 }],

@@ -28,7 +28,7 @@ const at = (called: number, returned: number, input: Input, output?: Output): Op
 })
 
 const known: readonly { readonly what: string; readonly history: readonly Operation[]; readonly valid: boolean }[] = [
-  { what: 'nothing at all', history: [], valid: true },
+  { what: 'an empty history', history: [], valid: true },
   { what: 'a write, then a read of it', history: [at(0, 1, put('a'), yes), at(2, 3, get, saw('a', 5))], valid: true },
   {
     what: 'a read that misses an acknowledged write',
@@ -41,27 +41,27 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
     valid: true,
   },
   {
-    what: 'a read of the old version after one of the new, both during the write',
+    what: 'reads of the new and then the old version, both during the write',
     history: [at(0, 1, put('a'), yes), at(2, 9, put('b'), yes), at(3, 4, get, saw('b', 6)), at(5, 6, get, saw('a', 5))],
     valid: false,
   },
   {
-    what: 'the same the right way round',
+    what: 'reads of the old and then the new version, both during the write',
     history: [at(0, 1, put('a'), yes), at(2, 9, put('b'), yes), at(3, 4, get, saw('a', 5)), at(5, 6, get, saw('b', 6))],
     valid: true,
   },
   {
-    what: 'an unknown write that is seen late',
+    what: 'an unacknowledged write that is seen late',
     history: [at(0, 1, put('a'), yes), at(2, 3, put('b')), at(4, 5, get, saw('a', 5)), at(6, 7, get, saw('b', 6))],
     valid: true,
   },
   {
-    what: 'an unknown write that is seen and undone',
+    what: 'an unacknowledged write that is seen and undone',
     history: [at(0, 1, put('a'), yes), at(2, 3, put('b')), at(4, 5, get, saw('b', 6)), at(6, 7, get, saw('a', 5))],
     valid: false,
   },
   {
-    what: 'an unknown write that never happened',
+    what: 'an unacknowledged write that never happened',
     history: [at(0, 1, put('a'), yes), at(2, 3, put('b')), at(4, 5, get, saw('a', 5))],
     valid: true,
   },
@@ -82,7 +82,7 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
     valid: false,
   },
   {
-    what: 'one of two cas on the same version',
+    what: 'one of two cas writes on the same version succeeds',
     history: [
       at(0, 1, put('a'), yes),
       at(2, 3, get, saw('a', 5)),
@@ -93,7 +93,7 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
     valid: true,
   },
   {
-    what: 'both of two cas on the same version',
+    what: 'two cas writes on the same version both succeed',
     history: [
       at(0, 1, put('a'), yes),
       at(2, 3, get, saw('a', 5)),
@@ -105,12 +105,12 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
   { what: 'cas 0 creates once', history: [at(0, 1, cas(0, 'a'), yes), at(2, 3, cas(0, 'b'), no)], valid: true },
   { what: 'cas 0 over an existing key', history: [at(0, 1, put('a'), yes), at(2, 3, cas(0, 'b'), yes)], valid: false },
   {
-    what: 'a refused cas that nothing refuses',
+    what: 'a cas that fails at the current index',
     history: [at(0, 1, put('a'), yes), at(2, 3, get, saw('a', 5)), at(4, 5, cas(5, 'b'), no)],
     valid: false,
   },
   {
-    what: 'a refused cas explained by an unknown write',
+    what: 'a failed cas explained by an unacknowledged write',
     history: [at(0, 1, put('a'), yes), at(2, 3, get, saw('a', 5)), at(4, 5, put('z')), at(6, 7, cas(5, 'b'), no)],
     valid: true,
   },
@@ -125,18 +125,18 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
     valid: false,
   },
   {
-    what: 'a delete by index of another version',
+    what: 'a delete-cas that succeeds with a wrong index',
     history: [at(0, 1, put('a'), yes), at(2, 3, get, saw('a', 5)), at(4, 5, { kind: 'delete-cas', index: 4 }, yes)],
     valid: false,
   },
-  { what: 'a delete by index of no key', history: [at(0, 1, { kind: 'delete-cas', index: 4 }, yes)], valid: true },
+  { what: 'a delete-cas of a missing key', history: [at(0, 1, { kind: 'delete-cas', index: 4 }, yes)], valid: true },
   {
     what: 'two holders of a lock',
     history: [at(0, 1, acquire('s', 'a'), yes), at(2, 3, acquire('r', 'b'), yes)],
     valid: false,
   },
   {
-    what: 'a lock that goes from hand to hand',
+    what: 'a lock that is released and acquired by another session',
     history: [
       at(0, 1, acquire('s', 'a'), yes),
       at(2, 3, acquire('r', 'b'), no),
@@ -148,7 +148,7 @@ const known: readonly { readonly what: string; readonly history: readonly Operat
     valid: true,
   },
   {
-    what: 'a release by another',
+    what: 'a release by a session that does not hold the lock',
     history: [at(0, 1, acquire('s', 'a'), yes), at(2, 3, release('r', 'b'), yes)],
     valid: false,
   },
@@ -173,7 +173,7 @@ t.test('the linearizability checker gives the expected verdict for each sample h
   t.equal(
     check([...one.map(operation => ({ ...operation, key: 'other' })), at(0, 1, put('fine'), yes)]).verdict,
     'not-linearizable',
-    'one bad key among good ones',
+    'one invalid key makes the whole history invalid',
   )
 })
 
@@ -204,16 +204,16 @@ t.test('the linearizability checker agrees with a brute-force search on small ra
         else invalid++
         if ((found.verdict === 'linearizable') !== explained)
           throw new Error(
-            `${JSON.stringify(found)}, but every order tried says ${explained}:\n${history.map(operation => JSON.stringify(operation)).join('\n')}`,
+            `${JSON.stringify(found)}, but the brute-force search returned ${explained}:\n${history.map(operation => JSON.stringify(operation)).join('\n')}`,
           )
       },
     ),
     { numRuns: propertyRuns(1500) },
   )
-  t.ok(valid > propertyRuns(100) && invalid > propertyRuns(100), `${valid} had an order, ${invalid} had none`)
+  t.ok(valid > propertyRuns(100) && invalid > propertyRuns(100), `${valid} valid and ${invalid} invalid histories`)
 })
 
-t.test('the linearizability checker accepts long valid histories and rejects each with one corruption', async t => {
+t.test('the linearizability checker accepts long valid histories, and rejects corrupted copies', async t => {
   for (const seed of someOf(Array.from({ length: 15 }, (_, at) => at + 1))) {
     const random = seeded(seed)
     const history = record({ random, length: 600, clients: 8 })
@@ -240,14 +240,14 @@ t.test('the stale read checker reports an index that goes backwards and a value 
     staleReadViolations([read(0, 1, undefined), read(2, 5, 'a'), read(4, 5, 'a'), read(6, 7, 'b')], written),
     [],
   )
-  t.equal(staleReadViolations([read(0, 5, 'a'), read(2, 4, 'a')], written).length, 1, 'back in time')
+  t.equal(staleReadViolations([read(0, 5, 'a'), read(2, 4, 'a')], written).length, 1, 'a decreasing index')
   t.strictSame(
     staleReadViolations([read(0, 5, 'a'), read(2, 4, 'a', 's2')], written),
     [],
     'another server may be behind',
   )
-  t.strictSame(staleReadViolations([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'asked at the same time')
-  t.equal(staleReadViolations([read(0, 5, 'x')], written).length, 1, 'from nowhere')
+  t.strictSame(staleReadViolations([read(0, 5, 'a'), read(0.5, 4, 'a')], written), [], 'concurrent reads')
+  t.equal(staleReadViolations([read(0, 5, 'x')], written).length, 1, 'a value that was never written')
 })
 
 /** Generates a linearizable history: each operation takes effect at one moment between its call and its return. */
@@ -321,7 +321,7 @@ function corruptions(history: readonly Operation[], random: () => number): Recor
   )
   const pick = <T>(list: readonly T[]): T => {
     const chosen = list[Math.floor(random() * list.length)]
-    if (chosen === undefined) throw new Error('the history is too short to lie about')
+    if (chosen === undefined) throw new Error('the history is too short to corrupt')
     return chosen
   }
   const seenWrite = pick(
@@ -332,8 +332,8 @@ function corruptions(history: readonly Operation[], random: () => number): Recor
   const early = pick(reads.slice(0, reads.length / 4))
   const end = Math.max(...history.map(operation => operation.returned ?? operation.called)) + 1
   return {
-    'a write that was seen never took place': history.filter(operation => operation !== seenWrite),
-    'a plain write is refused': history.map(operation =>
+    'a write that was read is missing': history.filter(operation => operation !== seenWrite),
+    'an unconditional write fails': history.map(operation =>
       operation === plain ? { ...operation, output: no } : operation,
     ),
     'a version is seen before it was written': history.map(operation =>

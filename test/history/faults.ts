@@ -73,7 +73,7 @@ function faultsOf(cluster: Cluster, network: Network): readonly Fault[] {
       },
     },
     {
-      name: 'pause the agent for moments',
+      name: 'pause the agent repeatedly',
       inject: async victim => {
         for (let moment = 0; moment < 8; moment++) {
           victim.pauseAgent()
@@ -85,7 +85,7 @@ function faultsOf(cluster: Cluster, network: Network): readonly Fault[] {
       repair: noop,
     },
     {
-      name: 'hand leadership over',
+      name: 'transfer leadership',
       inject: async victim => {
         await victim.api('/v1/operator/raft/transfer-leader', { method: 'POST' }).catch(() => undefined)
       },
@@ -100,9 +100,9 @@ function faultsOf(cluster: Cluster, network: Network): readonly Fault[] {
         killAll(victim.etcd, 'SIGCONT')
       },
     },
-    { name: 'cut off', inject: victim => network.partition(hostOf(victim)), repair: () => network.heal() },
+    { name: 'partition', inject: victim => network.partition(hostOf(victim)), repair: () => network.heal() },
     {
-      name: 'cut one way',
+      name: 'one-way partition',
       inject: async victim => {
         for (const other of network.hosts) if (other !== hostOf(victim)) await network.cut(hostOf(victim), other)
       },

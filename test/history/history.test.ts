@@ -3,6 +3,6 @@ import { seed, assertLinearizable, defaultSeconds as seconds } from './lineariza
 
 t.setTimeout((seconds + 150) * 1000)
 
-t.test(`three servers stay linearizable under ${seconds} s of failures (HISTORY_SEED=${seed})`, t =>
+t.test(`KV operations on three servers stay linearizable under ${seconds} s of failures (HISTORY_SEED=${seed})`, t =>
   assertLinearizable(t, { seconds }),
 )

@@ -35,7 +35,7 @@ export async function assertLinearizable(
   })
   const [first] = cluster.servers
   if (first === undefined) throw new Error('no server')
-  await until(`the node of ${first.name} is there for sessions`, async () =>
+  await until(`the node of ${first.name} is registered`, async () =>
     (await first.get<readonly { Node: string }[]>('/v1/catalog/nodes')).some(({ Node }) => Node === first.name),
   )
   const sessions: string[] = []
@@ -81,7 +81,7 @@ export async function assertLinearizable(
   for (const server of cluster.servers) {
     for (const key of keys)
       recording.operations.push(
-        await until(`${server.name} tells what became of ${key}`, () =>
+        await until(`${server.name} returns the final value of ${key}`, () =>
           readOnce(`end of ${server.name}`, server.address, key),
         ),
       )
@@ -89,21 +89,21 @@ export async function assertLinearizable(
 
   const known = recording.operations.filter(operation => operation.output !== undefined).length
   t.comment(
-    `${known} operations with an answer, ${recording.operations.length - known} without, ${recording.stale.length} reads that may be old, on ${keys.length} keys; faults:\n${faultLog.join('\n')}`,
+    `${known} operations with a response, ${recording.operations.length - known} without, ${recording.stale.length} stale reads, on ${keys.length} keys; faults:\n${faultLog.join('\n')}`,
   )
   const leasesAcquired = cluster.servers.map(({ output }) => output.split('acquired the read lease').length - 1)
   const leasesRevoked = cluster.servers.map(({ output }) => output.split('revoked the read lease').length - 1)
-  t.comment(`the read lease was taken ${leasesAcquired.join(', ')} times and broken ${leasesRevoked.join(', ')} times`)
+  t.comment(`read lease acquisitions: ${leasesAcquired.join(', ')}; revocations: ${leasesRevoked.join(', ')}`)
   t.ok(
     leasesAcquired.some(times => times > 0),
-    'reads were answered under the lease',
+    'a server acquired the read lease',
   )
   t.comment(`errors: ${JSON.stringify(Object.fromEntries(recording.errors))}`)
   const verdict = check(recording.operations)
   t.equal(verdict.verdict, 'linearizable', 'why' in verdict ? `${verdict.key}: ${verdict.why}` : '')
   t.strictSame(staleReadViolations(recording.stale, recording.written), [])
   // A low bound, because few operations complete if all servers are killed early on a busy machine.
-  t.ok(known > 50, 'there was something to tell')
+  t.ok(known > 50, 'enough operations completed')
   t.ok(recording.stale.length > 10)
   if (!t.passing()) {
     const file = path.join(os.tmpdir(), `muster-history-${seed}.json`)
@@ -112,7 +112,7 @@ export async function assertLinearizable(
       JSON.stringify({ seed, seconds, harmed: faultLog, operations: recording.operations, stale: recording.stale }),
     )
     t.comment(
-      `the history is in ${file}; HISTORY_SEED=${seed} HISTORY_SECONDS=${defaultSeconds} tries the same faults again`,
+      `the history is in ${file}; HISTORY_SEED=${seed} HISTORY_SECONDS=${defaultSeconds} repeats the same faults`,
     )
   }
 }

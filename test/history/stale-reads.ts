@@ -27,7 +27,7 @@ export function staleReadViolations(reads: readonly StaleRead[], written: Readon
     // Only a read that started after the previous one returned must be at least as new.
     if (before !== undefined && before.returned <= read.called && read.index < before.index) {
       violations.push(
-        `${read.client} was told index ${before.index} and later ${read.index} for ${read.key} by ${read.server}`,
+        `${read.client} received index ${before.index} and later ${read.index} for ${read.key} from ${read.server}`,
       )
     }
     if (before === undefined || read.index >= before.index) newest.set(reader, read)

@@ -152,7 +152,7 @@ function requestOf(key: string, input: Input, mode: string): KvRequest {
 
 type RequestResult =
   | { readonly kind: 'answer'; readonly status: number; readonly index: number; readonly text: string }
-  /** The first kind means that no connection was made, so the operation had no effect. */
+  /** `nobody`: the connection was refused, so the operation had no effect. `lost`: its outcome is unknown. */
   | { readonly kind: 'nobody' | 'lost'; readonly text: string }
 
 function send(
@@ -182,7 +182,7 @@ function send(
       },
     )
     request.setTimeout(timeoutMs, () => {
-      request.destroy(new Error('no answer in time'))
+      request.destroy(new Error('request timed out'))
     })
     request.once('error', (error: NodeJS.ErrnoException) => {
       resolve({ kind: error.code === 'ECONNREFUSED' ? 'nobody' : 'lost', text: error.code ?? error.message })

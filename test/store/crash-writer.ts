@@ -3,7 +3,7 @@ import { errorCode } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 /*
- * Run as a process of its own by crash.test.ts: writes pairs of keys from many callers until it is killed, and prints
+ * A child process for the LMDB crash tests. Writes pairs of keys from many callers until it is killed, and prints
  * a line for each acknowledged write: round, caller, number, revision.
  */
 const [directory = '', round = ''] = process.argv.slice(2)

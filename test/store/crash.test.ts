@@ -12,14 +12,14 @@ import { always, put } from './suite.js'
 
 const writer = builtProgram('test/store/crash-writer')
 
-/** Lets a writer run until it has reported `enough` acknowledgements, kills it, and gives all that it reported. */
+/** Kills a writer after `enough` acknowledged writes, and returns the revision of each write that it reported. */
 async function runAndKill(directory: string, round: number, enough: number): Promise<Map<string, number>> {
   const child = spawn(process.execPath, [writer, directory, `${round}`], { stdio: ['ignore', 'pipe', 'inherit'] })
   const exit = once(child, 'exit')
   const acknowledged = new Map<string, number>()
   for await (const line of createInterface({ input: child.stdout })) {
     const [name, revision] = line.split(' ')
-    // A last line may have been cut off by the kill; only a whole one is an acknowledgement, and revisions only grow.
+    // The kill may truncate the last line.
     if (name !== undefined && revision !== undefined && /^\d+$/.test(revision)) acknowledged.set(name, Number(revision))
     if (acknowledged.size === enough) child.kill('SIGKILL')
   }
@@ -44,13 +44,13 @@ void t.test('LMDB writes that were acknowledged before a SIGKILL survive it', as
     t.strictSame(
       [...all].filter(([name, at]) => modified.get(`left/${name}`) !== at),
       [],
-      'each acknowledged write is there, at its revision',
+      'each acknowledged write is stored at its revision',
     )
     const lefts = entries.filter(({ key }) => key.startsWith('left/'))
     t.strictSame(
       lefts.filter(({ key, modified: at }) => modified.get(key.replace('left', 'right')) !== at),
       [],
-      'no transaction is there in part',
+      'no transaction is partly stored',
     )
     t.equal(entries.filter(({ key }) => key.startsWith('right/')).length, lefts.length)
     t.ok(revision >= newest, `revision ${revision} does not fall behind ${newest}`)

@@ -2,9 +2,8 @@ import { MusterError } from '../../src/lib/errors.js'
 import { openLmdbStore } from '../../src/store/index.js'
 
 /*
- * Run as a process of its own by lmdb-failures.test.ts, with a limit on the size of files: writes until there is no
- * room, then compares what was acknowledged with what is there, makes room and writes again. Prints what it found as
- * JSON.
+ * A child process for lmdb/failures.test.ts, run with a file size limit. Writes until the store is full, compares the
+ * acknowledged keys with the stored keys, deletes some and writes again. Prints the results as JSON.
  */
 const [directory = ''] = process.argv.slice(2)
 const reports: (string | undefined)[] = []
@@ -42,7 +41,7 @@ const { entries, revision } = await store.load()
 const removed = [...acknowledged].slice(0, 200)
 const deletion = await store.commit({ when: [], then: removed.map(key => ({ kind: 'delete', key })) })
 const later = await store.commit({ when: [], then: [{ kind: 'put', key: 'later', value: Buffer.alloc(1000) }] })
-// A small write fits where a large one does not. The store reports that as one error.
+// A small write succeeds between two large writes that fail. The store must still report only one error.
 const write = (size: number) =>
   store.commit({ when: [], then: [{ kind: 'put', key: 'again', value: Buffer.alloc(size) }] }).then(
     () => true,

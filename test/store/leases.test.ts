@@ -6,7 +6,7 @@ import { Leases } from '../../src/store/leases.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { always, put } from './suite.js'
 
-void t.test('a lease expires one TTL after its last keep-alive, and its keys are deleted', async t => {
+void t.test('a store lease expires one TTL after its last keep-alive, and its keys are deleted', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const lease = await store.lease(seconds(10))
@@ -16,7 +16,7 @@ void t.test('a lease expires one TTL after its last keep-alive, and its keys are
     await clock.advance(9000)
     await lease.keepAlive()
   }
-  t.equal(clock.pending, 1, 'one timer a lease, however often it is kept alive')
+  t.equal(clock.pending, 1, 'keep-alives do not add timers')
   await clock.advance(9999)
   t.strictSame(await keys(), ['leased'])
   await clock.advance(1)
@@ -27,7 +27,7 @@ void t.test('a lease expires one TTL after its last keep-alive, and its keys are
   await store.close()
 })
 
-void t.test('revoking a lease also deletes keys attached to it earlier in the same batch', async t => {
+void t.test('revoking a store lease also deletes keys attached to it earlier in the same write batch', async t => {
   const store = openMemoryStore()
   const lease = await store.lease(seconds(10))
   const leased = (key: string): ReturnType<typeof put> => ({
@@ -74,7 +74,7 @@ void t.test("a failed deletion of an expired lease's keys is retried", async t =
   const lease = leases.grant(seconds(2))
   await clock.advance(2000)
   t.equal(attempts.length, 1)
-  await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' }, 'it is over all the same')
+  await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' }, 'the lease has still expired')
   await clock.advance(5000)
   t.strictSame(attempts, ['the-lease', 'the-lease', 'the-lease'])
   t.equal(clock.pending, 0)

@@ -11,7 +11,7 @@ export class StoreModel {
     this.present = present
   }
 
-  /** `at`: the revision that the engine gave it, where engines may let transactions share one. */
+  /** @param at the revision that the real store assigned, for engines in which transactions can share a revision */
   commit({ when, then }: Transaction, at?: number): Committed {
     const ok = when.every(condition => this.#holds(condition))
     const effective = ok ? then.flatMap(write => this.#effects(write)) : []
@@ -83,7 +83,7 @@ export class Follower {
   }
 }
 
-/** Entries in a form that compares well: key, value as text, revisions. */
+/** Returns the entries sorted by key and with base64 values, for comparison. */
 export const plain = (entries: Iterable<StoreEntry>): unknown[] =>
   [...entries]
     .map(({ key, value, created, modified }) => ({
@@ -96,7 +96,7 @@ export const plain = (entries: Iterable<StoreEntry>): unknown[] =>
 
 type Range = readonly [from: string, to: string]
 
-/** A transaction as generated: conditions on revisions are relative to the present one, which is not known yet. */
+/** A generated transaction. Its conditions count `back` from the current revision, which is not known yet. */
 export interface Draft {
   readonly when: readonly {
     readonly test: Condition['test']
@@ -105,7 +105,7 @@ export interface Draft {
     readonly back: number
   }[]
   readonly then: readonly Exclude<StoreWrite, { kind: 'delete-range' }>[]
-  /** Deleted too, in place of the writes within it. */
+  /** A range to delete. It replaces the writes to keys inside it. */
   readonly range: Range | undefined
 }
 
@@ -140,7 +140,7 @@ export const draft: fc.Arbitrary<Draft> = fc.record({
   range: fc.option(range, { nil: undefined, freq: 5 }),
 })
 
-/** A draft made concrete at a revision. */
+/** Converts a draft to a transaction, given the current revision. */
 export const concrete = ({ when, then, range }: Draft, present: number): Transaction => ({
   when: when.map(({ test, key, range: [from, to], back }): Condition => {
     const past = revision(Math.max(1, present - back))

@@ -34,7 +34,7 @@ export function storeSuite(
   skip: Readonly<Record<string, string>> = {},
   traits: EngineTraits = {},
 ): void {
-  void t.test(`${name} store`, async t => {
+  void t.test(`the ${name} store passes the conformance tests that all store engines share`, async t => {
     t.strictSame(
       Object.keys(skip).filter(skipped => !(skipped in cases)),
       [],
@@ -64,14 +64,14 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal((await store.status()).writable, true)
   },
 
-  'each write increments the revision by one and sets the created and modified revisions': async (t, store) => {
+  'each commit increments the store revision and records the create and modify revisions': async (t, store) => {
     const start = (await store.load()).revision
     t.strictSame(await store.commit(always(put('b', '1'), put('a', '1'))), { ok: true, revision: start + 1 })
     t.strictSame(await store.commit(always(put('b', '2'))), { ok: true, revision: start + 2 })
     t.strictSame(
       await store.commit(always(put('b', '2'))),
       { ok: true, revision: start + 3 },
-      'an equal value is a write all the same',
+      'writing an unchanged value also increments the revision',
     )
     t.strictSame(
       plain((await store.load()).entries),
@@ -85,11 +85,11 @@ const cases: Readonly<Record<string, Case>> = {
     t.match(
       (await store.load()).entries[1],
       { key: 'b', created: start + 5, modified: start + 5 },
-      'created anew after a deletion',
+      'a deleted key gets a new create revision',
     )
   },
 
-  'a transaction without effect does not increment the revision': async (t, store) => {
+  'a transaction that changes nothing does not increment the store revision': async (t, store) => {
     const start = (await store.load()).revision
     t.strictSame(await store.commit(always()), { ok: true, revision: start })
     t.strictSame(await store.commit(always(remove('absent'))), { ok: true, revision: start })
@@ -124,7 +124,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.ok(again.revision > made, 'a revision at which the condition did not hold')
   },
 
-  'commits of one tick are evaluated individually, in call order': async (t, store, { sharesRevisions = false }) => {
+  'concurrent commits are evaluated one by one, in call order': async (t, store, { sharesRevisions = false }) => {
     const start = (await store.load()).revision
     const takers = await Promise.all(
       ['first', 'second', 'third'].map(value =>
@@ -152,20 +152,20 @@ const cases: Readonly<Record<string, Case>> = {
     t.equal(Buffer.from((await store.load()).entries.find(({ key }) => key === 'k1')?.value ?? []).toString(), '99')
   },
 
-  'a condition that a key range is unchanged holds until a key in it is put': async (t, store) => {
+  'a "range unmodified" transaction condition fails after a put in the range, but not a delete': async (t, store) => {
     const { revision: since } = await store.commit(always(put('b/1'), put('b/2')))
     const quiet = async (from: string, to: string, after = since): Promise<boolean> =>
       (await store.commit({ when: [{ test: 'range-unmodified', from, to, since: after }], then: [] })).ok
     t.equal(await quiet('b/', 'b0'), true)
     t.equal(await quiet('b/', 'b0', revision(since - 1)), false)
     t.equal(await quiet('b/2', 'b/2', revision(since - 1)), true, 'an empty range')
-    t.equal(await quiet('c', '', revision(since - 1)), true, 'nothing there')
+    t.equal(await quiet('c', '', revision(since - 1)), true, 'a range without keys')
     await store.commit(always(put('c')))
-    t.equal(await quiet('b/', 'b0'), true, 'it ends before c')
-    t.equal(await quiet('b/', ''), false, 'no end')
-    t.equal(await quiet('', 'c'), true, 'no beginning')
+    t.equal(await quiet('b/', 'b0'), true, 'the put is outside the range')
+    t.equal(await quiet('b/', ''), false, 'no upper bound')
+    t.equal(await quiet('', 'c'), true, 'no lower bound')
     await store.commit(always(remove('b/1')))
-    t.equal(await quiet('b/', 'b0'), true, 'a deletion is not asked for')
+    t.equal(await quiet('b/', 'b0'), true, 'a deletion does not fail the condition')
     const both = { when: [{ test: 'range-unmodified', from: 'b/', to: 'b0', since }], then: [put('b/3')] } as const
     t.strictSame(
       (await Promise.all([store.commit(both), store.commit(both), store.commit(both)])).map(({ ok }) => ok),
@@ -173,7 +173,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'a range is deleted at one revision, with one change per key': async (t, store) => {
+  'a key range is deleted at one revision, and watchers receive one deletion per key': async (t, store) => {
     const keys = ['a', 'b', 'b/', 'b/1', 'b/\u{1f600}', 'b/\uffee', 'b0', 'c']
     await store.commit(always(...keys.map(key => put(key))))
     const follower = new Follower(await store.load())
@@ -198,7 +198,7 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(
       await store.commit(always({ kind: 'delete-range', from: 'b/', to: 'b0' })),
       { ok: true, revision: at },
-      'nothing left: no effect',
+      'deleting an empty range has no effect',
     )
     const tick = await Promise.all([
       store.commit(always(put('y/1'))),
@@ -209,14 +209,14 @@ const cases: Readonly<Record<string, Case>> = {
     t.strictSame(
       (await store.load()).entries.map(({ key }) => key),
       ['a', 'b', 'b0', 'c', 'y/2'],
-      'decided in call order',
+      'applied in call order',
     )
     await store.commit(always({ kind: 'delete-range', from: '', to: '' }))
     t.strictSame((await store.load()).entries, [])
     t.strictSame(plain(follower.entries.values()), [])
   },
 
-  'a transaction with an invalid range or with writes that overlap a range is rejected': async (t, store) => {
+  'a transaction with an invalid range or with writes inside a deleted range is rejected': async (t, store) => {
     await store.commit(always(put('b')))
     const range = (from: string, to: string): StoreWrite => ({ kind: 'delete-range', from, to })
     const wrong: Transaction[] = [
@@ -238,7 +238,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'an invalid transaction is rejected without affecting others in its batch': async (t, store) => {
+  'an invalid transaction is rejected without affecting concurrent transactions': async (t, store) => {
     const outcomes = await Promise.allSettled([
       store.commit(always(put('a'))),
       store.commit(always(put('b'), put('c'), remove('b'))),
@@ -344,7 +344,7 @@ const cases: Readonly<Record<string, Case>> = {
     )
   },
 
-  'a watch from the middle of a batch receives only the later changes': async (t, store) => {
+  'a watch from a revision in the middle of a write batch receives only the later changes': async (t, store) => {
     const start = (await store.load()).revision
     await Promise.all(['a', 'b', 'c'].map(value => store.commit(always(put('k', value)))))
     const values: string[] = []
@@ -374,7 +374,7 @@ const cases: Readonly<Record<string, Case>> = {
     await until('the watch has caught up', () => follower.revision >= now)
     t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries))
     await store.commit(always(put('k/0', 'after')))
-    t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries), 'and goes on from there')
+    t.strictSame(plain(follower.entries.values()), plain((await store.load()).entries), 'later changes arrive')
   },
 
   'a watcher can commit and start another watch from its callback': async (t, store) => {
@@ -410,8 +410,8 @@ const cases: Readonly<Record<string, Case>> = {
       (await store.load()).entries.map(({ key }) => key),
       ['free', 'moved'],
     )
-    t.strictSame([...follower.entries.keys()].sort(), ['free', 'moved'], 'watchers were told')
-    t.equal(await store.barrier(), before + 1, 'its keys go in one commit')
+    t.strictSame([...follower.entries.keys()].sort(), ['free', 'moved'], 'watchers see the deletion')
+    t.equal(await store.barrier(), before + 1, 'the keys are deleted in one commit')
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
     await t.rejects(store.commit(always({ kind: 'put', key: 'late', value: Buffer.from('x'), lease: lease.id })), {
       code: 'STORE_LEASE_LOST',
@@ -419,7 +419,7 @@ const cases: Readonly<Record<string, Case>> = {
     await lease.revoke()
   },
 
-  'a lease can be renewed and revoked through a handle resumed from its ID': async (t, store) => {
+  'an existing lease can be renewed and revoked by a caller that has only its ID and TTL': async (t, store) => {
     const lease = await store.lease(seconds(60))
     await store.commit(always({ kind: 'put', key: 'leased', value: Buffer.from('x'), lease: lease.id }))
     const same = store.resumeLease(lease.id, lease.ttl)
@@ -442,12 +442,12 @@ const cases: Readonly<Record<string, Case>> = {
     store.watch(await store.barrier(), ({ changes }) => {
       for (const change of changes) if (change.kind === 'delete') gone.push(change.key)
     })
-    await until('the lease has lapsed', () => gone.length > 0)
+    await until('the lease has expired', () => gone.length > 0)
     t.strictSame(gone, ['leased'])
     await t.rejects(lease.keepAlive(), { code: 'STORE_LEASE_LOST' })
   },
 
-  'close completes pending commits, and later calls fail with STORE_CLOSED': async (t, store) => {
+  'closing a store completes pending commits, and later calls fail with STORE_CLOSED': async (t, store) => {
     const last = store.commit(always(put('last')))
     const closing = store.close()
     t.match(await last, { ok: true })
@@ -461,7 +461,7 @@ const cases: Readonly<Record<string, Case>> = {
     await store.close()
   },
 
-  'random transactions match a reference model, and watchers miss no change': async (
+  'random store transactions match a reference model, and watchers miss no change': async (
     t,
     store,
     { sharesRevisions = false, modelRuns = 40 },

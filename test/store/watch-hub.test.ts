@@ -3,7 +3,7 @@ import { revision } from '../../src/store/index.js'
 import type { ChangeBatch, StoreChange, StoreEntry } from '../../src/store/index.js'
 import { WatchHub } from '../../src/store/watch-hub.js'
 
-/** A hub over a map, which is told of changes a revision at a time. */
+/** A WatchHub over a map. Each put or remove publishes one revision. */
 function hubOver(limits: { changes: number; bytes: number; deletions: number }) {
   const entries = new Map<string, StoreEntry>()
   let present = 1
@@ -126,7 +126,7 @@ void t.test(
   },
 )
 
-void t.test('a watcher that throws does not prevent delivery to other watchers', async t => {
+void t.test('a store watcher that throws does not prevent delivery to other watchers', async t => {
   const { hub, put } = hubOver({ changes: 10, bytes: 1e6, deletions: 10 })
   const surfaced = new Promise(resolve => {
     process.once('uncaughtException', resolve)
@@ -143,7 +143,7 @@ void t.test('a watcher that throws does not prevent delivery to other watchers',
   t.match(await surfaced, { message: 'a defect above' })
 })
 
-void t.test('a watcher that is closed during a delivery receives nothing more', t => {
+void t.test('a store watcher that is closed during a delivery receives nothing more', t => {
   const { hub, put } = hubOver({ changes: 10, bytes: 1e6, deletions: 10 })
   const seen: string[] = []
   const first = hub.add(revision(1), () => {

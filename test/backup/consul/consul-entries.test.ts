@@ -10,7 +10,7 @@ import { signingKey } from '../../acl/auth/signing.js'
 import { EmptyArray } from '../../support/empty.js'
 import { packMessage } from '../../support/msgpack.js'
 
-/** While the token was still good that the recorded archive has with a time to live of a day. */
+/** A time at which the fixture's token with a one-day TTL has not expired yet. */
 const recorded: Clock = { ...systemClock, now: () => Date.parse('2026-12-01T12:00:00Z') }
 
 async function records(name: string): Promise<readonly ConsulRecord[]> {
@@ -18,7 +18,7 @@ async function records(name: string): Promise<readonly ConsulRecord[]> {
   return saved.writer === 'consul' ? saved.records : []
 }
 
-/** A catalog of what was restored. */
+/** Restores the entries into a new catalog. */
 async function restored(t: Test, entries: readonly SavedEntry[]): Promise<Catalog> {
   const store = openMemoryStore({ clock: systemClock })
   const catalog = await Catalog.open({ store, clock: systemClock })
@@ -77,10 +77,10 @@ void t.test('tokens, roles, policies and sessions are imported from a Consul 1.1
     serviceIdentities: [{ service: 'web', datacenters: EmptyArray }],
   })
   t.match(catalog.policies.named('kv-read'), { rules: 'key_prefix "app/" { policy = "read" }' })
-  t.equal(catalog.aclBootstrap.has('done'), true, 'nobody bootstraps it')
+  t.equal(catalog.aclBootstrap.has('done'), true, 'ACLs count as bootstrapped')
   t.equal(catalog.sessions.get('0fc33770-3567-c310-faaf-1e6d0e6ad330')?.ttl, '1h')
   t.match(catalog.services.get('legacy-db', 'pg-1'), { port: 5432, weights: { passing: 5 }, meta: { v: '13' } })
-  t.notMatch(restoreNotes(read).join('\n'), /38508d54|11111111-1111/, 'no secret is told')
+  t.notMatch(restoreNotes(read).join('\n'), /38508d54|11111111-1111/, 'the notes contain no secret')
 })
 
 void t.test('a snapshot import skips expired tokens, login tokens and local tokens of another datacenter', async t => {
@@ -191,7 +191,7 @@ void t.test('a Consul snapshot with a malformed record is rejected', async t => 
   })
 })
 
-void t.test('ACL rules that Consul accepted work after an import, and unparsable ones are reported', async t => {
+void t.test('imported Consul ACL rules with repeated fields are enforced; unparsable rules are reported', async t => {
   const policy = (n: number, Name: string, Rules: string): ConsulRecord =>
     record(19, { ID: `aaaaaaaa-0000-4000-8000-00000000000${n}`, Name, Rules })
   const twice = 'operator = "write" operator = "read" key "a" { policy = "deny" policy = "read" }'
@@ -228,10 +228,10 @@ void t.test('ACL rules that Consul accepted work after an import, and unparsable
   }
   const stored = catalog.policies.named('twice')
   if (stored !== undefined) await catalog.execute(updatePolicy({ ...stored, description: 'edited' }))
-  t.equal(catalog.policies.named('twice')?.description, 'edited', 'its other fields can be updated')
+  t.equal(catalog.policies.named('twice')?.description, 'edited', 'the imported policy can be updated')
 })
 
-void t.test('templated policies, auth methods, binding rules and failover targets are imported completely', async t => {
+void t.test('a Consul import retains templated policies, auth methods, binding rules and failover targets', async t => {
   const id = (n: number): string => `825194d1-7cb5-2005-e6a1-fcbf4b6fbef${n}`
   const year = 365 * 24 * 3_600_000
   const template = { TemplateID: id(9), TemplateName: 'builtin/service', TemplateVariables: { name: 'web' } }

@@ -6,7 +6,7 @@ import { serveAcl } from '../../http/acl/served.js'
 import { serve, type Served } from '../../http/support/serve.js'
 import { until } from '../../support/until.js'
 
-/** Mirrors one API to the catalog of another until the test ends; gives what is told, and what ends it. */
+/** Mirrors `source` into another server's catalog. Returns the reported events and a function that stops mirroring. */
 function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly string[] = [''], token = '') {
   const over = new AbortController()
   const events: string[] = []
@@ -59,7 +59,7 @@ void t.test(
     await target.put('/v1/kv/own', 'kept')
     mirror(t, source, target)
     const { catalog } = target
-    await until('all is copied', () => catalog.kv.get('app/a') !== undefined && names(catalog).length === 3)
+    await until('the data is copied', () => catalog.kv.get('app/a') !== undefined && names(catalog).length === 3)
     t.match(catalog.kv.get('app/a'), { flags: 2n ** 64n - 1n, value: Buffer.from('one') })
     t.match(JSON.parse((await target.get('/v1/health/service/db')).body), [
       {
@@ -67,17 +67,17 @@ void t.test(
         Checks: [{ CheckID: 'up', Status: 'warning' }],
       },
     ])
-    t.equal(catalog.nodes.find('ours')?.address, '192.0.2.77', 'what is registered here stays')
+    t.equal(catalog.nodes.find('ours')?.address, '192.0.2.77', 'a locally registered node is not overwritten')
 
     await source.put('/v1/kv/app/a', 'two')
-    await until('a change of a key', () => catalog.kv.get('app/a')?.value.toString() === 'two')
+    await until('the changed key is copied', () => catalog.kv.get('app/a')?.value.toString() === 'two')
     await source.put('/v1/catalog/deregister', { Node: 'agent-1', ServiceID: 'web' })
-    await until('a service that goes', () => catalog.services.get('agent-1', 'web') === undefined)
+    await until('the service is removed', () => catalog.services.get('agent-1', 'web') === undefined)
     await source.put('/v1/catalog/deregister', { Node: 'ext' })
-    await until('a node that goes', () => names(catalog).join() === 'agent-1,ours')
+    await until('the node is removed', () => names(catalog).join() === 'agent-1,ours')
     await source.get('/v1/kv/app/a', { method: 'DELETE' })
-    await until('a key that goes', () => catalog.kv.get('app/a') === undefined)
-    t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'keys that never were there are not deleted')
+    await until('the key is deleted', () => catalog.kv.get('app/a') === undefined)
+    t.equal(catalog.kv.get('own')?.value.toString(), 'kept', 'a local key is not deleted')
   },
 )
 
@@ -91,17 +91,17 @@ void t.test('writes and locks on keys and nodes that are mirrored from Consul ar
   ).ID
   t.equal((await target.put(`/v1/kv/app/held?acquire=${session}`, 'x')).body, 'true')
   const { events } = mirror(t, source, target, ['app/'])
-  await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
-  t.ok(events.includes('locked app/held'), 'locks that were taken before are told of')
+  await until('the data is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
+  t.ok(events.includes('locked app/held'), 'an existing lock on a mirrored key is reported')
   const there = `is mirrored from http://127.0.0.1:${source.port} and is read-only here`
   const kv = (verb: string, Key: string) => ({ KV: { Verb: verb, Key, Value: 'eA==', Session: session } })
   for (const [what, response] of [
     ['a write', target.put('/v1/kv/app/a', 'x')],
     ['a new key', target.put('/v1/kv/app/new', 'x')],
-    ['a comparing write', target.put('/v1/kv/app/new?cas=0', 'x')],
+    ['a check-and-set', target.put('/v1/kv/app/new?cas=0', 'x')],
     ['a lock', target.put(`/v1/kv/app/lock?acquire=${session}`, 'x')],
     ['a deletion', target.get('/v1/kv/app/a', { method: 'DELETE' })],
-    ['a deletion of more', target.get('/v1/kv/a?recurse', { method: 'DELETE' })],
+    ['a recursive deletion', target.get('/v1/kv/a?recurse', { method: 'DELETE' })],
     ['a registration', register(target, 'ext') as ReturnType<Served['put']>],
     ['a deregistration', target.put('/v1/catalog/deregister', { Node: 'ext', ServiceID: 'db' })],
     ['a lock in a transaction', target.put('/v1/txn', [kv('lock', 'app/lock')])],
@@ -114,7 +114,7 @@ void t.test('writes and locks on keys and nodes that are mirrored from Consul ar
     t.equal(status, 409, what)
     t.ok(body.includes(there), `${what}: ${body}`)
   }
-  t.equal((await target.put(`/v1/kv/other?acquire=${session}`, 'x')).body, 'true', 'other keys are locked as ever')
+  t.equal((await target.put(`/v1/kv/other?acquire=${session}`, 'x')).body, 'true', 'other keys can be locked')
   t.equal((await target.get('/v1/kv/app/a?raw')).body, 'one')
 })
 
@@ -127,16 +127,16 @@ void t.test(
     await register(source, 'ext', { Service: { Service: 'db' } })
     await source.put('/v1/kv/a', 'one')
     const { end } = mirror(t, source, target)
-    await until('all is copied', () => names(catalog).length === 3 && catalog.kv.get('a') !== undefined)
+    await until('the data is copied', () => names(catalog).length === 3 && catalog.kv.get('a') !== undefined)
     const info = {
       ...{ id: '30c22b5c-7395-8093-6d45-d975ab1a970c', name: 'agent-1', datacenter: 'dc1', address: '192.0.2.50' },
       ...{ wanAddress: '192.0.2.50', ports: { raft: 0, lan: 1, wan: 0 }, build: '1', server: false },
     }
     await catalog.execute(memberAlive({ info, tags: {}, countsAsAlive: () => true }))
     t.match(catalog.nodes.find('agent-1'), { address: '192.0.2.50', id: info.id })
-    // Whatever changes there afterwards is copied in the same round as the node would be.
+    // The sync that copies agent-3 would also overwrite agent-1.
     await register(source, 'agent-3', agentNode)
-    await until('the next round', () => names(catalog).includes('agent-3'))
+    await until('the next sync has run', () => names(catalog).includes('agent-3'))
     t.equal(catalog.nodes.find('agent-1')?.address, '192.0.2.50')
 
     await end()
@@ -156,12 +156,12 @@ void t.test(
     for (const source of [first, second]) await register(source, 'ext')
     await first.put('/v1/kv/of-first', 'one')
     const { end } = mirror(t, first, target)
-    await until('the first is copied', () => catalog.kv.get('of-first') !== undefined && names(catalog).length === 1)
+    await until('cluster 1 is copied', () => catalog.kv.get('of-first') !== undefined && names(catalog).length === 1)
     await end()
     await stopMirroring(catalog)
     await second.put('/v1/kv/of-second', 'two')
     const { events } = mirror(t, second, target)
-    await until('the second is copied', () => events.includes('copied keys below ""'))
+    await until('cluster 2 is copied', () => events.includes('copied keys below ""'))
     t.equal(catalog.kv.get('of-first')?.value.toString(), 'one')
     t.equal(catalog.kv.get('of-second')?.value.toString(), 'two')
   },
@@ -171,12 +171,12 @@ void t.test('nodes mirrored from Consul remain while Consul is unreachable or li
   const [source, target, empty] = await Promise.all([serve(t), serve(t), serve(t)])
   await register(source, 'ext')
   const { events, end } = mirror(t, source, target)
-  await until('it is copied', () => names(target.catalog).length === 1)
+  await until('the node is copied', () => names(target.catalog).length === 1)
   await source.server.close()
-  await until('that is told', () => events.some(line => /fault nodes: .*does not answer/.test(line)))
+  await until('the outage is reported', () => events.some(line => /fault nodes: .*does not answer/.test(line)))
   await end()
   const next = mirror(t, empty, target)
-  await until('that is told', () => next.events.some(line => /fault nodes: .*shows no nodes/.test(line)))
+  await until('the empty list is reported', () => next.events.some(line => /fault nodes: .*shows no nodes/.test(line)))
   t.strictSame(names(target.catalog), ['ext'])
 })
 
@@ -197,28 +197,28 @@ void t.test(
     const { ID } = await policy(rules(''))
     const token = await source.ok<{ SecretID: string }>('PUT', '/v1/acl/token', { Policies: [{ ID }] })
     const { events } = mirror(t, source, target, [''], token.SecretID)
-    await until('all is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
+    await until('the data is copied', () => events.filter(line => line.startsWith('copied')).length === 2)
 
     await policy(`${rules('ap')}\nnode_prefix "ext" { policy = "read" }`, ID)
     for (const key of ['app/b', 'far/b']) await source.ok('DELETE', `/v1/kv/${key}`)
     for (const gone of [{ Node: 'far-2' }, { Node: 'ext-1', ServiceID: 'db' }])
       await source.ok('PUT', '/v1/catalog/deregister', gone)
     await until(
-      'keys are followed',
+      'the deleted keys are removed',
       () => catalog.kv.get('far/b') === undefined && catalog.kv.get('app/b') === undefined,
     )
-    await until('nodes are followed', () => catalog.nodes.find('far-2') === undefined)
-    await until('services are followed', () => catalog.services.get('ext-1', 'db') === undefined)
+    await until('the deleted node is removed', () => catalog.nodes.find('far-2') === undefined)
+    await until('the deleted service is removed', () => catalog.services.get('ext-1', 'db') === undefined)
     t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a'])
     t.strictSame(names(catalog), ['ext-1', 'far-1'])
     t.strictSame([...catalog.services.ofNode('ext-1')].map(({ id }) => id).sort(), ['api', 'web'])
-    await until('that is told', () => events.includes('hidden keys below "": far/a'))
-    await until('that is told', () => events.includes('hidden nodes: web on ext-1,far-1'))
+    await until('the hidden key is reported', () => events.includes('hidden keys below "": far/a'))
+    await until('the hidden nodes are reported', () => events.includes('hidden nodes: web on ext-1,far-1'))
 
-    // A question that waits was asked with the rights of before.
+    // The pending blocking query was sent with the previous permissions.
     await policy(rules(''), ID)
     await source.ok('PUT', '/v1/kv/far/c', 'x')
-    await until('all may be read again', () => catalog.kv.get('far/c') !== undefined)
+    await until('all keys are readable again', () => catalog.kv.get('far/c') !== undefined)
     t.strictSame([...catalog.kv.keysBelow('')], ['app/a', 'far/a', 'far/c'])
   },
 )

@@ -130,7 +130,7 @@ for (const [why, open] of Object.entries(equalPairs))
   })
 
 t.test(
-  'an import from Consul uses the imported anonymous token to check whether protected data would become public',
+  'an import from Consul is rejected if, with the imported anonymous token, protected keys would become public',
   async t => {
     const [denying, allowing] = await Promise.all([filled(cluster(t)), filled(cluster(t, denySecrets, allowByDefault))])
     const rules = ['key', 'node', 'service'].map(kind => `${kind}_prefix "" { policy = "deny" }`).join('\n')

@@ -53,9 +53,9 @@ void t.test('a truncated or modified snapshot archive is rejected', async t => {
   const bytes = await writeArchive({ meta, records: [record('kv/a', 'one'), record('kv/b', 'two')] }, at)
   const invalid = { code: 'SNAPSHOT_INVALID', status: 500 }
   for (let length = 0; length < bytes.length; length += 7)
-    await t.rejects(readArchive(bytes.subarray(0, length), { limit }), invalid, `${length} bytes of it`)
+    await t.rejects(readArchive(bytes.subarray(0, length), { limit }), invalid, `truncated to ${length} bytes`)
   const tar = gunzipSync(bytes)
-  // Every byte of the three files; what fills up the blocks between them says nothing.
+  // Only the contents of the three files: the tar padding between them has no checksum.
   for (const { data, name } of unpackTar(tar)) {
     for (let i = 0; i < data.length; i += 3) {
       const altered = Buffer.from(tar)
@@ -80,31 +80,31 @@ void t.test('the error for an invalid snapshot archive names the cause', async t
     return gzipSync(packTar([...changed, { name: 'SHA256SUMS', data: Buffer.from(sums) }], 0))
   }
   const cases: readonly [string, Buffer, string | RegExp][] = [
-    ['nothing', Buffer.alloc(0), 'failed to decompress snapshot: unexpected EOF'],
+    ['an empty file', Buffer.alloc(0), 'failed to decompress snapshot: unexpected EOF'],
     ['text', Buffer.from('not a snapshot'), /^failed to decompress snapshot: /],
     [
-      'another archive',
+      'an unrelated tar archive',
       gzipSync(packTar([{ name: 'x', data: Buffer.alloc(3) }], 0)),
       'failed to read snapshot file: meta.json is missing',
     ],
-    ['half a tar', gzipSync(gunzipSync(good).subarray(0, 1024)), 'failed to read snapshot file: unexpected EOF'],
+    ['a cut-off tar', gzipSync(gunzipSync(good).subarray(0, 1024)), 'failed to read snapshot file: unexpected EOF'],
     [
-      'a later form',
+      'a newer format version',
       repacked((name, data) => (name === 'meta.json' ? Buffer.from('{"Version":2}') : data)),
       /unsupported format version 2; expected 1/,
     ],
     [
-      'a state of another program',
+      'a state.bin from another program',
       repacked((name, data) => (name === 'state.bin' ? Buffer.from('\x82abc') : data)),
       'failed to read snapshot state: its state was written by neither muster nor Consul',
     ],
     [
-      'half a state',
+      'a truncated record',
       repacked((name, data) => (name === 'state.bin' ? data.subarray(0, -1) : data)),
       'failed to read snapshot state: unexpected EOF',
     ],
     [
-      'half a head',
+      'a truncated record header',
       repacked((name, data) => (name === 'state.bin' ? data.subarray(0, 12) : data)),
       'failed to read snapshot state: unexpected EOF',
     ],
@@ -136,7 +136,7 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
   wide.writeUInt32BE(huge, 4)
   const cases: readonly [string, Buffer, RegExp][] = [
     ['zeros', gzipSync(Buffer.alloc(huge)), /meta\.json is missing/],
-    ['another first file', gzipSync(packTar([{ name: 'x', data: Buffer.alloc(huge) }], 0)), /meta\.json is missing/],
+    ['a wrong first file', gzipSync(packTar([{ name: 'x', data: Buffer.alloc(huge) }], 0)), /meta\.json is missing/],
     [
       'a large first file',
       gzipSync(packTar([{ name: 'meta.json', data: Buffer.alloc(huge) }], 0)),
@@ -144,9 +144,9 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
     ],
     ['a state of zeros', state([]), /written by neither muster nor Consul/],
     ['a state of empty records', state([magic]), /a record has no key/],
-    ['a state of one record', state([magic, wide]), /a record is too large/],
+    ['an oversized record', state([magic, wide]), /a record is too large/],
     [
-      'something after the end',
+      'trailing data',
       gzipSync(Buffer.concat([gunzipSync(await writeArchive({ meta, records: [] }, at)), Buffer.alloc(huge)])),
       /unexpected data after the last file/,
     ],
@@ -170,7 +170,7 @@ void t.test('an invalid snapshot archive is rejected without decompressing all o
       name,
     )
     t.ok(inflated <= 256 * 1024, `${name}: ${inflated} bytes were decompressed of ${huge}`)
-    t.ok(taken < bytes.length, `${name}: ${taken} bytes were taken of ${bytes.length}`)
+    t.ok(taken < bytes.length, `${name}: ${taken} bytes were read of ${bytes.length}`)
   }
 })
 
@@ -189,7 +189,7 @@ void t.test('tar(1) unpacks a snapshot archive, and sha256sum verifies its files
   t.equal(fs.statSync(path.join(folder, 'state.bin')).mode & 0o777, 0o600)
 })
 
-void t.test('the tar reader reads an archive written by tar(1)', t => {
+void t.test('the test helper that unpacks tar files reads an archive written by tar(1)', t => {
   const folder = t.testdir({ 'a.txt': 'one', 'sub': { 'b.txt': 'x'.repeat(600) } })
   execFileSync('tar', ['cf', 'x.tar', '--format=ustar', 'a.txt', 'sub'], { cwd: folder })
   t.strictSame(

@@ -5,7 +5,7 @@ import { packMessage } from '../../support/msgpack.js'
 
 const noBytes: ReadonlySet<string> = new Set()
 
-/** Data that has one form only: objects without a prototype of their own, and no number that a text could be. */
+/** Values that compare strictly equal after a round trip: no NaN, no -0 and no null-prototype objects. */
 const { data } = fc.letrec(tie => ({
   data: fc.oneof(
     { depthSize: 'small' },
@@ -20,7 +20,7 @@ const { data } = fc.letrec(tie => ({
   ),
 }))
 
-void t.test('MessagePack values round-trip, and valueEnd finds their end without decoding them', t => {
+void t.test('MessagePack values round-trip, and their encoded length is found without decoding them', t => {
   fc.assert(
     fc.property(data, fc.uint8Array(), (value, after) => {
       const packed = packMessage(value)
@@ -65,7 +65,7 @@ void t.test('each MessagePack encoding of numbers, strings, lists, maps and exte
   t.strictSame(
     readValue(Buffer.from('81a15fa1ff', 'hex'), new Set(['_'])),
     { _: Buffer.from([0xff]) },
-    'bytes stay bytes',
+    'the value of a field listed as binary is a Buffer',
   )
   t.throws(() => valueEnd(Buffer.from([0xc1]), 0), { message: 'a value has an unknown type' })
   t.end()

@@ -205,7 +205,7 @@ export class KvModel {
     }
   }
 
-  /** The index of the last change of a key or of anything below a prefix; `floor` when there was none. */
+  /** The revision of the last change to a matching key, or `floor` if there was none. */
   index(matches: (key: string) => boolean, floor: number): number {
     return this.#changes.reduce((newest, { key, at }) => (matches(key) ? Math.max(newest, at) : newest), floor)
   }

@@ -32,7 +32,7 @@ const nodeNames = ['n1', 'n2']
 const key = fc.constantFrom(...keyNames)
 const value = fc.constantFrom('', 'x', 'y')
 const flags = fc.constantFrom(0n, 7n, 0xffff_ffff_ffff_ffffn)
-/** Which of the sessions made so far, counted from the newest. */
+/** Selects one of the sessions created so far, counted from the newest. */
 const session = fc.nat(3)
 const index = fc.constantFrom<Which>('right', 'zero', 'wrong')
 type Which = 'right' | 'zero' | 'wrong'
@@ -53,7 +53,7 @@ const verb = fc.constantFrom(
   'check-not-exists',
 )
 
-/** The possible steps. Without a fake clock, no step advances time and a delay outlasts the test. */
+/** The possible steps. Without a fake clock, no step advances time and a lock delay outlasts the test. */
 const stepOn = ({ usesInjectedClock }: TestEngine) =>
   fc.oneof(
     fc.record({ do: fc.constant('put' as const), key, value, flags }),
@@ -107,7 +107,7 @@ const delayedLockBesideFailure: Step[] = [
   },
 ]
 
-/** A catalog and the model, taking the same steps. */
+/** Applies the same operations to a catalog and to the reference model. */
 class Pair {
   readonly model: KvModel
   readonly #made: string[] = []
@@ -130,12 +130,12 @@ class Pair {
       assert.equal(
         commits,
         this.model.changed || (one.do === 'txn' && commits === 1) ? 1 : 0,
-        'a transaction for each change, none for nothing',
+        'a change commits one transaction, and a no-op commits none',
       )
     return both
   }
 
-  /** A step of the model, whose change gets the revision that the store gave it. */
+  /** Runs an operation on the model, at the revision that the store assigned. */
   #step<Result>(run: () => Result): Result {
     this.model.revision = Math.max(this.model.revision, this.written.revision - 1)
     return this.model.step(run)
@@ -302,7 +302,7 @@ for (const engine of engines(t)) {
                 JSON.stringify(one, (_key, part: unknown) => (typeof part === 'bigint' ? String(part) : part)),
               )
               if (engine.usesInjectedClock)
-                assert.equal(catalog.revision, model.revision, 'a revision for each change, none for nothing')
+                assert.equal(catalog.revision, model.revision, 'only changes advance the revision')
               for (const prefix of prefixes) assert.deepEqual(entriesBelow(catalog, prefix), model.below(prefix))
               assert.deepEqual(
                 catalog.sessions.all().map(({ id }) => id),
@@ -321,7 +321,7 @@ for (const engine of engines(t)) {
                 assert.equal(await catalog.wait(topic, revision(before[i] ?? 0), 0), topic.index > (before[i] ?? 0))
               }
             }
-            // Prefixes that were never queried have the index that they would have had.
+            // A prefix that is queried for the first time also has the index of its last change.
             for (const prefix of ['a/b/', 'ab', 'é/'])
               assert.equal(
                 catalog.kv.topics.below(prefix).index,
@@ -342,7 +342,7 @@ for (const engine of engines(t)) {
   )
 }
 
-/** Topics held from the start, each with the keys that move it. */
+/** Blocking-query topics that exist from the start, each with a predicate for the keys that advance its index. */
 function watched(
   catalog: CatalogReads,
 ): readonly { readonly topic: Topic; readonly matches: (name: string) => boolean }[] {

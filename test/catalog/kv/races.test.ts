@@ -37,7 +37,7 @@ const session = (id: string, nodeChecks: readonly string[] = [], behavior = 'rel
   checks: [],
 })
 
-void t.test('of a hundred concurrent lock attempts one succeeds, and the others fail', async t => {
+void t.test('exactly one of 100 sessions that concurrently acquire the same KV lock succeeds', async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1' }))
   const ids = Array.from({ length: 100 }, () => randomUUID())
@@ -49,7 +49,7 @@ void t.test('of a hundred concurrent lock attempts one succeeds, and the others 
   t.equal(catalog.kv.get('lock')?.value.toString(), winner)
 })
 
-void t.test('concurrent check-and-set increments of a counter lose no update', async t => {
+void t.test('concurrent check-and-set increments of a KV counter lose no update', async t => {
   const { catalog } = await openCatalog(t)
   const raise = async (): Promise<void> => {
     for (;;) {
@@ -62,7 +62,7 @@ void t.test('concurrent check-and-set increments of a counter lose no update', a
   t.equal(catalog.kv.get('n')?.value.toString(), '50')
 })
 
-void t.test('unconditional writes to one key commit in arrival order, and the last one wins', async t => {
+void t.test('unconditional writes to one KV key commit in arrival order, and the last write wins', async t => {
   const store = openMemoryStore()
   const { catalog } = await openCatalog(t, { store })
   const writes = Array.from({ length: 200 }, (_, i) => catalog.execute(kvPut(entry('k', `v${i}`))))
@@ -80,7 +80,7 @@ void t.test('get-tree in a write transaction returns the keys as of the commit, 
   const [near, far] = await Promise.all(
     [inner, laggingStore(inner, () => 20)].map(store => Catalog.open({ store, clock: new FakeClock() })),
   )
-  if (near === undefined || far === undefined) throw new Error('two catalogs were opened')
+  if (near === undefined || far === undefined) throw new Error('expected two catalogs')
   const shown = async (): Promise<unknown> => {
     const outcome = await runTransaction(far, [
       { kind: 'kv', verb: 'get-tree', data: entry('tree/', ''), index: 0, session: '' },
@@ -90,9 +90,9 @@ void t.test('get-tree in a write transaction returns the keys as of the commit, 
   }
   await near.execute(kvPut(entry('tree/a')))
   await near.execute(kvPut(entry('tree/b')))
-  t.strictSame(await shown(), ['tree/a', 'tree/b', 'seen'], 'keys that came')
+  t.strictSame(await shown(), ['tree/a', 'tree/b', 'seen'], 'new keys are included')
   await near.execute(kvDelete('tree/a'))
-  t.strictSame(await shown(), ['tree/b', 'seen'], 'a key that went')
+  t.strictSame(await shown(), ['tree/b', 'seen'], 'a deleted key is omitted')
   for (const catalog of [near, far]) catalog.close()
   await inner.close()
 })
@@ -206,8 +206,8 @@ function assertSound(catalog: Catalog): void {
   for (const key of keys) {
     const lock = catalog.locks.get(key)
     if (lock === undefined) continue
-    assert.ok(catalog.kv.get(key), `${key} has a lock, so it is there`)
-    if (lock.session !== '') assert.ok(catalog.sessions.get(lock.session), `${key} is held by a session that lives`)
+    assert.ok(catalog.kv.get(key), `the locked key ${key} exists`)
+    if (lock.session !== '') assert.ok(catalog.sessions.get(lock.session), `${key} is held by an existing session`)
   }
   for (const { node, nodeChecks } of catalog.sessions.all()) {
     assert.ok(catalog.nodes.find(node), 'a session has a node')

@@ -39,7 +39,7 @@ const request = (given: Partial<SessionRequest> & { readonly id: string }): Sess
 const create = (catalog: Catalog, given: Partial<SessionRequest> & { readonly id: string }) =>
   catalog.execute(createSession(request(given), seconds(10)))
 
-/** Node n1 with a check of its own and a service with one. */
+/** Registers node n1 with a node check, and the service web with a service check. */
 async function prepare(catalog: Catalog): Promise<void> {
   await catalog.execute(
     register({
@@ -77,20 +77,20 @@ void t.test('a session is invalidated in the same transaction as the change that
       catalog =>
         catalog.execute(register({ node: 'N1', address: '192.0.2.1', checks: [{ id: 'node', status: 'critical' }] })),
     ],
-    ['its check turns critical in a sync', { checks: ['node'] }, sync(nothing, 'critical')],
+    ['anti-entropy sets its check to critical', { checks: ['node'] }, sync(nothing, 'critical')],
     ['its service check turns critical', { serviceChecks: ['web'] }, failWeb],
     [
       'its check is removed',
       { nodeChecks: ['node'] },
       catalog => catalog.execute(deregister({ node: 'n1', checkId: 'node' })),
     ],
-    ['its check is removed in a sync', { nodeChecks: ['node'] }, sync({ services: [], checks: ['node'] })],
+    ['anti-entropy removes its check', { nodeChecks: ['node'] }, sync({ services: [], checks: ['node'] })],
     [
       'its service is removed',
       { serviceChecks: ['web'] },
       catalog => catalog.execute(deregister({ node: 'n1', serviceId: 'web' })),
     ],
-    ['its service is removed in a sync', { serviceChecks: ['web'] }, sync({ services: ['web'], checks: [] })],
+    ['anti-entropy removes its service', { serviceChecks: ['web'] }, sync({ services: ['web'], checks: [] })],
     ['its node is removed', {}, catalog => catalog.execute(removeNode('n1'))],
     ['its node is deregistered', {}, catalog => catalog.execute(deregister({ node: 'n1' }))],
   ]
@@ -136,7 +136,7 @@ void t.test('a session survives changes to checks and nodes that it does not dep
     }),
   )
   await catalog.execute(removeNode('n2'))
-  t.ok(catalog.sessions.get(uuid('A')), 'ids match in any case')
+  t.ok(catalog.sessions.get(uuid('A')), 'session IDs are case-insensitive')
 })
 
 void t.test("an invalid session request is rejected with Consul's message", async t => {
@@ -177,9 +177,9 @@ void t.test('during a lock delay a key cannot be locked, but plain writes succee
   t.equal(await acquire('a'), false)
   await clock.advance(1)
   t.equal(await acquire('a'), true)
-  t.equal(await acquire('b'), false, 'a session may ask for more')
+  t.equal(await acquire('b'), false, 'a longer lock delay still applies')
   await clock.advance(55_000)
-  t.equal(await acquire('b'), true, 'but a minute is the most')
+  t.equal(await acquire('b'), true, 'a lock delay is capped at one minute')
 })
 
 void t.test('sessions, locks and lock delays survive a restart', async t => {
@@ -246,13 +246,13 @@ void t.test('a session expires after twice its TTL, counted from the last renewa
   t.strictSame(
     catalog.sessions.all().map(({ id }) => id),
     [uuid('c'), uuid('d')],
-    'without a TTL a session stays',
+    'sessions without a TTL do not expire',
   )
   await clock.advance(1_000_000)
   t.equal(catalog.sessions.all().length, 2)
 })
 
-void t.test('a failed session expiry is logged and retried, and a closed reaper leaves no timer', async t => {
+void t.test('a failed deletion of an expired session is logged and retried, and shutdown leaves no timer', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   const { catalog } = await openCatalog(t, { clock, store })
@@ -306,5 +306,5 @@ void t.test('a session renewed just as its expiry is about to be written stays a
   await clock.advance(19_999)
   t.ok(catalog.sessions.get(uuid('a')), 'the renewal counts')
   await clock.advance(1)
-  t.equal(catalog.sessions.get(uuid('a')), undefined, 'and the session expires twice its TTL later')
+  t.equal(catalog.sessions.get(uuid('a')), undefined, 'the session expires twice its TTL after the renewal')
 })

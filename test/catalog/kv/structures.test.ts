@@ -8,8 +8,8 @@ import { revision } from '../../../src/store/index.js'
 const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 
 /**
- * Short texts of few characters, so that prefixes and repetitions are common; beyond U+FFFF the order of UTF-16 would
- * be wrong.
+ * Short strings over a small alphabet, so that prefixes and duplicates are common. The character above U+FFFF sorts
+ * differently in UTF-16 and UTF-8.
  */
 const name = fc.string({ unit: fc.constantFrom('a', 'b', '/', 'é', '\uffff', '\u{1f600}'), maxLength: 5 })
 
@@ -47,7 +47,7 @@ void t.test('SortedKeys loses no key while it grows to 5,000 keys and shrinks to
   t.strictSame([...keys.below('')], all.slice(0, 100).sort(bytes))
 })
 
-void t.test('PrefixSet finds every prefix of a string, longest first', async t => {
+void t.test('PrefixSet returns all stored prefixes of a string, longest first', async t => {
   fc.assert(
     fc.property(
       fc.array(fc.record({ add: fc.boolean(), key: name }), { maxLength: 60 }),
@@ -74,13 +74,13 @@ void t.test('PrefixSet finds every prefix of a string, longest first', async t =
   )
 })
 
-void t.test('KV tombstones are bounded, and dropping them never lowers an index', async t => {
+void t.test('the number of KV tombstones is bounded, and dropping them never lowers a key index', async t => {
   const gone = new Tombstones(4)
   gone.setFloor(revision(3))
   t.equal(gone.of('never'), 3)
   for (let i = 0; i < 5; i++) gone.add(`k${i}`, revision(10 + i))
   t.equal(gone.size, 2)
-  t.equal(gone.of('k0'), 12, 'the newest of what was dropped')
+  t.equal(gone.of('k0'), 12, 'a dropped key has the highest dropped revision')
   t.equal(gone.of('k4'), 14)
   t.equal(gone.below('k3'), 13)
   t.equal(gone.below('other'), 12)

@@ -165,7 +165,7 @@ void t.test('a failed transaction operation reports its exact error, and nothing
   }
   t.strictSame(contents(catalog), before)
   t.equal(catalog.kv.get('first'), undefined)
-  t.equal(catalog.revision, revision, 'nothing of a failed transaction is kept')
+  t.equal(catalog.revision, revision, 'a failed transaction writes nothing')
 })
 
 void t.test('each operation of a transaction sees the earlier ones, and all commit at one revision', async t => {
@@ -221,7 +221,7 @@ void t.test('each operation of a transaction sees the earlier ones, and all comm
   t.match(catalog.kv.get('dir/a'), { session: uuid('a'), lockIndex: 1, modified: revision + 1 })
 })
 
-void t.test('a transaction that sets unchanged values writes nothing, and cas works at the current index', async t => {
+void t.test('a transaction does not rewrite unchanged values, and its cas verbs require the current index', async t => {
   const catalog = await prepared(t)
   const revision = catalog.revision
   const existing = {
@@ -248,7 +248,7 @@ void t.test('a transaction that sets unchanged values writes nothing, and cas wo
   t.strictSame(
     errorsOf(changed).map(({ opIndex }) => opIndex),
     [5],
-    'an index that this very transaction moved is stale',
+    'an index is stale after an earlier write in the same transaction',
   )
   const done = await runTransaction(catalog, [
     kv('cas', 'k', { index: existing.kv?.modified ?? 0 }),
@@ -262,7 +262,7 @@ void t.test('a transaction that sets unchanged values writes nothing, and cas wo
   t.strictSame(catalog.services.ofNode('n1'), [])
 })
 
-void t.test('a transaction invalidates a session if it removes its node or check, or fails its check', async t => {
+void t.test('a session is invalidated by a transaction that removes its node or check, or fails the check', async t => {
   for (const [what, ops] of [
     ['check critical', [check('set', 'n1', 'c', { status: 'critical' })]],
     ['check deleted', [check('delete', 'n1', 'c'), check('set', 'n1', 'c', { status: 'passing' })]],
@@ -277,7 +277,7 @@ void t.test('a transaction invalidates a session if it removes its node or check
     t.strictSame(catalog.sessions.all(), [], what)
     t.matchStrict(catalog.kv.get('held'), { session: '', lockIndex: 1, modified: revision + 1 }, what)
     if (what === 'node deleted') {
-      t.matchStrict(entriesOf(outcome).at(-1), { session: '', lockIndex: 1 }, 'operations after it see that')
+      t.matchStrict(entriesOf(outcome).at(-1), { session: '', lockIndex: 1 }, 'a later get sees the release')
       t.strictSame(catalog.services.ofNode('n1'), [])
     }
   }

@@ -28,7 +28,7 @@ const session = (digit: string): SessionRequest => ({
 })
 const node = { node: 'n1', address: '192.0.2.1' }
 
-void t.test('a prepared query is created, updated and deleted, and an unchanged one is not written', async t => {
+void t.test('a prepared query can be created, updated and deleted, and a no-op update writes nothing', async t => {
   const { catalog } = await openCatalog(t)
   const query = queryData({
     id: queryId(1),
@@ -39,7 +39,7 @@ void t.test('a prepared query is created, updated and deleted, and an unchanged 
   const { result, revision } = await catalog.execute(createQuery(query))
   t.equal(result, query.id)
   t.strictSame(catalog.queries.get(query.id), { ...query, created: revision, modified: revision })
-  t.equal((await catalog.execute(updateQuery(query))).revision, revision, 'equal in, nothing out')
+  t.equal((await catalog.execute(updateQuery(query))).revision, revision, 'a no-op update writes nothing')
   const changed = { ...query, id: query.id.toUpperCase(), name: 'web' }
   t.equal((await catalog.execute(updateQuery(changed))).revision, revision + 1)
   t.match(catalog.queries.get(query.id), { id: query.id, name: 'web', created: revision, modified: revision + 1 })
@@ -94,7 +94,7 @@ void t.test('an invalid prepared query is rejected with the reason', async t => 
   await catalog.execute(
     createQuery({ ...valid, service: { ...valid.service, nodeMeta: { 'consul-network-segment': '' } } }),
   )
-  t.equal(catalog.queries.all().length, 1, 'metadata that agents give themselves can be looked for')
+  t.equal(catalog.queries.all().length, 1, 'a filter may use reserved consul- metadata keys')
 })
 
 void t.test("a prepared query's name is unique, and is released by a rename or deletion", async t => {
@@ -108,7 +108,7 @@ void t.test("a prepared query's name is unique, and is released by a rename or d
   await t.rejects(
     catalog.execute(createQuery(queryData({ id: queryId(3), name: 'WEB', template: {} }))),
     taken,
-    'templates share the names',
+    'a template cannot use the name of a query',
   )
   await t.rejects(catalog.execute(createQuery(queryData({ id: queryId(3), name: queryId(1) }))), {
     message: `raft apply failed: name '${queryId(1)}' aliases an existing query ID`,
@@ -164,7 +164,7 @@ void t.test('a prepared query with a session needs no name, and is deleted atomi
   t.strictSame(
     catalog.queries.all().map(({ id }) => id),
     [queryId(4)],
-    'a node takes its sessions and their queries along',
+    'removing a node deletes its sessions and their queries',
   )
 })
 

@@ -8,7 +8,7 @@ import { openCatalog } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 
 const plainRun: QueryRun = { near: '', limit: 0, connect: false, agentNode: 'n3', address: '' }
-// Shuffles by turning the list: the last comes first, the first goes last.
+// With this random source, a shuffle moves the first item to the end.
 const runner = (catalog: Catalog) => ({ catalog, datacenter: 'dc1', random: () => 0 })
 
 async function withNodes(catalog: Catalog, query: Partial<ServiceQuery> = {}): Promise<void> {
@@ -30,18 +30,18 @@ void t.test('prepared query results are shuffled, sorted with the Near node firs
   const { catalog } = await openCatalog(t)
   await withNodes(catalog)
   const cases: [string, Partial<QueryRun>, string, boolean][] = [
-    ['as the dice fall', {}, 'n2 n3 n4 n1', false],
+    ['shuffled only', {}, 'n2 n3 n4 n1', false],
     ['at most two', { limit: 2 }, 'n2 n3', false],
     ['near a node', { near: 'N1' }, 'n1 n2 n3 n4', true],
-    ['near a node, one', { near: 'n4', limit: 1 }, 'n4', true],
+    ['near a node, limit 1', { near: 'n4', limit: 1 }, 'n4', true],
     ['near this agent', { near: '_agent' }, 'n3 n2 n4 n1', true],
-    ['near who asks', { near: '_ip', address: '192.0.2.4' }, 'n4 n2 n3 n1', true],
-    ['over a dual-stack socket', { near: '_ip', address: '::ffff:192.0.2.4' }, 'n4 n2 n3 n1', true],
-    ['from far away', { near: '_ip', address: '198.51.100.1' }, 'n1 n2 n3 n4', true],
-    ['from an address of nobody', { near: '_ip', address: '203.0.113.1' }, 'n2 n3 n4 n1', false],
-    ['from no address', { near: '_ip' }, 'n2 n3 n4 n1', false],
-    ['near a node that is not there', { near: 'nobody' }, 'n2 n3 n4 n1', true],
-    ['of the service mesh', { connect: true }, '', false],
+    ['near the client address', { near: '_ip', address: '192.0.2.4' }, 'n4 n2 n3 n1', true],
+    ['near an IPv4-mapped address', { near: '_ip', address: '::ffff:192.0.2.4' }, 'n4 n2 n3 n1', true],
+    ['near a WAN address', { near: '_ip', address: '198.51.100.1' }, 'n1 n2 n3 n4', true],
+    ['near an unknown address', { near: '_ip', address: '203.0.113.1' }, 'n2 n3 n4 n1', false],
+    ['without a client address', { near: '_ip' }, 'n2 n3 n4 n1', false],
+    ['near an unknown node', { near: 'nobody' }, 'n2 n3 n4 n1', true],
+    ['Connect instances only', { connect: true }, '', false],
   ]
   for (const [what, run, nodes, ordered] of cases) {
     const outcome = await runQuery(runner(catalog), 'q', { ...plainRun, ...run })
@@ -112,13 +112,13 @@ void t.test('a prepared query without local results fails over to other datacent
   t.strictSame(
     some.requests,
     ['dc2 absent 5', 'dc4 absent 5'],
-    'unknown ones are passed over, none is asked twice, and no more than needed',
+    'unknown datacenters are skipped, and each is queried once until there are results',
   )
 
   t.match(
     await run('absent1', some),
     { datacenter: 'dc1', failovers: 1, instances: { length: 0 } },
-    'one that does not answer counts as asked',
+    'an unreachable datacenter counts as a failover',
   )
   t.match(await run('absent2', others(catalog, { dc2: 0, dc3: 0, dc4: 0, dc5: 1 })), {
     datacenter: 'dc1',
@@ -156,7 +156,7 @@ void t.test('a prepared query fails over to the nearest N datacenters, then to l
   t.end()
 })
 
-void t.test('a prepared query over DNS returns its TTL and failover datacenter, sorted by client subnet', async t => {
+void t.test('a DNS prepared query returns its TTL, failover datacenter and instances nearest the client', async t => {
   const { catalog } = await openCatalog(t)
   await withNodes(catalog, { near: '_ip' })
   await catalog.execute(
@@ -188,6 +188,6 @@ void t.test('a prepared query over DNS returns its TTL and failover datacenter, 
   t.equal(
     queries.resolve(queryId(2), { address: '', subnet: undefined }),
     undefined,
-    'a template by its id is nothing to DNS',
+    'DNS does not resolve a template by its ID',
   )
 })

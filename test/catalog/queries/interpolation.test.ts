@@ -46,7 +46,7 @@ void t.test('an invalid ${...} in a prepared query template is rejected with its
   t.end()
 })
 
-void t.test('query template strings without ${ are unchanged; others interpolate or fail with a position', t => {
+void t.test('any string in a prepared query template is interpolated or rejected with an error position', t => {
   const text = fc.string({
     unit: fc.constantFrom('$', '{', '}', '${', 'name.full', 'match(', '1', ')', '"', '\\', ' ', 'a', '\u{1f600}'),
     maxLength: 30,
@@ -62,6 +62,6 @@ void t.test('query template strings without ${ are unchanged; others interpolate
     }),
     { numRuns: 2000 },
   )
-  t.pass('in two thousand texts')
+  t.pass()
   t.end()
 })

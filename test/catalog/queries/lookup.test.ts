@@ -24,13 +24,13 @@ void t.test('a prepared query is resolved by ID, then by exact name, then by the
   }
   t.strictSame(found(queryId(1)), ['1', 'web'])
   t.strictSame(found(queryId(1).toUpperCase()), ['1', 'web'])
-  t.strictSame(found('wEB'), ['1', 'web'], 'in any case')
-  t.strictSame(found('geo-db-x'), ['5', 'web'], 'a name before a beginning')
+  t.strictSame(found('wEB'), ['1', 'web'], 'names are case-insensitive')
+  t.strictSame(found('geo-db-x'), ['5', 'web'], 'an exact name wins over a prefix')
   t.strictSame(found('GEO-DB-y'), ['4', 'GEO-DB-y'])
   t.strictSame(found('geo-d'), ['3', 'geo-d'])
-  t.strictSame(found('geo'), ['3', 'geo'], 'the whole name is a beginning too')
+  t.strictSame(found('geo'), ['3', 'geo'], 'a template matches its own name')
   t.strictSame(found('other'), ['2', 'other'])
-  t.strictSame(found(queryId(9)), ['2', queryId(9)], 'what only looks like an id is a name')
+  t.strictSame(found(queryId(9)), ['2', queryId(9)], 'an unknown ID is treated as a name')
   t.equal(found(''), undefined)
   t.equal(found('g'.repeat(1025)), undefined)
   t.throws(() => resolveQuery(catalog, queryId(3)), {
@@ -65,7 +65,7 @@ void t.test('indexed lookups of prepared queries agree with a linear search afte
             () => false,
           )
           if (done === rejected)
-            throw new Error(`${done ? 'done' : 'refused'}: ${JSON.stringify({ number, name, isTemplate, gone })}`)
+            throw new Error(`${done ? 'accepted' : 'rejected'}: ${JSON.stringify({ number, name, isTemplate, gone })}`)
           if (!done) continue
           if (gone) model.delete(number)
           else model.set(number, { name, isTemplate })
@@ -80,7 +80,7 @@ void t.test('indexed lookups of prepared queries agree with a linear search afte
     ),
     { numRuns: 200 },
   )
-  t.pass('in two hundred rounds')
+  t.pass()
 })
 
 function search(

@@ -27,22 +27,22 @@ void t.test('a prepared query filters instances by health, tags and metadata', a
   const { catalog } = await openCatalog(t)
   await fill(catalog)
   const cases: [string, Partial<ServiceQuery>, string][] = [
-    ['nothing asked: all but critical ones', {}, 'abd'],
+    ['no filter excludes only critical instances', {}, 'abd'],
     ['only passing', { onlyPassing: true }, 'ad'],
-    ['a check that does not count', { ignoreCheckIds: ['c3'] }, 'abcd'],
-    ['a node check that does not count', { ignoreCheckIds: ['disk'] }, 'abde'],
-    ['a warning that does not count', { onlyPassing: true, ignoreCheckIds: ['c2'] }, 'abd'],
-    ['ids of checks are not alike', { ignoreCheckIds: ['C3'] }, 'abd'],
-    ['a tag, in any case', { tags: ['v1'] }, 'ab'],
+    ['an ignored service check', { ignoreCheckIds: ['c3'] }, 'abcd'],
+    ['an ignored node check', { ignoreCheckIds: ['disk'] }, 'abde'],
+    ['an ignored warning', { onlyPassing: true, ignoreCheckIds: ['c2'] }, 'abd'],
+    ['check IDs are case-sensitive', { ignoreCheckIds: ['C3'] }, 'abd'],
+    ['tags are case-insensitive', { tags: ['v1'] }, 'ab'],
     ['all of several tags', { tags: ['v1', 'CANARY'] }, 'b'],
-    ['none of a tag', { tags: ['!canary'] }, 'ad'],
-    ['both', { tags: ['v1', '!canary'] }, 'a'],
-    ['lists of nothing ask for nothing', { tags: [], ignoreCheckIds: [], nodeMeta: {}, serviceMeta: {} }, 'abd'],
+    ['an excluded tag', { tags: ['!canary'] }, 'ad'],
+    ['a required and an excluded tag', { tags: ['v1', '!canary'] }, 'a'],
+    ['empty filters exclude nothing', { tags: [], ignoreCheckIds: [], nodeMeta: {}, serviceMeta: {} }, 'abd'],
     ['node metadata', { nodeMeta: { rack: 'r2' } }, 'b'],
     ['all of the node metadata', { nodeMeta: { rack: 'r1', zone: 'other' } }, ''],
-    ['what every object has is no metadata', { nodeMeta: { constructor: 'x' } }, ''],
+    ['Object.prototype keys are not metadata', { nodeMeta: { constructor: 'x' } }, ''],
     ['service metadata', { serviceMeta: { tier: 'gold' } }, 'a'],
-    ['the service mesh', { connect: true }, ''],
+    ['Connect instances only', { connect: true }, ''],
   ]
   for (const [what, criteria, expected] of cases) {
     t.equal(

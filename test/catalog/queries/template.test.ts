@@ -3,7 +3,7 @@ import t from 'tap'
 import { compileTemplate } from '../../../src/catalog/queries/template.js'
 import { queryData, serviceQuery } from './samples.js'
 
-void t.test('a query template interpolates every string of the service except map keys', t => {
+void t.test('a prepared query template interpolates every string in its Service block except map keys', t => {
   const full = '${name.full}'
   const template = compileTemplate(
     queryData({
@@ -35,7 +35,7 @@ void t.test('a query template interpolates every string of the service except ma
   t.end()
 })
 
-void t.test('a query template splits a name into name.prefix and name.suffix case-insensitively', t => {
+void t.test('a prepared query template splits a name into name.prefix and name.suffix case-insensitively', t => {
   const template = compileTemplate(
     queryData({ name: 'geo-', template: {}, service: { service: '${name.suffix}', tags: ['${name.prefix}'] } }),
   )
@@ -44,7 +44,7 @@ void t.test('a query template splits a name into name.prefix and name.suffix cas
   t.end()
 })
 
-void t.test('match(N) in a query template returns a regexp group, or an empty string without a match', t => {
+void t.test('match(N) in a prepared query template returns a regexp group, or "" if there is no match', t => {
   const template = compileTemplate(
     queryData({
       template: { regexp: '^tag-(.*?)-svc-([^-]+)$' },
@@ -56,7 +56,7 @@ void t.test('match(N) in a query template returns a regexp group, or an empty st
   t.end()
 })
 
-void t.test('RemoveEmptyTags drops the tags that are empty after interpolation', t => {
+void t.test('RemoveEmptyTags in a prepared query template drops tags that are empty after interpolation', t => {
   const parts = { name: 'a', template: { regexp: '^a(.*)$', removeEmptyTags: true } }
   t.strictSame(compileTemplate(queryData({ ...parts, service: { tags: ['${match(1)}', 'eu', ''] } })).fill('a').tags, [
     'eu',
@@ -65,7 +65,7 @@ void t.test('RemoveEmptyTags drops the tags that are empty after interpolation',
   t.end()
 })
 
-void t.test('an invalid query template is rejected with the reason', t => {
+void t.test('an invalid prepared query template is rejected with the reason', t => {
   const cases: [Parameters<typeof queryData>[0], RegExp][] = [
     [{ template: { type: 'odd' } }, /^Bad Template\.Type 'odd'$/],
     [{ template: { regexp: '(' } }, /^Bad Regexp: error parsing regexp: missing closing \)/],
@@ -93,7 +93,7 @@ void t.test('an invalid query template is rejected with the reason', t => {
   t.end()
 })
 
-void t.test('a template regexp that would backtrack exponentially still finishes', t => {
+void t.test('matching the regexp of a prepared query template does not backtrack exponentially', t => {
   const template = compileTemplate(
     queryData({ template: { regexp: '^(([a-z])+.)+[A-Z]([a-z])+$' }, service: { service: 'x${match(1)}' } }),
   )
@@ -101,7 +101,7 @@ void t.test('a template regexp that would backtrack exponentially still finishes
   t.end()
 })
 
-void t.test('in a query template, name.prefix followed by name.suffix equals the requested name', t => {
+void t.test('in a prepared query template, name.prefix followed by name.suffix equals the requested name', t => {
   const word = fc.string({ unit: fc.constantFrom('a', 'B', '-', '.', 'é', '\u{1f600}'), maxLength: 8 })
   fc.assert(
     fc.property(word, word, (prefix, suffix) => {
@@ -115,6 +115,6 @@ void t.test('in a query template, name.prefix followed by name.suffix equals the
       return filled.service === prefix + suffix && filled.near === suffix
     }),
   )
-  t.pass('in a hundred names')
+  t.pass()
   t.end()
 })

@@ -11,7 +11,7 @@ void t.test('LMDB writes a batch while the event loop is blocked', async t => {
   const store = await openLmdbStore({ directory })
   const isWritten = (): boolean => readFileSync(dataFile(directory)).includes('the value')
   const committed = store.commit(always(put('a', 'the value')))
-  // The group is gathered until here.
+  // The batch is submitted at the end of this event loop turn.
   await nextTurn()
   const nobody = new Int32Array(new SharedArrayBuffer(4))
   for (const end = Date.now() + 60_000; !isWritten() && Date.now() < end;) Atomics.wait(nobody, 0, 0, 5)

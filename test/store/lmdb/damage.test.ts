@@ -17,8 +17,8 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { always, put } from '../suite.js'
 
 /**
- * A store with some of everything that the file can hold: several levels of pages, long keys, values on pages of their
- * own, freed pages.
+ * Creates a store that uses every structure of the data file: a B-tree with several levels, long keys, overflow pages
+ * and freed pages.
  */
 async function fill(directory: string): Promise<void> {
   const store = await openLmdbStore({ directory })
@@ -89,28 +89,28 @@ void t.test('an empty, truncated or missing data.mdb is reported as damage, not 
       },
     ],
     [
-      'without its data',
+      'data.mdb is missing',
       /damaged: data\.mdb is missing, and lock\.mdb/,
       directory => {
         rmSync(join(directory, 'data.mdb'))
       },
     ],
     [
-      'a pipe',
+      'data.mdb is a pipe',
       /damaged: data\.mdb is a pipe \(FIFO\) and not a file/,
       directory => {
         pipe(join(directory, 'data.mdb'))
       },
     ],
     [
-      'a pipe for its locks',
+      'lock.mdb is a pipe',
       /damaged: lock\.mdb is a pipe/,
       directory => {
         pipe(join(directory, 'lock.mdb'))
       },
     ],
     [
-      'a directory',
+      'data.mdb is a directory',
       /damaged: data\.mdb is a directory/,
       directory => {
         rmSync(join(directory, 'data.mdb'))
@@ -135,7 +135,7 @@ const pipe = (file: string): void => {
   spawnSync('mkfifo', [file])
 }
 
-void t.test('a corrupt lock.mdb or leftover temporary files do not prevent opening the store', async t => {
+void t.test('a corrupt lock.mdb or leftover temporary files do not prevent opening the LMDB store', async t => {
   const directory = temporaryDirectory(t)
   await fill(directory)
   writeFileSync(join(directory, 'lock.mdb'), Buffer.alloc(8192, 0xa5))
@@ -146,11 +146,11 @@ void t.test('a corrupt lock.mdb or leftover temporary files do not prevent openi
   mkdirSync(join(fresh, 'killed-while-it-was-made.new.tmp'))
   writeFileSync(join(fresh, 'room.tmp'), 'x')
   store = await openLmdbStore({ directory: fresh })
-  t.strictSame(readdirSync(fresh).sort(), ['data.mdb', 'lock.mdb'], 'what a kill has left is gone')
+  t.strictSame(readdirSync(fresh).sort(), ['data.mdb', 'lock.mdb'], 'the temporary files are removed')
   await store.close()
 })
 
-/** Writes one text over every place where another one stands; gives how many there were. */
+/** Overwrites the start of each occurrence of `whole` with `spoilt`, and returns the number of occurrences. */
 function spoil(bytes: Buffer, whole: string, spoilt: string): number {
   let count = 0
   for (let at = bytes.indexOf(whole); at >= 0; at = bytes.indexOf(whole, at + 1)) {
@@ -193,14 +193,14 @@ void t.test(
     t.match(dropped.at(-1), /^with the long name of hash [0-9a-f]{64}$/)
     t.equal((await store.load()).entries.length, 348 - dropped.length)
     await store.close()
-    t.equal(readdirSync(directory).includes('drop-damaged'), false, 'once')
+    t.equal(readdirSync(directory).includes('drop-damaged'), false, 'the drop-damaged file is removed')
     const again = await openLmdbStore({ directory })
     t.equal((await again.load()).entries.length, 348 - dropped.length)
     await again.close()
   },
 )
 
-/** A record as the first format has it: no checksum. */
+/** Encodes a record in format 1, which has no checksum. */
 function format1Record(
   created: number,
   modified: number,
@@ -286,7 +286,7 @@ void t.test('opening a format 1 LMDB store adds checksums and changes no entries
 })
 
 void t.test(
-  "writes are rejected while the store's directory is moved or replaced, and resume when it is back",
+  "writes are rejected while the LMDB store's directory is moved or replaced, and resume when it is back",
   async t => {
     const parent = temporaryDirectory(t)
     const directory = join(parent, 'store')
@@ -307,7 +307,7 @@ void t.test(
     t.match(
       reports,
       [/is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/],
-      'found without a write',
+      'the move is detected without a write',
     )
     await t.rejects(store.commit(always(put('b'))), {
       code: 'STORE_DISPLACED',
@@ -322,7 +322,7 @@ void t.test(
     rmSync(directory, { recursive: true })
     renameSync(join(parent, 'elsewhere'), directory)
     await clock.advance(5_001)
-    t.equal(reports.at(-1), undefined, 'that it is back is told, too')
+    t.equal(reports.at(-1), undefined, 'the recovery is reported too')
     t.equal(reports.length, 3)
     t.equal((await store.commit(always(put('d')))).ok, true)
     t.strictSame(

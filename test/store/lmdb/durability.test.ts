@@ -66,11 +66,11 @@ void t.test('reopening the LMDB store restarts the TTL of a lease, whose keys ar
   await store.close()
 
   store = await openLmdbStore({ directory, clock })
-  t.equal(clock.pending, 1, 'an ended lease does not come back: only the next look at the data file is planned')
+  t.equal(clock.pending, 1, 'the expired lease has no timer; only the data file check is scheduled')
   await store.close()
 })
 
-void t.test('a watch from a revision before a restart fails with STORE_COMPACTED', async t => {
+void t.test('a watch from a revision before the LMDB store was reopened fails with STORE_COMPACTED', async t => {
   const directory = temporary(t)
   let store = await openLmdbStore({ directory })
   const { revision: early } = await store.commit(always(put('a')))

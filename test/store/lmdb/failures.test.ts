@@ -22,7 +22,7 @@ const temporary = (t: Test): string => {
   return directory
 }
 
-void t.test('opening a store that is in use fails with the PID of its owner, until that process dies', async t => {
+void t.test("opening an LMDB store that is in use fails with its owner's PID, until that process dies", async t => {
   const directory = temporary(t)
   const store = await openLmdbStore({ directory })
   await t.rejects(openLmdbStore({ directory }), {
@@ -47,7 +47,7 @@ void t.test('opening a store that is in use fails with the PID of its owner, unt
   const again = await openLmdbStore({ directory })
   t.ok(
     (await again.load()).entries.some(({ key }) => key === 'still'),
-    'a holder that died is replaced',
+    'the store opens after its owner died',
   )
   await again.close()
 })
@@ -73,7 +73,7 @@ void t.test('an LMDB store rejects writes after another process has taken over i
   await t.rejects(store.commit(always(put('a'))), { code: 'STORE_LOCKED', message: /4711/ })
   t.equal((await store.status()).writable, false)
   await store.close()
-  t.strictSame(records(), taken, 'neither its write nor its end has changed anything')
+  t.strictSame(records(), taken, 'neither the write nor the close changed the database')
   await intruder.close()
 })
 
@@ -114,7 +114,7 @@ void t.test('opening a damaged LMDB file reports an error instead of crashing th
     const directory = temporary(t)
     await fill(directory)
     damage(join(directory, 'data.mdb'))
-    // In a process of its own, as a crash is what this is about.
+    // Use a child process, so that a crash does not end the test run.
     const { stdout, status, signal } = spawnSync(process.execPath, [opening, directory], { encoding: 'utf8' })
     t.match(
       { stdout, status, signal },
@@ -124,7 +124,7 @@ void t.test('opening a damaged LMDB file reports an error instead of crashing th
   }
 })
 
-void t.test('opening a store at a path that is not a directory fails with a hint', async t => {
+void t.test('opening an LMDB store at a path that is not a directory fails with a hint', async t => {
   const directory = temporary(t)
   writeFileSync(join(directory, 'file'), '')
   await t.rejects(openLmdbStore({ directory: join(directory, 'file') }), {
@@ -134,7 +134,7 @@ void t.test('opening a store at a path that is not a directory fails with a hint
   await t.rejects(openLmdbStore({ directory: join(directory, 'file/below') }), MusterError)
 })
 
-void t.test('creating a store on a full disk fails with STORE_FULL instead of crashing the process', t => {
+void t.test('creating an LMDB store on a full disk fails with STORE_FULL instead of crashing the process', t => {
   const directory = join(temporary(t), 'new')
   const { stdout, status, signal } = spawnSync(
     'bash',
@@ -146,10 +146,10 @@ void t.test('creating a store on a full disk fails with STORE_FULL instead of cr
   t.end()
 })
 
-void t.test('on a full disk, commits fail atomically, nothing is lost, and writes resume after deletes', t => {
+void t.test('on a full disk, LMDB commits fail atomically, nothing is lost, and writes resume after deletes', t => {
   const directory = temporary(t)
-  // The limit on file sizes, in KiB, stands for a full disk: writing past it fails in the same place.
-  // What a test runner loads into each process would end it at the signal for that.
+  // The file size limit, in KiB, simulates a full disk: the same write call fails.
+  // NODE_OPTIONS is unset because the test runner's preloaded code would exit on SIGXFSZ.
   const { stdout, status } = spawnSync(
     'bash',
     [
@@ -172,9 +172,9 @@ void t.test('on a full disk, commits fail atomically, nothing is lost, and write
     same: true,
     writable: true,
   })
-  t.equal((found.reports as readonly unknown[]).length, 1, 'one fault is told once')
+  t.equal((found.reports as readonly unknown[]).length, 1, 'the error is reported once')
   t.ok(Number(found.acknowledged) > 100)
-  t.equal(found.present, found.acknowledged, 'what was refused is not there, what was acknowledged is')
+  t.equal(found.present, found.acknowledged, 'exactly the acknowledged writes are stored')
   t.equal(found.deletion, Number(found.revision) + 1)
   t.equal(found.later, Number(found.revision) + 2)
   t.end()

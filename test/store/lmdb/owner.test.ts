@@ -13,13 +13,13 @@ const table = (overrides: Partial<ProcessTable>): ProcessTable => ({
 void t.test('the LMDB directory lock is held only while the process that wrote it is still running', t => {
   const record: Owner = { pid: 20, token: 'x', boot: 'boot-1', started: '500' }
   const cases: [string, Owner, ProcessTable, boolean][] = [
-    ['a living process', record, table({}), true],
-    ['a dead one', record, table({ isAlive: () => false }), false],
-    ['another one with its pid', record, table({ started: () => '501' }), false],
-    ['one of before the last boot', record, table({ boot: () => 'boot-2' }), false],
-    ['an earlier one with our own pid', { ...record, pid: 10 }, table({}), false],
+    ['a running process', record, table({}), true],
+    ['a dead process', record, table({ isAlive: () => false }), false],
+    ['another process with the same PID', record, table({ started: () => '501' }), false],
+    ['a process from before the last boot', record, table({ boot: () => 'boot-2' }), false],
+    ['an earlier process with our PID', { ...record, pid: 10 }, table({}), false],
     [
-      'a living one, where the system tells no start times',
+      'a running process on a system without process start times',
       { pid: 20, token: 'x' },
       table({ boot: () => undefined, started: () => undefined }),
       true,

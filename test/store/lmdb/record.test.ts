@@ -75,7 +75,7 @@ void t.test(
   },
 )
 
-void t.test('keys compare in UTF-8 byte order, and empty, unencodable or reserved keys are invalid', t => {
+void t.test('store keys compare in UTF-8 byte order, and empty, unencodable or reserved keys are invalid', t => {
   const sign = (a: string, b: string): number => Math.sign(Buffer.compare(Buffer.from(a), Buffer.from(b)))
   const short = fc.string({
     unit: fc.constantFrom('a', 'é', '\ud7ff', '\ue000', '\uffff', '\u{10000}', '\u{10ffff}'),
@@ -88,6 +88,6 @@ void t.test('keys compare in UTF-8 byte order, and empty, unencodable or reserve
   )
   t.strictSame(['', 'a\ud800', '\udc00b'].map(isValidKey), [false, false, false])
   t.strictSame(['a', 'a\u0000', '\u{1f600}'].map(isValidKey), [true, true, true])
-  t.equal(isValidKey('\u0000a'), false, 'the store in etcd keeps its own notes there')
+  t.equal(isValidKey('\u0000a'), false, 'a leading NUL is reserved for internal keys in etcd')
   t.end()
 })

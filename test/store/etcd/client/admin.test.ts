@@ -7,8 +7,8 @@ import { startEtcd, startEtcdCluster } from '../../../support/etcd.js'
 import { until } from '../../../support/until.js'
 
 /**
- * Asks again for a change of members that gets no answer. etcd answers one such change before Raft has noted it as
- * applied, and Raft drops the next one without a word if it comes in between.
+ * Retries a membership change that gets no response. etcd responds to a change before Raft marks it as applied, and
+ * Raft silently drops another change that arrives in between.
  */
 async function withRetries<Result>(change: () => Promise<Result>, attempts = 4): Promise<Result> {
   try {
@@ -26,7 +26,7 @@ void t.test('the etcd admin client reports the status, and adds, updates and rem
     t.teardown(() => {
       admin.close()
     })
-    const status = await until('it leads', async () => {
+    const status = await until('etcd has a leader', async () => {
       const status = await admin.status()
       return status.leader !== '' && status
     })
@@ -53,7 +53,7 @@ void t.test('the etcd admin client reports the status, and adds, updates and rem
   }
 })
 
-void t.test('the etcd admin client reports an unreachable endpoint, and uses the next one afterward', async t => {
+void t.test('the etcd admin client reports an unreachable endpoint, and then uses the next endpoint', async t => {
   const etcd = await startEtcd(t)
   const admin = openEtcdAdmin(
     { endpoints: ['http://127.0.0.1:9', 'unix:///nowhere/at/all', etcd.endpoint] },
@@ -69,11 +69,11 @@ void t.test('the etcd admin client reports an unreachable endpoint, and uses the
 
 void t.test('the etcd admin client transfers leadership, and fails with STORE_NO_LEADER without a quorum', async t => {
   const [one, two] = await startEtcdCluster(t, 2)
-  if (one === undefined || two === undefined) throw new Error('two were asked for')
+  if (one === undefined || two === undefined) throw new Error('expected two members')
   const [admin, other] = [one, two].map(({ endpoint }) =>
     openEtcdAdmin({ endpoints: [endpoint] }, { timeout: milliseconds(2000) }),
   )
-  if (admin === undefined || other === undefined) throw new Error('two were asked for')
+  if (admin === undefined || other === undefined) throw new Error('expected two members')
   t.teardown(() => {
     admin.close()
     other.close()
@@ -85,10 +85,10 @@ void t.test('the etcd admin client transfers leadership, and fails with STORE_NO
   const [leading, following] = (await admin.status()).member === leader ? [admin, other] : [other, admin]
   const to = (await following.status()).member
   await leading.moveLeader(to)
-  await until('the other leads', async () => (await admin.status()).leader === to)
+  await until('leadership is transferred', async () => (await admin.status()).leader === to)
   await two.stop('SIGKILL')
   await until('the leader is lost', async () => (await admin.status()).leader === '')
-  t.equal((await admin.members(false)).length, 2, 'what it knows itself')
+  t.equal((await admin.members(false)).length, 2, 'the local member list needs no quorum')
   await t.rejects(admin.members(true), { code: 'STORE_NO_LEADER', status: 500, message: 'No cluster leader' })
   await t.rejects(admin.remove(to), { code: 'STORE_NO_LEADER' })
 })

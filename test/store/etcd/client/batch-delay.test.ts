@@ -39,7 +39,7 @@ void t.test(
     batchDelay.onSubmit()
     t.equal(batchDelay.shouldWait(11), true)
     t.equal(batchDelay.shouldWait(35), true)
-    t.equal(batchDelay.shouldWait(36), false, 'nine of ten are enough')
+    t.equal(batchDelay.shouldWait(36), false, '90% of the 40 expected commits')
     await clock.advance(1)
     t.equal(readyCalls(), 1)
   },
@@ -52,9 +52,9 @@ void t.test('a delayed etcd write batch is sent after 1 ms without a new commit'
   batchDelay.onSubmit()
   t.equal(batchDelay.shouldWait(1), true)
   await clock.advance(0.8)
-  t.equal(batchDelay.shouldWait(1), true, 'one came since')
+  t.equal(batchDelay.shouldWait(1), true, 'the last commit is less than 1 ms old')
   await clock.advance(0.4)
-  t.equal(readyCalls(), 1, 'told once, however often it was asked')
+  t.equal(readyCalls(), 1, 'the callback runs once for several shouldWait calls')
   t.equal(batchDelay.shouldWait(1), false)
 })
 
@@ -77,7 +77,7 @@ void t.test('a small etcd write batch is not sent while a much larger batch is i
   t.equal(batchDelay.shouldWait(15, 20), false)
 })
 
-/** The last group set out 20 ms ago, and the next small one is due in 30 ms. */
+/** The last batch was sent 20 ms ago, and the next small batch is due in 30 ms. */
 async function overloaded(): Promise<ReturnType<typeof newBatchDelay>> {
   const parts = newBatchDelay()
   for (const ms of [2, 20, 20, 20]) {
@@ -106,7 +106,7 @@ void t.test('a shorter delay for an etcd write batch replaces a longer delay tha
   t.strictSame([batchDelay.shouldWait(5), readyCalls()], [false, 1])
 })
 
-void t.test("closing the etcd write batcher's delay timer releases the waiting commits", async t => {
+void t.test('on shutdown, etcd write batches are no longer delayed and the delay timer is canceled', async t => {
   const { clock, batchDelay, readyCalls } = newBatchDelay()
   batchDelay.onComplete(30, 0)
   t.equal(batchDelay.shouldWait(1), true)
@@ -132,7 +132,7 @@ void t.test('sequential commits to an etcd store start no batch delay timer', as
   t.strictSame(
     delays.filter(delay => delay <= 4),
     [],
-    'nobody is held back',
+    'no commit is delayed',
   )
-  t.ok(delays.length >= 20, 'the clock that was given is the one that counts')
+  t.ok(delays.length >= 20, 'the store uses the injected clock')
 })

@@ -9,7 +9,7 @@ import { loadAndWatch, opened, loadEntries } from './opened.js'
 import { plain } from '../../model.js'
 import { always, put, remove } from '../../suite.js'
 
-void t.test('a disconnected watch recovers all changes although etcd has compacted them', async t => {
+void t.test('a disconnected etcd watch catches up with the current keys although the history is compacted', async t => {
   const etcd = await startEtcd(t)
   const { hostname: host, port } = new URL(etcd.endpoint)
   const proxy = await cuttableProxy(t, { host, port: Number(port) })
@@ -35,10 +35,10 @@ void t.test('a disconnected watch recovers all changes although etcd has compact
   }
   t.strictSame(plain(follower.entries.values()), await loadEntries(other))
   const kinds = events.map(({ kind }) => kind)
-  t.ok(kinds.includes('compacted') && kinds.includes('lost') && kinds.includes('resumed'), 'it was told')
+  t.ok(kinds.includes('compacted') && kinds.includes('lost') && kinds.includes('resumed'))
 })
 
-void t.test('a resumed watch sees a delete at exactly the compacted revision', async t => {
+void t.test('a resumed etcd watch sees a delete at exactly the compacted revision', async t => {
   const etcd = await startEtcd(t)
   const { hostname: host, port } = new URL(etcd.endpoint)
   const proxy = await cuttableProxy(t, { host, port: Number(port) })

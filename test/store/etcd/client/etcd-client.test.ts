@@ -3,7 +3,7 @@ import { EtcdClient } from '../../../../src/store/etcd/client/etcd-client.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { channelTo, echo, node, respond } from './wire/peers.js'
 
-void t.test('an etcd call with its own timeout may take longer than the wait for a leader', async t => {
+void t.test('an explicit timeout on an etcd call overrides the default time limit for finding a leader', async t => {
   const endpoint = await node(t, {}, stream => {
     setTimeout(() => {
       if (!stream.closed) respond(stream, Buffer.from([0, 0, 0, 0, 1, 7]))

@@ -35,6 +35,6 @@ for (const role of ['follower', 'leader'] as const)
       timed('keep-alive', lease.keepAlive()),
     ])
     t.equal(written.ok, true, 'a write that went to the isolated member is applied once')
-    await until('the watch has moved as well', () => follower.entries.has('during'))
+    await until('the watch has failed over too', () => follower.entries.has('during'))
     t.equal((await timed('later write', late.commit(always(put('after'))))).ok, true)
   })

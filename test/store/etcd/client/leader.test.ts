@@ -10,7 +10,7 @@ void t.test('writes resume after the etcd leader is killed, and none is lost or 
   const etcds = await startEtcdCluster(t, 3)
   const stores = etcds.map(({ socket }) => opened(t, [socket]).store)
   const followers = await Promise.all(stores.map(loadAndWatch))
-  const { members } = await until('it leads', async () => {
+  const { members } = await until('etcd has a leader', async () => {
     const status = await stores[0]?.status()
     return status?.members.some(({ leader }) => leader) === true && status
   })
@@ -36,26 +36,26 @@ void t.test('writes resume after the etcd leader is killed, and none is lost or 
       }
     }
   })
-  await until('writes go through', () => done > 100)
+  await until('writes succeed', () => done > 100)
   await etcds[leading]?.stop('SIGKILL')
   const before = done
-  await until('writes go through again', () => done > before + 100)
+  await until('writes succeed again', () => done > before + 100)
   stop = true
   await Promise.all(writers)
   await store.barrier()
   t.ok(
     [...results].every(([key, result]) => result !== 'ok' || follower.entries.has(key)),
-    'what was acknowledged is there',
+    'every acknowledged write is stored',
   )
   t.ok(
     [...results].every(([key, result]) => result !== 'STORE_NO_LEADER' || !follower.entries.has(key)),
-    'what was refused is not',
+    'no rejected write is stored',
   )
-  t.equal([...results.values()].filter(result => result === 'refused').length, 0, 'no write met itself')
+  t.equal([...results.values()].filter(result => result === 'refused').length, 0, 'no write was applied twice')
   t.comment(`not ok: ${[...results.values()].filter(result => result !== 'ok').join(' ')}`)
 })
 
-void t.test('without a quorum, writes and barriers fail with "No cluster leader"', async t => {
+void t.test('without an etcd quorum, writes, read barriers and leases fail with "No cluster leader"', async t => {
   const etcds = await startEtcdCluster(t, 2)
   const { store } = opened(
     t,
@@ -84,9 +84,9 @@ void t.test('without a quorum, writes and barriers fail with "No cluster leader"
   t.strictSame(
     (await loading).entries.map(({ key }) => key),
     ['a'],
-    'load waits',
+    'a load waits until the quorum is back',
   )
-  t.match(await until('it is writable again', () => store.commit(always(put('b'))).catch(() => false as const)), {
+  t.match(await until('etcd is writable', () => store.commit(always(put('b'))).catch(() => false as const)), {
     ok: true,
   })
 })

@@ -34,7 +34,7 @@ void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes 
     { status: 'fulfilled', value: { ok: true } },
     { status: 'rejected' },
   ])
-  t.ok((await store.barrier()) > 1, 'reads go on')
+  t.ok((await store.barrier()) > 1, 'reads still succeed')
   await store.commit(always({ kind: 'delete-range', from: 'big/', to: 'big0' }))
   const channel = new EtcdChannel({ endpoints: [etcd.endpoint] })
   t.teardown(() => {
@@ -52,7 +52,7 @@ void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes 
   )
 })
 
-void t.test('the store adapts its batches to low etcd limits and rejects only oversized transactions', async t => {
+void t.test('write batches shrink to fit low etcd limits, and only oversized transactions are rejected', async t => {
   const etcd = await startEtcd(t, { args: ['--max-txn-ops=40', '--max-request-bytes=300000'] })
   const { store, events } = opened(t, [etcd.socket])
   const follower = await loadAndWatch(store)

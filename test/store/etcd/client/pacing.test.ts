@@ -1,7 +1,7 @@
 import t from 'tap'
 import { Pacing } from '../../../../src/store/etcd/client/commit/batch-delay.js'
 
-/** Groups that follow each other after a `pause`: how many, how long each takes, how many transactions are pending. */
+/** After a `pause`, `groups` consecutive write batches that each take `ms`, with `pending` transactions. */
 interface Stretch {
   readonly groups: number
   readonly ms: number
@@ -25,19 +25,19 @@ const overload: Stretch = { ...calm, ms: 10 }
 
 const cases: readonly (readonly [string, readonly Stretch[], number])[] = [
   ['a store that has written nothing', [], 0],
-  ['an etcd that is as quick as ever', [calm], 0],
-  ['a disk that is evenly slow', [{ ...calm, ms: 40 }], 0],
+  ['a constantly fast etcd', [calm], 0],
+  ['a constantly slow disk', [{ ...calm, ms: 40 }], 0],
   ['a single stall', [calm, { ...calm, groups: 1, ms: 800 }], 0],
   ['overload', [calm, overload], 32],
   ['heavy overload', [calm, { ...overload, ms: 100 }], 50],
   ['overload with two callers', [calm, { ...overload, pending: 2 }], 0],
-  ['a caller who is left alone', [calm, overload, { ...overload, groups: 1, pending: 1 }], 0],
+  ['only one caller remains', [calm, overload, { ...overload, groups: 1, pending: 1 }], 0],
   ['overload that has ended', [calm, overload, { ...calm, groups: 4 }], 0],
-  ['overload of a while ago', [calm, overload, { ...calm, groups: 1, pause: 2000 }], 0],
-  ['a leader that is farther away for good', [calm, { ...overload, groups: 1000 }], 0],
+  ['overload before a 2 s pause', [calm, overload, { ...calm, groups: 1, pause: 2000 }], 0],
+  ['permanently higher latency', [calm, { ...overload, groups: 1000 }], 0],
 ]
 
-void t.test('small write batches are spaced out only while etcd round-trip times stay above their minimum', async t => {
+void t.test('small etcd write batches are delayed only while round trips are much slower than usual', async t => {
   for (const [what, stretches, ms] of cases) t.equal(Math.round(after(stretches).intervalBefore(1)), ms, what)
 })
 

@@ -27,16 +27,16 @@ void t.test(
   'a server derives who holds the lease for quorum-free reads, and until when, from each stored lease record',
   async t => {
     const cases: readonly (readonly [string, ReadLeaseStatus, LeaseRecord | undefined, ReadLeaseStatus])[] = [
-      ['there is none', free, undefined, free],
-      ['none any more', other('7', 900), undefined, free],
-      ['another server takes it', free, record('held', 'you', '7'), other('7', 1000 + honorMs)],
-      ['it renews it', other('7', 900), record('held', 'you', '7'), other('7', 1000 + honorMs)],
-      ['it gives it up', other('7', 1900), record('released', 'you', '7'), free],
-      ['it is broken: its time goes on as it was', other('7', 1200), record('broken', 'you', '7'), other('7', 1200)],
-      ['a broken one is found at the start', free, record('broken', 'you', '7'), other('7', 1000 + honorMs)],
-      ['another run of that server', other('7', 1200), record('held', 'you', '8'), other('8', 1000 + honorMs)],
-      ['this server takes it', free, record('held', 'me', '1'), own],
-      ['a former run of this server had it', free, record('held', 'me', '0'), free],
+      ['no record', free, undefined, free],
+      ['the record is deleted', other('7', 900), undefined, free],
+      ['another server acquires it', free, record('held', 'you', '7'), other('7', 1000 + honorMs)],
+      ['the holder renews it', other('7', 900), record('held', 'you', '7'), other('7', 1000 + honorMs)],
+      ['the holder releases it', other('7', 1900), record('released', 'you', '7'), free],
+      ['a revoked lease has the same expiry', other('7', 1200), record('broken', 'you', '7'), other('7', 1200)],
+      ['a revoked lease is found at startup', free, record('broken', 'you', '7'), other('7', 1000 + honorMs)],
+      ['the holder has restarted', other('7', 1200), record('held', 'you', '8'), other('8', 1000 + honorMs)],
+      ['this server acquires it', free, record('held', 'me', '1'), own],
+      ['this server held it before a restart', free, record('held', 'me', '0'), free],
       ['this server lost it', own, record('broken', 'me', '1'), free],
     ]
     for (const [name, before, found, after] of cases)
@@ -49,7 +49,7 @@ void t.test('other servers honor the lease for quorum-free reads for longer than
 })
 
 void t.test(
-  'records of the lease for quorum-free reads round-trip, and an unreadable record counts as a broken lease',
+  'records of the lease for quorum-free reads round-trip, and an unreadable record counts as a revoked lease',
   async t => {
     const held = record('held', 'you', '7')
     t.strictSame(decodeRecord(encodeRecord(held)), held)

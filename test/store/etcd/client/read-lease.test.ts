@@ -7,7 +7,7 @@ import { until } from '../../../support/until.js'
 import { MemoryPeers } from './read-peers.js'
 import { put } from '../../suite.js'
 
-/** One server's store, and what it said about the lease. */
+/** One server's store, and the messages that it reported. */
 interface Server {
   readonly store: Store
   readonly events: string[]
@@ -39,7 +39,7 @@ async function server(
 
 /** Reads until a server holds the lease. */
 const acquireLease = ({ store, events }: Server): Promise<boolean> =>
-  until('it holds the lease', async () => {
+  until('the server holds the lease', async () => {
     for (let i = 0; i < 10; i++) await store.barrier()
     return events.includes(held)
   })
@@ -47,7 +47,7 @@ const acquireLease = ({ store, events }: Server): Promise<boolean> =>
 const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(resolve, ms))
 
 void t.test(
-  'a quorum-free read on the read lease holder sees every write that another server acknowledged or exposed',
+  'the server with the lease for quorum-free reads sees every write that another server acknowledged or returned',
   async t => {
     const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
     t.comment(`LEASE_SEED=${seed}`)
@@ -69,7 +69,7 @@ void t.test(
       })
     const counts = { writes: 0, reads: 0, stalledReads: 0, missed: 0 }
     const ends = performance.now() + 4000
-    // A busy machine takes longer for as much.
+    // A busy machine needs more time to reach these counts.
     const isEnough = (): boolean => performance.now() > ends && counts.writes > 100 && counts.stalledReads > 0
     const writers = others.map(async ({ store }, writer) => {
       for (let i = 0; running; i++) {
@@ -95,7 +95,7 @@ void t.test(
       await pause(random() * 400)
       proxy.stall()
       stalled = true
-      // Longer ones cost it the lease.
+      // A longer stall would make the holder lose the lease.
       await pause(random() * 220)
       stalled = false
       proxy.resume()
@@ -117,7 +117,7 @@ void t.test(
     const other = await server(t, etcd.socket, peers, 'b')
     await acquireLease(gone)
     const read = await other.store.barrier()
-    t.ok(read >= revision(1), 'others ask the holder')
+    t.ok(read >= revision(1), 'another server reads through the holder')
     proxy.cut()
     peers.cut('a')
     const { ok } = await other.store.commit({ when: [], then: [put('k', '1')] })
@@ -134,10 +134,10 @@ void t.test(
     const peers = new MemoryPeers(seeded(2))
     const [slow, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
     await acquireLease(slow)
-    // It renews the lease, but nobody hears from it.
+    // The holder still renews the lease in etcd, but its peers cannot reach it.
     peers.cut('a')
     const committed = other.store.commit({ when: [], then: [put('k', '1')] })
-    const reading = until('it is told', async () => {
+    const reading = until('the holder reports the revocation', async () => {
       await slow.store.barrier()
       return slow.events.some(message => message.includes('revoked the read lease'))
     })
@@ -186,12 +186,12 @@ void t.test(
   },
 )
 
-void t.test('the lease for quorum-free reads is released when reads stop, and when its holder shuts down', async t => {
+void t.test('the lease for quorum-free reads is released when idle; a peer gets it after its holder stops', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]
   await acquireLease(one)
-  await until('it is given up', () => one.events.some(message => message.includes('released the read lease')))
+  await until('the lease is released', () => one.events.some(message => message.includes('released the read lease')))
   await acquireLease(one)
   await one.store.close()
   const startedAt = performance.now()

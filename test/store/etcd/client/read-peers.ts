@@ -41,7 +41,7 @@ export class MemoryPeers {
           })
           signal.addEventListener('abort', () => {
             following.close()
-            reject(new Error('it is not followed any more'))
+            reject(new Error('the watch was aborted'))
           })
         }),
     }

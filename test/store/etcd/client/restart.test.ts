@@ -13,7 +13,7 @@ void t.test('no acknowledged write is lost or applied twice when etcd is killed 
   const counts = new Map<number, number>()
   const outcomes = new Map<string, number>()
   let stop = false
-  // Each writer counts up its own key, from what it knows; after an unknown outcome it reads again.
+  // Each writer increments its own key with check-and-set, and reads the key again after an unknown outcome.
   const writers = Array.from({ length: 20 }, async (_, writer) => {
     let [known, count] = [0, 0]
     while (!stop) {
@@ -40,11 +40,11 @@ void t.test('no acknowledged write is lost or applied twice when etcd is killed 
   })
   for (let round = 0; round < 4; round++) {
     const seen = outcomes.get('ok') ?? 0
-    await until('writes go through', () => (outcomes.get('ok') ?? 0) > seen + 200)
+    await until('writes succeed', () => (outcomes.get('ok') ?? 0) > seen + 200)
     etcd = await killAndRestart(etcd)
   }
   const seen = outcomes.get('ok') ?? 0
-  await until('writes go through', () => (outcomes.get('ok') ?? 0) > seen + 200)
+  await until('writes succeed', () => (outcomes.get('ok') ?? 0) > seen + 200)
   stop = true
   await Promise.all(writers)
   for (const [writer, count] of counts)
@@ -69,14 +69,14 @@ void t.test('no write fails when writes are paused for a planned etcd restart', 
       done++
     }
   })
-  await until('writes go through', () => done > 100)
+  await until('writes succeed', () => done > 100)
   const release = await pauseWrites?.()
   const held = done
   await etcd.stop()
   await killAndRestart(etcd)
-  t.equal(done, held, 'none was written meanwhile')
+  t.equal(done, held, 'no write completes during the pause')
   release?.()
-  await until('writes go through again', () => done > held + 100)
+  await until('writes succeed again', () => done > held + 100)
   stop = true
   await Promise.all(writers)
 })

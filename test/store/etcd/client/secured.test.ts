@@ -49,7 +49,7 @@ void t.test('the store logs in to etcd again when its token expires, and reports
   const follower = await loadAndWatch(store)
   const lease = await store.lease(seconds(20))
   await store.commit(always({ kind: 'put', key: 'leased', value: Buffer.alloc(0), lease: lease.id }))
-  // Without use a token is forgotten after its second.
+  // An unused token expires after one second.
   await new Promise(resolve => {
     setTimeout(resolve, 2500)
   })
@@ -113,7 +113,7 @@ void t.test('the store connects to etcd with mutual TLS, and a client without a 
   t.teardown(() => {
     admin.close()
   })
-  await until('etcd answers', async () => (await admin.status()).leader !== '')
+  await until('etcd has a leader', async () => (await admin.status()).leader !== '')
   const store = openEtcdStore({ connection: { endpoints: [url], tls: { ca: cert, cert, key } }, prefix: 'm/' })
   t.teardown(() => store.close())
   t.match(await store.commit(always(put('a'))), { ok: true })

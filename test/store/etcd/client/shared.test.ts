@@ -29,7 +29,7 @@ void t.test('two stores on one etcd prefix lose no update, and a store with anot
             then: [put('count', `${next}`), put(`by/${i}`, `${next}`)],
           })
           if (ok) won++
-          else await until('its reason is seen', () => (follower?.revision ?? 0) >= at)
+          else await until('the conflicting write is seen', () => (follower?.revision ?? 0) >= at)
         }
       }),
     ),
@@ -45,8 +45,8 @@ void t.test('two stores on one etcd prefix lose no update, and a store with anot
   t.strictSame(
     ['/by/0', '/by/1', '/count'].filter(key => !whole.includes(key)),
     [],
-    'a prefix is one of bytes',
+    'the prefix "m" also covers the keys under "m/"',
   )
   await neighbour.commit(always({ kind: 'delete-range', from: '', to: '' }))
-  t.equal((await pair[0]?.load())?.entries.length, 3, 'deleting everything ends at the prefix')
+  t.equal((await pair[0]?.load())?.entries.length, 3, 'a full delete spares other prefixes')
 })

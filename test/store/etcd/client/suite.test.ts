@@ -6,8 +6,8 @@ import { storeSuite } from '../../suite.js'
 let opened = 0
 let endpoint = ''
 
-void t.test('etcd starts, as setup for the tests that all store engines share', async () => {
-  // Not of this subtest, whose end would stop it.
+void t.test('setup: an etcd server starts for the store conformance tests', async () => {
+  // Uses the root test, so that etcd outlives this subtest.
   endpoint = (await startEtcd(t, { args: ['--max-txn-ops=10000', '--max-request-bytes=10485760'] })).socket
 })
 storeSuite(

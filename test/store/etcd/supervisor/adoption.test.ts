@@ -12,7 +12,7 @@ void t.test('etcd survives a killed agent, and the next agent adopts it', async 
   const host = await loopbackHost()
   const remote = openRemoteChild(t, host, directory, 'n1')
   await remote.start({ how: 'bootstrap' })
-  await until('it runs', async () => (await remote.state()) === 'running')
+  await until('etcd runs', async () => (await remote.state()) === 'running')
   const { cluster } = await remote.status()
   const pid = livingPid(directory)
   const next = await openChild(t, { directory, address: host.address })
@@ -22,31 +22,31 @@ void t.test('etcd survives a killed agent, and the next agent adopts it', async 
     'two agents never share a directory',
   )
   const written = (): readonly string[] => fs.readFileSync(path.join(directory, 'etcd.log'), 'utf8').trim().split('\n')
-  await until('all that etcd has said is heard', async () => {
+  await until('the agent has read all log lines of etcd', async () => {
     const { length } = written()
     return (await remote.lines()).length >= length
   })
   await remote.kill()
-  t.equal(livingPid(directory), pid, 'etcd lives')
+  t.equal(livingPid(directory), pid, 'etcd still runs')
 
   await next.process.start({ how: 'restart' })
-  await until('it runs', () => next.process.state === 'running')
-  t.equal(livingPid(directory), pid, 'the very same process')
+  await until('etcd runs', () => next.process.state === 'running')
+  t.equal(livingPid(directory), pid, 'the same process')
   t.equal((await next.process.admin.status()).cluster, cluster)
   await next.process.admin.clearNoSpaceAlarm()
   const messages = new Set(next.log.lines.map(({ message }) => message))
-  t.notOk(messages.has('starting an etcd server'), 'what the agent before has heard is not told again')
+  t.notOk(messages.has('starting an etcd server'), 'lines that the previous agent logged are not repeated')
 
   process.kill(pid ?? 0, 'SIGKILL')
-  await until('it is started again', () => {
-    // It may end between two looks.
+  await until('etcd is restarted', () => {
+    // Read the PID once, since the process may exit between two reads.
     const living = livingPid(directory)
     return living !== undefined && living !== pid && next.process.state === 'running'
   })
   t.match(next.log.messages('error'), ['etcd exited; restarting'])
   await next.process.stop()
   t.equal(livingPid(directory), undefined)
-  t.equal(next.log.lines.filter(({ message }) => message === 'closed etcd server').length, 1, 'heard to its last line')
+  t.equal(next.log.lines.filter(({ message }) => message === 'closed etcd server').length, 1, 'logged to the end')
 })
 
 void t.test('a running etcd with outdated flags is restarted instead of adopted', async t => {
@@ -54,13 +54,13 @@ void t.test('a running etcd with outdated flags is restarted instead of adopted'
   const host = await loopbackHost()
   const remote = openRemoteChild(t, host, directory, 'n1')
   await remote.start({ how: 'bootstrap' })
-  await until('it runs', async () => (await remote.state()) === 'running')
+  await until('etcd runs', async () => (await remote.state()) === 'running')
   const pid = livingPid(directory)
   await remote.kill()
   const moved = await loopbackHost()
   const next = await openChild(t, { directory, address: moved.address, raftMultiplier: 1 })
   await next.process.start({ how: 'restart' })
-  await until('it runs', () => next.process.state === 'running')
+  await until('etcd runs', () => next.process.state === 'running')
   t.not(livingPid(directory), pid)
   t.match(
     await until('the cluster knows the new address', async () => {
@@ -83,7 +83,7 @@ void t.test('the data of an orphaned etcd can be discarded only after that etcd 
       next.process.discard()
     },
     { code: 'ETCD_FAILED' },
-    'not under an etcd that runs',
+    'discard fails while etcd runs',
   )
   await next.process.start({ how: 'restart' })
   await next.process.stop()

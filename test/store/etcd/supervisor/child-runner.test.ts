@@ -7,19 +7,19 @@ import { backOff } from '../../../../src/store/etcd/supervisor/state-machine/tim
 import { FakeClock } from '../../../support/fake-clock.js'
 import { FakeEtcds } from './support/fake-etcds.js'
 
-/** A runner over processes in memory, and the one test's time. */
+/** A supervisor with fake etcd processes and a fake clock. `left` processes remain from a previous agent. */
 function opened(left = 0) {
   const etcds = new FakeEtcds(left)
   const clock = new FakeClock()
   const runner = new SupervisorRunner(etcds, clock)
-  /** Lets each of these come out well, one after the other. */
+  /** Completes these pending effects successfully, in order. */
   const complete = async (...whats: readonly Parameters<FakeEtcds['complete']>[0][]): Promise<void> => {
     for (const what of whats) {
       etcds.complete(what)
       await clock.advance(0)
     }
   }
-  /** How a promise has come out so far. */
+  /** Tracks a promise: `value` is 'pending', 'done' or the rejection. */
   const outcome = (promise: Promise<void>): { value: unknown } => {
     const seen = { value: 'pending' as unknown }
     promise.then(
@@ -35,7 +35,7 @@ function opened(left = 0) {
   return { etcds, clock, runner, complete, outcome }
 }
 
-/** One that runs, and whose members know its address. */
+/** A supervisor whose etcd is running, with a current peer URL in the member list. */
 async function running() {
   const all = opened()
   const start = all.runner.start({ how: 'bootstrap' })
@@ -52,13 +52,13 @@ t.test('the supervisor starts etcd, polls it less often once its membership is s
   await clock.advance(49)
   t.equal(etcds.waits, '')
   await clock.advance(1)
-  t.equal(etcds.waits, 'isUp', 'asked again after 50 ms')
+  t.equal(etcds.waits, 'isUp', 'probed again after 50 ms')
   t.equal(start.value, 'pending')
   await complete('isUp')
   t.equal(start.value, 'done')
   etcds.complete('servesClients', false)
   await clock.advance(0)
-  t.equal(etcds.waits, 'readPeers', 'its peer port tells more while clients get no answer')
+  t.equal(etcds.waits, 'readPeers', 'the peer port is probed while the client API does not respond')
   etcds.complete('readPeers', false)
   await clock.advance(50)
   await complete('servesClients')
@@ -67,7 +67,7 @@ t.test('the supervisor starts etcd, polls it less often once its membership is s
   await clock.advance(300)
   await complete('servesClients', 'readMembers')
   await clock.advance(1999)
-  t.equal(etcds.waits, '', 'once settled it is looked at every 2 s')
+  t.equal(etcds.waits, '', 'a stable etcd is polled every 2 s')
   await clock.advance(1)
   t.equal(etcds.waits, 'servesClients')
 
@@ -119,7 +119,7 @@ t.test('the etcd restart delay doubles with each crash up to 10 s, and resets af
   t.equal(etcds.waits, 'launch')
 })
 
-t.test('probe results of a crashed etcd are not applied to its successor', async t => {
+t.test('the supervisor ignores a late probe result of a crashed etcd after starting a new process', async t => {
   const { etcds, clock, runner, complete } = await running()
   await clock.advance(2000)
   t.equal(etcds.waits, 'servesClients')
@@ -185,7 +185,7 @@ t.test('stopping etcd during its start rejects the start and stops any launched 
   t.strictSame(late.etcds.states, ['starting', 'stopped'])
 })
 
-t.test('a stop requested from a state listener cancels the pending etcd restart', async t => {
+t.test('stopping the supervisor from its state-change callback cancels the pending etcd restart', async t => {
   const { etcds, clock, runner, outcome } = await running()
   let stop: { value: unknown } | undefined
   etcds.stateChanged = state => {
@@ -198,7 +198,7 @@ t.test('a stop requested from a state listener cancels the pending etcd restart'
   t.strictSame(etcds.launches, ['bootstrap'])
 })
 
-/** What may happen next. Numbers choose among what there is. */
+/** A random event. `at` selects one of the pending effects or running processes. */
 type Step =
   | { readonly step: 'start'; readonly how: 'bootstrap' | 'restart' }
   | { readonly step: 'stop' | 'moved' | 'displace' }
@@ -216,7 +216,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ step: fc.constantFrom('moved', 'displace') }) },
 )
 
-/** Carries a step out; one for which there is nothing to choose from does nothing. */
+/** Applies an event. Does nothing if it has no effect or process to select. */
 async function runStep(all: ReturnType<typeof opened>, calls: { value: unknown }[], what: Step): Promise<void> {
   const { etcds, clock, runner, outcome } = all
   switch (what.step) {
@@ -263,11 +263,11 @@ t.test(
         for (const one of steps) {
           await runStep(all, calls, one)
           seen.add(runner.phase.kind)
-          if (etcds.ours.length > 1) etcds.violations.push('two at once')
+          if (etcds.ours.length > 1) etcds.violations.push('two etcd processes')
           if (clock.pending > 1) etcds.violations.push('two timers')
         }
         const stop = outcome(runner.stop())
-        // What is under way comes out, and what does not end by itself is killed in time.
+        // Complete the pending effects, and advance time until the supervisor kills any remaining process.
         for (let round = 0; round < 20 && stop.value === 'pending'; round++) {
           for (const one of etcds.pending.splice(0)) one.succeed(true)
           await clock.advance(3000)
@@ -295,13 +295,13 @@ t.test(
             outOfBounds: [],
           },
         )
-        // Nothing comes back by itself.
+        // A stopped supervisor launches nothing.
         const launches = etcds.launches.length
         await clock.advance(120_000)
         assert.equal(etcds.launches.length, launches)
       }),
       { numRuns: 500 },
     )
-    t.equal(seen.size, 13, `every phase was met, and not only ${[...seen].join(' ')}`)
+    t.equal(seen.size, 13, `all phases are reached; reached: ${[...seen].join(' ')}`)
   },
 )

@@ -55,7 +55,7 @@ const exited = (line = '', at = 1000): SupervisorEvent => ({
 const damage = '{"level":"fatal","msg":"discovery failed","error":"walpb: crc mismatch"}'
 const removal = '{"level":"warn","msg":"data-dir used by this member must be removed"}'
 
-/** An action in a word or two. */
+/** A short description of an action, for comparison. */
 function inWords(action: SupervisorAction): string {
   switch (action.do) {
     case 'probe':
@@ -96,18 +96,18 @@ t.test(
   'at its first start, the supervisor adopts or replaces leftover etcd processes, and waits until etcd responds',
   async t => {
     check(t, [
-      ['asked for', phases.stopped, { on: 'start', start }, 'locking', 'lock-directory'],
-      ['nothing is found', phases.locking, { on: 'directory-locked', found: [] }, 'launching', 'cancel-timer, launch'],
-      ['one is found', phases.locking, { on: 'directory-locked', found: [left(3)] }, 'adopting', 'adopt'],
+      ['a start request', phases.stopped, { on: 'start', start }, 'locking', 'lock-directory'],
+      ['no leftover etcd', phases.locking, { on: 'directory-locked', found: [] }, 'launching', 'cancel-timer, launch'],
+      ['one leftover etcd', phases.locking, { on: 'directory-locked', found: [left(3)] }, 'adopting', 'adopt'],
       [
-        'one is found where another cluster is wanted',
+        'a leftover etcd when a new cluster is forced',
         { kind: 'locking', start: { how: 'force-new-cluster' } },
         { on: 'directory-locked', found: [left(3)] },
         'updating-peer-url',
         'cancel-timer, update-peer-url 3',
       ],
       [
-        'two are found',
+        'two leftover processes',
         phases.locking,
         { on: 'directory-locked', found: [left(3), left(4)] },
         'updating-peer-url',
@@ -120,43 +120,43 @@ t.test(
         'halted',
         'cancel-timer, release, not started: error',
       ],
-      ['it is what is wanted', phases.adopting, { on: 'adopted' }, 'booting', 'await 3, probe booting'],
-      ['it is not', phases.adopting, { on: 'not-adopted' }, 'updating-peer-url', 'cancel-timer, update-peer-url 3'],
+      ['adoption succeeds', phases.adopting, { on: 'adopted' }, 'booting', 'await 3, probe booting'],
+      ['not adopted', phases.adopting, { on: 'not-adopted' }, 'updating-peer-url', 'cancel-timer, update-peer-url 3'],
       [
-        'the first is told',
+        'the peer URL of the first leftover is updated',
         phases.updatingPeerUrl,
         { on: 'peer-url-update-finished' },
         'terminating',
         'replaced, SIGTERM 3, timer 3000, await 3',
       ],
       [
-        'the first has ended',
+        'the first leftover has exited',
         terminating({ do: 'continue-start', start, found: [left(4)] }),
         exited(),
         'updating-peer-url',
         'cancel-timer, update-peer-url 4',
       ],
       [
-        'the last has ended',
+        'the last leftover has exited',
         terminating({ do: 'continue-start', start, found: [] }),
         exited(),
         'launching',
         'cancel-timer, launch',
       ],
-      ['it runs', phases.launching, { on: 'launched', child, at: 5 }, 'booting', 'probe booting'],
+      ['etcd is launched', phases.launching, { on: 'launched', child, at: 5 }, 'booting', 'probe booting'],
       ['not up yet', phases.booting, { on: 'boot-probed', probeId: 0, isUp: false, at: 5 }, 'booting', 'timer 50'],
-      ['asked again', phases.booting, { on: 'timer' }, 'booting', 'probe booting'],
+      ['the next boot probe is due', phases.booting, { on: 'timer' }, 'booting', 'probe booting'],
       ['up', phases.booting, { on: 'boot-probed', probeId: 0, isUp: true, at: 5 }, 'up', 'started, probe serving'],
-      ['it ends', phases.booting, exited(), 'halted', 'cancel-timer, release, not started: exited'],
+      ['etcd exits while booting', phases.booting, exited(), 'halted', 'cancel-timer, release, not started: exited'],
       [
-        'its log cannot be read',
+        'the boot probe fails',
         phases.booting,
         { on: 'boot-probe-failed', probeId: 0, error },
         'terminating',
         'SIGTERM 7, timer 3000',
       ],
       [
-        'and it has ended',
+        'etcd exits after a failed boot probe',
         terminating({ do: 'fail-start', error }),
         exited(),
         'halted',
@@ -171,58 +171,58 @@ t.test(
   async t => {
     check(t, [
       [
-        'it serves',
+        'etcd serves clients',
         phases.waiting,
         { on: 'clients-probed', probeId: 0, servesClients: true },
         'up',
         'probe client-api-members',
       ],
       [
-        'it waits for a quorum',
+        'etcd waits for a quorum',
         phases.waiting,
         { on: 'clients-probed', probeId: 0, servesClients: false },
         'up',
         'probe peer-port-members',
       ],
-      ['it is slow', phases.serving, { on: 'clients-probed', probeId: 0, servesClients: false }, 'up', 'timer 50'],
+      ['etcd is slow', phases.serving, { on: 'clients-probed', probeId: 0, servesClients: false }, 'up', 'timer 50'],
       [
-        'settled',
+        'the member addresses are current',
         phases.serving,
         { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: true },
         'up',
         'timer 2000',
       ],
       [
-        'not settled',
+        'the member addresses are outdated',
         phases.serving,
         { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: false },
         'up',
         'timer 300',
       ],
       [
-        'an answer to an earlier question',
+        'the result of an earlier probe',
         phases.serving,
         { on: 'client-api-members-read', probeId: 9, areAddressesCurrent: true },
         'up',
         '',
       ],
       [
-        'peers as they were',
+        'the peer addresses are unchanged',
         phases.waiting,
         { on: 'peer-port-members-read', probeId: 0, needsProxy: false },
         'up',
         'timer 50',
       ],
       [
-        'peers that have moved',
+        'the peer addresses have changed',
         phases.waiting,
         { on: 'peer-port-members-read', probeId: 0, needsProxy: true },
         'terminating',
         'SIGTERM 7, timer 3000',
       ],
-      ['a peer is told to have moved', phases.waiting, { on: 'proxy-needed' }, 'terminating', 'SIGTERM 7, timer 3000'],
-      ['the cluster can be told itself', phases.serving, { on: 'proxy-needed' }, 'up', ''],
-      ['a look is due', phases.serving, { on: 'timer' }, 'up', 'probe serving'],
+      ['a peer moves before a quorum', phases.waiting, { on: 'proxy-needed' }, 'terminating', 'SIGTERM 7, timer 3000'],
+      ['a peer moves while etcd serves clients', phases.serving, { on: 'proxy-needed' }, 'up', ''],
+      ['a poll is due', phases.serving, { on: 'timer' }, 'up', 'probe serving'],
       [
         'its directory was moved',
         phases.serving,
@@ -230,14 +230,14 @@ t.test(
         'terminating',
         'SIGTERM 7, timer 3000',
       ],
-      ['it crashes', phases.serving, exited(), 'backing-off', 'crashed, timer 400'],
-      ['it crashes after a minute', phases.serving, exited('', 60_001), 'backing-off', 'crashed, timer 100'],
+      ['etcd crashes', phases.serving, exited(), 'backing-off', 'crashed, timer 400'],
+      ['etcd crashes after a minute', phases.serving, exited('', 60_001), 'backing-off', 'crashed, timer 100'],
       ['its data is damaged', phases.serving, exited(damage), 'halted', 'cancel-timer, given-up'],
-      ['it was removed', phases.serving, exited(removal), 'halted', 'cancel-timer, removed'],
-      ['the wait is over', phases.backingOff, { on: 'timer' }, 'relaunching', 'cancel-timer, count-restart, launch'],
-      ['it runs again', phases.relaunching, { on: 'launched', child, at: 5 }, 'up', 'probe serving'],
+      ['its member was removed', phases.serving, exited(removal), 'halted', 'cancel-timer, removed'],
+      ['the backoff ends', phases.backingOff, { on: 'timer' }, 'relaunching', 'cancel-timer, count-restart, launch'],
+      ['etcd is relaunched', phases.relaunching, { on: 'launched', child, at: 5 }, 'up', 'probe serving'],
       [
-        'it cannot be started',
+        'the relaunch fails',
         phases.relaunching,
         { on: 'action-failed', error, hasData: true },
         'backing-off',
@@ -251,14 +251,14 @@ t.test(
         'not-launched',
       ],
       [
-        'ended to be started again',
+        'etcd exits for a planned restart',
         terminating({ do: 'relaunch', since: 0, backOffMs: 400 }),
         exited(),
         'relaunching',
         'cancel-timer, count-restart, launch',
       ],
       [
-        'ended in a directory that was moved',
+        'etcd exits after its directory was moved',
         terminating({ do: 'handle-exit', since: 0, backOffMs: 400 }),
         { on: 'exited', at: 1000, lines: [], isDiskFull: false, isDirectoryIntact: false },
         'halted',
@@ -268,7 +268,7 @@ t.test(
   },
 )
 
-t.test('a stop request is handled in every phase of the etcd supervisor', async t => {
+t.test('in any phase, a stop request makes the supervisor terminate etcd and release its directory', async t => {
   const stop: SupervisorEvent = { on: 'stop' }
   check(t, [
     ['nothing runs', phases.stopped, stop, 'stopped', 'resolve-stop'],
@@ -279,34 +279,34 @@ t.test('a stop request is handled in every phase of the etcd supervisor', async 
     ['booting', phases.booting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
     ['waiting for a quorum', phases.waiting, stop, 'terminating', 'SIGTERM 7, timer 3000'],
     ['serving', phases.serving, stop, 'pre-stop', 'timer 1000, probe client-api-members'],
-    ['asked for again', phases.preStop, stop, 'pre-stop', ''],
+    ['a second stop request', phases.preStop, stop, 'pre-stop', ''],
     [
-      'read',
+      'the members are read before the stop',
       phases.preStop,
       { on: 'client-api-members-read', probeId: 0, areAddressesCurrent: true },
       'terminating',
       'SIGTERM 7, timer 3000',
     ],
-    ['not read in time', phases.preStop, { on: 'timer' }, 'terminating', 'SIGTERM 7, timer 3000'],
-    ['it ends before', phases.preStop, exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
-    ['it does not end in time', terminating(stopAfter(false)), { on: 'timer' }, 'terminating', 'SIGKILL 7'],
-    ['ended', terminating(stopAfter(false)), exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
+    ['reading the members times out', phases.preStop, { on: 'timer' }, 'terminating', 'SIGTERM 7, timer 3000'],
+    ['etcd exits before SIGTERM', phases.preStop, exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
+    ['etcd ignores SIGTERM', terminating(stopAfter(false)), { on: 'timer' }, 'terminating', 'SIGKILL 7'],
+    ['etcd exits', terminating(stopAfter(false)), exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
     [
-      'ended while it was starting',
+      'etcd exits during its start',
       terminating(stopAfter(true)),
       exited(),
       'stopped',
       'cancel-timer, release, not started: exited, resolve-stop',
     ],
     [
-      'ended, another is left',
+      'etcd exits and a leftover process remains',
       terminating(stopAfter(true, left(4))),
       exited(),
       'terminating',
       'SIGTERM 4, timer 3000, await 4',
     ],
     [
-      'while it is ended to be started again',
+      'while etcd is terminated for a restart',
       terminating({ do: 'relaunch', since: 0, backOffMs: 100 }),
       stop,
       'terminating',
@@ -316,21 +316,21 @@ t.test('a stop request is handled in every phase of the etcd supervisor', async 
     ['starting again', phases.relaunching, stop, 'cancelling', ''],
     ['failed', phases.failed, stop, 'stopped', 'cancel-timer, release, resolve-stop'],
     [
-      'a step that was under way has started one',
+      'a pending launch completes',
       phases.cancelling,
       { on: 'launched', child, at: 5 },
       'terminating',
       'SIGTERM 7, timer 3000',
     ],
     [
-      'a step that was under way has taken one over',
+      'a pending adoption completes',
       phases.cancelling,
       { on: 'adopted' },
       'terminating',
       'SIGTERM 3, timer 3000, await 3',
     ],
     [
-      'a step that was under way has found none',
+      'a pending directory lock finds no leftover etcd',
       phases.cancelling,
       { on: 'directory-locked', found: [] },
       'stopped',
@@ -347,12 +347,12 @@ t.test(
       return publicState(state.phase)
     }
     t.equal(reportedAfter(phases.waiting, { on: 'clients-probed', probeId: 0, servesClients: true }), 'running')
-    t.equal(reportedAfter(phases.waiting, { on: 'proxy-needed' }), 'starting', 'a bridge is no restart')
-    t.equal(reportedAfter(phases.serving, { on: 'stop' }), 'running', 'until it has ended')
+    t.equal(reportedAfter(phases.waiting, { on: 'proxy-needed' }), 'starting', 'not reported as a restart')
+    t.equal(reportedAfter(phases.serving, { on: 'stop' }), 'running', 'until etcd has exited')
     t.equal(reportedAfter(phases.serving, exited()), 'restarting')
-    t.equal(reportedAfter(phases.backingOff, { on: 'timer' }), 'restarting', 'until it runs')
+    t.equal(reportedAfter(phases.backingOff, { on: 'timer' }), 'restarting', 'until etcd runs')
     t.equal(reportedAfter(phases.serving, exited(removal)), 'removed')
-    t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true }, 'kept')
+    t.match(next({ ...initialState, phase: phases.failed }, { on: 'stop' }).state.phase, { isDamaged: true })
   },
 )
 

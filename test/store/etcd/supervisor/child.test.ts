@@ -16,16 +16,16 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.equal(etcd.process.state, 'stopped')
   await etcd.process.start({ how: 'bootstrap' })
   t.equal(etcd.process.hasData, true)
-  await until('it runs', () => etcd.process.state === 'running')
+  await until('etcd runs', () => etcd.process.state === 'running')
   const status = await etcd.process.admin.status()
   t.equal(status.leader, status.member)
   t.strictSame(etcd.states, ['starting', 'running'])
   t.equal(fs.statSync(etcd.directory).mode & 0o777, 0o700)
   t.match(
-    await until('the member is remembered', () => etcd.process.lastMembers.length > 0 && etcd.process.lastMembers),
+    await until('the member list is saved', () => etcd.process.lastMembers.length > 0 && etcd.process.lastMembers),
     [{ name: 'n1', peerUrls: [etcd.process.peerUrl] }],
   )
-  t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED' }, 'it runs already')
+  t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED' }, 'etcd is already running')
   t.throws(
     () => {
       etcd.process.discard()
@@ -37,7 +37,7 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.equal(etcd.process.state, 'stopped')
   t.equal(livingPid(etcd.directory), undefined)
   await etcd.process.start({ how: 'restart' })
-  await until('it runs again', () => etcd.process.state === 'running')
+  await until('etcd runs again', () => etcd.process.state === 'running')
   t.match(await etcd.process.admin.status(), { member: status.member, cluster: status.cluster })
 
   await etcd.process.stop()
@@ -49,7 +49,7 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.not(
     (
       await until(
-        'the new one runs',
+        'the new etcd runs',
         async () => etcd.process.state === 'running' && (await etcd.process.admin.status()),
       )
     ).cluster,
@@ -61,11 +61,11 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.strictSame(
     fs.readdirSync(etcd.directory).filter(name => name.startsWith('former-')),
     ['former-2'],
-    'one former copy is kept',
+    'only the latest discarded data is retained',
   )
 })
 
-void t.test('etcd restarts after the largest transaction that it accepts, and rejects larger ones', async t => {
+void t.test('etcd rejects a 10 MiB transaction, and can restart after the largest transaction it accepts', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'bootstrap' })
   const store = openEtcdStore({
@@ -78,7 +78,7 @@ void t.test('etcd restarts after the largest transaction that it accepts, and re
     store.commit({ when: [], then: [{ kind: 'put', key: 'k', value: Buffer.alloc(size, 'x') }] })
   let size = 10 * 1024 * 1024
   t.match(await caught(put(size)), { code: 'STORE_TOO_LARGE', status: 413 })
-  // The largest one that it takes, to a kilobyte.
+  // Find the largest value that etcd accepts, to within 1 KiB.
   while (
     await put(size).then(
       () => false,
@@ -90,20 +90,20 @@ void t.test('etcd restarts after the largest transaction that it accepts, and re
   killAll(processesOf([etcd.directory], 'etcd'))
   await etcd.process.stop()
   await etcd.process.start({ how: 'restart' })
-  await until('it runs again', () => etcd.process.state === 'running')
-  t.equal((await until('it is read', () => store.load().catch(() => undefined))).entries[0]?.value.length, size)
+  await until('etcd runs again', () => etcd.process.state === 'running')
+  t.equal((await until('the store loads', () => store.load().catch(() => undefined))).entries[0]?.value.length, size)
 })
 
 void t.test('etcd is stopped when its directory is moved or replaced, since its writes would be lost', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'bootstrap' })
-  await until('it runs', () => etcd.process.state === 'running')
+  await until('etcd runs', () => etcd.process.state === 'running')
   const pid = livingPid(etcd.directory)
   const away = `${etcd.directory}.away`
   fs.renameSync(etcd.directory, away)
   fs.mkdirSync(etcd.directory)
   fs.copyFileSync(path.join(away, 'owner.json'), path.join(etcd.directory, 'owner.json'))
-  await until('it has ended', () => etcd.process.state === 'failed')
+  await until('etcd is stopped', () => etcd.process.state === 'failed')
   t.ok(pid)
   t.equal(livingPid(etcd.directory), undefined)
   t.match(etcd.log.lines.find(({ level }) => level === 'error')?.fields, {
@@ -111,33 +111,33 @@ void t.test('etcd is stopped when its directory is moved or replaced, since its 
     hint: /put the directory back/,
   })
   await etcd.process.stop()
-  t.ok(fs.existsSync(path.join(etcd.directory, 'owner.json')), 'what stands in its place is not touched')
+  t.ok(fs.existsSync(path.join(etcd.directory, 'owner.json')), 'the replacement directory is not modified')
   fs.rmSync(etcd.directory, { recursive: true })
   fs.renameSync(away, etcd.directory)
   await etcd.process.start({ how: 'restart' })
-  await until('it goes on', () => etcd.process.state === 'running')
+  await until('etcd runs again', () => etcd.process.state === 'running')
 })
 
-void t.test('a failed write of members.json is logged once and retried', async t => {
+void t.test('a failure to persist the etcd member list is logged once and retried', async t => {
   const etcd = await openChild(t)
   const inTheWay = path.join(etcd.directory, 'members.json.tmp')
   fs.mkdirSync(inTheWay)
   await etcd.process.start({ how: 'bootstrap' })
-  await until('that it failed is told', () =>
+  await until('the failure is logged', () =>
     etcd.log.messages('warn').includes('failed to persist the list of members; retrying'),
   )
   fs.rmdirSync(inTheWay)
   t.match(
-    JSON.parse(await until('it is there', () => fs.readFileSync(path.join(etcd.directory, 'members.json'), 'utf8'))),
+    JSON.parse(await until('it is saved', () => fs.readFileSync(path.join(etcd.directory, 'members.json'), 'utf8'))),
     [{ name: 'n1' }],
   )
-  t.equal(etcd.log.messages('warn').filter(message => message.includes('list of members')).length, 1, 'said once')
+  t.equal(etcd.log.messages('warn').filter(message => message.includes('list of members')).length, 1)
 })
 
 void t.test("every line of etcd's log is copied to the agent's log once, with expected warnings at debug", async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'bootstrap' })
-  await until('it runs', () => etcd.process.state === 'running')
+  await until('etcd runs', () => etcd.process.state === 'running')
   await etcd.process.stop()
   const logged = fs
     .readFileSync(path.join(etcd.directory, 'etcd.log'), 'utf8')
@@ -167,22 +167,22 @@ void t.test('a second etcd joins as a learner, is promoted, and is not restarted
   const { second, id } = await addLearner(t, first)
   await first.process.admin.promote(id)
   await until('both vote', async () => (await second.process.admin.members(false)).every(({ learner }) => !learner))
-  await until('it remembers both', () => second.process.lastMembers.length === 2)
+  await until('both members are saved', () => second.process.lastMembers.length === 2)
   await first.process.admin.remove(id)
-  await until('it knows that it was removed', () => second.process.state === 'removed')
-  t.equal(livingPid(second.directory), undefined, 'it is not started again')
+  await until('the second member detects its removal', () => second.process.state === 'removed')
+  t.equal(livingPid(second.directory), undefined, 'the removed member is not restarted')
   t.strictSame(second.log.messages('error'), [])
-  // The others tell it while it starts, or as soon as it runs.
+  // It learns of its removal from its peer, either during the start or right after it.
   const rejection: unknown = await second.process.start({ how: 'restart' }).then(
     () => undefined,
     (error: unknown) => error,
   )
   t.match(rejection ?? { code: 'ETCD_REMOVED' }, { code: 'ETCD_REMOVED' })
-  await until('it is told again that it was removed', () => second.process.state === 'removed')
+  await until('the removal is detected again', () => second.process.state === 'removed')
   await second.process.stop()
   second.process.discard()
   const again = await addLearner(t, first, second)
-  t.ok(again.id, 'it enters afresh')
+  t.ok(again.id, 'it rejoins with empty data')
 })
 
 void t.test('an etcd without a quorum reports its Raft status, and can be forced into a new cluster', async t => {
@@ -199,7 +199,7 @@ void t.test('an etcd without a quorum reports its Raft status, and can be forced
   t.matchStrict(status, { leader: '', member: before.member, cluster: before.cluster, learner: false })
   t.ok(status.raftIndex >= before.raftIndex && status.term >= before.term)
   await until(
-    'it has read its log',
+    'etcd has replayed its log',
     async () =>
       (await second.process.admin.members(false))
         .map(({ name }) => name)
@@ -208,14 +208,14 @@ void t.test('an etcd without a quorum reports its Raft status, and can be forced
   )
   await second.process.stop()
   await second.process.start({ how: 'force-new-cluster' })
-  await until('it goes on alone', () => second.process.state === 'running')
-  await until('it leads', async () => (await second.process.admin.status()).leader !== '')
+  await until('the new cluster runs', () => second.process.state === 'running')
+  await until('the member is the leader', async () => (await second.process.admin.status()).leader !== '')
   t.strictSame(
     (await second.process.admin.members(true)).map(({ name }) => name),
     ['n2'],
   )
   await until(
-    'under its own address',
+    'the member list has its peer URL',
     async () => (await second.process.admin.members(true))[0]?.peerUrls[0] === second.process.peerUrl,
   )
 })
@@ -224,13 +224,13 @@ void t.test('a crashed etcd is restarted with backoff, and its last log lines ar
   const metrics = new RecordingMetrics()
   const etcd = await openChild(t, { metrics })
   await etcd.process.start({ how: 'bootstrap' })
-  await until('it runs', () => etcd.process.state === 'running')
+  await until('etcd runs', () => etcd.process.state === 'running')
   const { cluster } = await etcd.process.admin.status()
   for (let round = 1; round <= 2; round++) {
     const pid = livingPid(etcd.directory) ?? 0
     process.kill(pid, 'SIGKILL')
     await until(
-      'another one runs',
+      'a new etcd process runs',
       () =>
         etcd.process.state === 'running'
         && livingPid(etcd.directory) !== pid
@@ -243,7 +243,7 @@ void t.test('a crashed etcd is restarted with backoff, and its last log lines ar
   t.strictSame(
     reports.map(({ fields }) => fields.after),
     [0.1, 0.2],
-    'the wait doubles',
+    'the restart delay doubles',
   )
   t.match(reports[0]?.fields, { reason: 'it was terminated by SIGKILL' })
   t.ok((reports[0]?.fields.lines as readonly string[]).length > 0)
@@ -252,7 +252,7 @@ void t.test('a crashed etcd is restarted with backoff, and its last log lines ar
 void t.test('etcd with a damaged database fails to start, and the error has a hint', async t => {
   const etcd = await openChild(t)
   await etcd.process.start({ how: 'bootstrap' })
-  await until('it runs', () => etcd.process.state === 'running')
+  await until('etcd runs', () => etcd.process.state === 'running')
   await etcd.process.stop()
   const file = path.join(etcd.directory, 'data', 'member', 'snap', 'db')
   const bytes = fs.readFileSync(file)

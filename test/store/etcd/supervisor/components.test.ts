@@ -24,7 +24,7 @@ import { temporaryDirectory } from '../../../support/temporary-directory.js'
 import { until } from '../../../support/until.js'
 import { caught, childOptions, openChild } from './support/child.js'
 
-/** A program that prints a text. */
+/** Creates a fake etcd program that prints `text`. */
 function fake(t: Test, text: string): string {
   const file = path.join(temporaryDirectory(t), 'etcd')
   fs.writeFileSync(file, `#!/bin/sh\ncat <<'END'\n${text}\nEND\n`, { mode: 0o755 })
@@ -53,7 +53,7 @@ void t.test('etcd is reachable in a directory whose path is too long for a Unix 
   const child = await openChild(t, { directory })
   t.ok(child.process.endpoint.length < 108)
   await child.process.start({ how: 'bootstrap' })
-  await until('it runs', () => child.process.state === 'running')
+  await until('etcd runs', () => child.process.state === 'running')
   t.match(await child.process.admin.status(), { leader: /./ })
 })
 
@@ -89,7 +89,7 @@ void t.test(
     t.ok(encrypted.includes('--listen-peer-urls=https://10.0.0.1:2380'))
     t.ok(
       hasSameFlags(encrypted, steady),
-      'servers change how they talk one after the other, and not when an agent starts',
+      'TLS flags are ignored, since members switch one at a time and not at agent startup',
     )
     t.strictSame(securityOf(encrypted), { encrypted: true, trustedKeys: secured.trustedKeys })
     t.strictSame(securityOf(steady), { encrypted: false, trustedKeys: [] })
@@ -116,7 +116,7 @@ void t.test(
     )
     for (let multiplier = 1; multiplier <= 10; multiplier++) {
       const { heartbeat, election } = raftTiming(multiplier)
-      t.ok(election >= 5 * heartbeat, 'etcd refuses less')
+      t.ok(election >= 5 * heartbeat, 'etcd requires at least five heartbeats per election timeout')
     }
     t.ok(2 * raftTiming(5).election < 2000, 'a leader is replaced within two seconds')
   },
@@ -144,12 +144,12 @@ void t.test(
     t.equal(
       etcdEnvironment({ GOMAXPROCS: '3' }, undefined, { architecture: 'x64', cores: 8 }).GOMAXPROCS,
       '3',
-      'who sets it is heard',
+      'an explicit GOMAXPROCS is preserved',
     )
   },
 )
 
-void t.test('errors that etcd logs after its removal from the cluster are not logged as errors', async t => {
+void t.test("errors that etcd logs after its removal from the cluster are not errors in the agent's log", async t => {
   const directory = temporaryDirectory(t)
   const logLine = (level: string, msg: string, error?: string): string => `${JSON.stringify({ level, msg, error })}\n`
   const write = (...lines: readonly string[]): void => {
@@ -166,12 +166,12 @@ void t.test('errors that etcd logs after its removal from the cluster are not lo
   )
   write(logLine('warn', 'peer became inactive'), logLine('panic', 'failed to find local ID in cluster members'))
   write('panic: failed to find local ID in cluster members\n')
-  t.equal(received.lines.length, 5, 'it is kept to tell why etcd ended')
+  t.equal(received.lines.length, 5, 'the lines are retained to explain the exit')
   t.strictSame([log.messages('warn'), log.messages('error')], [['slow disk'], []])
   received.reset()
   write('panic: boom\n')
   t.equal(received.lines.length, 1)
-  t.strictSame(log.messages('error'), ['panic: boom'], 'another run is heard again')
+  t.strictSame(log.messages('error'), ['panic: boom'], 'errors of the next run are logged')
 })
 
 void t.test('etcd log lines are parsed, and expected warnings are lowered to debug', async t => {
@@ -218,7 +218,7 @@ void t.test('the cause of an etcd exit is derived from its last log lines', asyn
       'damaged',
       /rejoins automatically/,
     ],
-    ['a lost head', 'panic: cannot use none as id', /damaged/, 'damaged', /rejoins automatically/],
+    ['a missing member ID', 'panic: cannot use none as id', /damaged/, 'damaged', /rejoins automatically/],
     [
       'a damaged database',
       '{"level":"panic","msg":"failed to open database","error":"invalid database"}',
@@ -227,7 +227,7 @@ void t.test('the cause of an etcd exit is derived from its last log lines', asyn
       /rejoins automatically/,
     ],
     [
-      'a taken port',
+      'a port in use',
       '{"level":"fatal","msg":"discovery failed","error":"listen tcp 127.0.0.1:1: bind: address already in use"}',
       /port is in use/,
       'crash',
@@ -247,17 +247,17 @@ void t.test('the cause of an etcd exit is derived from its last log lines', asyn
   t.match(
     explainExit(cut, 1, undefined, true),
     { kind: 'crash', reason: /the disk is full/ },
-    'there is a way back from a full disk',
+    'a WAL error on a full disk is not permanent damage',
   )
   t.match(
     explainExit([], 1, undefined, true),
     { kind: 'crash', reason: /the disk is full/ },
-    'there was no room to say so',
+    'a full disk is detected without a log line',
   )
   t.equal(
     explainExit([parseLine('{"level":"warn","msg":"lost TCP stream","error":"unexpected EOF"}')], 2, undefined).kind,
     'crash',
-    'a warning is no cause',
+    'a warning is not treated as the cause',
   )
   t.equal(
     explainExit([parseLine('{"level":"warn","msg":"data-dir used by this member must be removed"}')], 0, undefined)
@@ -297,12 +297,12 @@ void t.test("tailing etcd's log file delivers each line once across restarts, an
   write(2)
   const second = tail()
   second.drain()
-  t.strictSame(received, written, 'a line in two parts, and by two readers')
+  t.strictSame(received, written, 'a line that is split across two readers')
   write(6000, 450)
   t.ok(fs.fstatSync(file).size > 4 * 2 ** 20)
   second.drain()
   second.drain()
-  t.equal(fs.fstatSync(file).size, 0, 'emptied')
+  t.equal(fs.fstatSync(file).size, 0, 'the file is truncated')
   write(2)
   second.close()
   const third = tail()
@@ -371,7 +371,7 @@ void t.test(
     })
     t.equal(chunk, 'first', 'before the stream ends')
     stream.response.destroy()
-    await until('the end reaches the member', () => responses[0]?.destroyed)
+    await until('the stream is closed on the member', () => responses[0]?.destroyed)
     t.equal((await post('http://10.0.0.2:2380/raft')).status, 502)
     t.equal((await post('http://10.9.9.9:80/')).status, 502)
     t.equal((await post('/raft')).status, 502)

@@ -14,14 +14,14 @@ import { identityBy, livingPid, addLearner, openChild, raftPort, type Child } fr
 const newKey = (): string => randomBytes(32).toString('base64')
 const raftOf = ({ address }: Child): string => `${address}:${raftPort}`
 
-/** Two members that talk to each other, with what they prove themselves by. */
+/** Starts two voters with certificates derived from `keys`. `use` replaces the keyring of both. */
 async function pair(t: Test, keys: readonly string[], verifyOutgoing = true) {
   const identities = ['n1', 'n2'].map(name => identityBy(name, keys, verifyOutgoing))
   const [one, two] = identities
   const first = await openChild(t, { name: 'n1', ...(one && { identity: one }) })
   await first.process.start({ how: 'bootstrap' })
   const { second, id } = await addLearner(t, first, undefined, 'n2', two)
-  await until('it votes', () => first.process.admin.promote(id).then(() => true))
+  await until('the learner is promoted', () => first.process.admin.promote(id).then(() => true))
   const use = (next: readonly string[], encrypted: boolean): void => {
     for (const { keyring } of identities)
       Object.assign(keyring, { keys: next.map(readEncryptionKey), verifyOutgoing: encrypted } satisfies PeerKeys)
@@ -29,18 +29,18 @@ async function pair(t: Test, keys: readonly string[], verifyOutgoing = true) {
   return { members: [first, second] as const, use }
 }
 
-/** One member changes as it would like to, and both are one cluster after it. */
+/** Switches one member to its target TLS settings, and waits until both members have a leader again. */
 async function change(members: readonly Child[], at: number, next?: Partial<PeerSecurity>): Promise<void> {
   const member = members[at]?.process
   if (member === undefined) throw new Error('no such member')
   await until('there is a leader', async () => (await member.admin.status()).leader !== '')
-  await until('its cluster can be told', () =>
+  await until('the member applies the TLS settings', () =>
     member.secure({ ...member.security.target, ...next }).then(
       () => true,
       () => false,
     ),
   )
-  await until('each sees the leader, and knows the other as it is', async () => {
+  await until('both members have a leader and the current peer URLs', async () => {
     const seen = await Promise.all(
       members.map(async ({ process }) => ({
         led: process.state === 'running' && (await process.admin.status()).leader !== '',
@@ -52,7 +52,7 @@ async function change(members: readonly Child[], at: number, next?: Partial<Peer
   })
 }
 
-void t.test('etcd members with the same key use TLS, and reject peers with another key or none', async t => {
+void t.test('etcd members with the same encryption key use TLS, and reject peers with another key or none', async t => {
   const key = newKey()
   const { members } = await pair(t, [key])
   const [first] = members
@@ -66,8 +66,8 @@ void t.test('etcd members with the same key use TLS, and reject peers with anoth
   t.ok(await canReach([key]))
   t.notOk(await canReach([newKey()]), 'another key')
   t.notOk(await canReach([]), 'no key')
-  // Not every version logs a caller that hangs up during the handshake, as the one with another key does.
-  await until('its log says why', () =>
+  // Not every etcd version logs a peer that disconnects during the handshake, as the peer with another key does.
+  await until('the rejection is logged', () =>
     first.log.lines.some(({ message }) => message.startsWith('rejected connection')),
   )
 
@@ -77,7 +77,7 @@ void t.test('etcd members with the same key use TLS, and reject peers with anoth
   const { port } = impostor.address() as AddressInfo
   t.notOk(
     await first.process.isPeerReachable(`127.0.0.1:${port}`),
-    'who answers in clear text is not taken for a member',
+    'a server that responds in plaintext does not count as a member',
   )
 })
 
@@ -97,7 +97,7 @@ void t.test('etcd members switch from plaintext to TLS and back, one at a time',
   const [first, second] = members
   await second.process.stop()
   await second.process.start({ how: 'restart' })
-  await until('it answers after a restart', async () => (await second.process.admin.status()).leader !== '')
+  await until('the restarted etcd has a leader', async () => (await second.process.admin.status()).leader !== '')
   use([], false)
   for (const at of [0, 1]) await change(members, at)
   t.match(
@@ -119,7 +119,7 @@ void t.test('etcd members rotate to a new encryption key, and switch certificate
   t.strictSame(
     members.map(({ directory }) => livingPid(directory)),
     before,
-    'etcd takes the other certificate as it runs',
+    'etcd loads the new certificate without a restart',
   )
   use([next], true)
   for (const at of [0, 1]) await change(members, at)

@@ -8,10 +8,10 @@ import { prefixed } from '../../../../../src/lib/grpc/message-reader.js'
 import type { DialTarget } from '../../../../../src/lib/net/dial.js'
 import { channelTo, echo, hostile, introduction, node, respond } from './peers.js'
 
-/** Only ends what hangs, on the busiest machine. */
+/** Long enough that only a hung call times out, even on a busy machine. */
 const timeout = 120_000
 
-/** Bytes that differ from place to place. */
+/** Bytes that vary by position, so that reordered chunks are detected. */
 const bytesOf = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, i) => (i * 7 + (i >> 8)) & 255))
 
 void t.test('gRPC messages of any size round-trip with any HTTP/2 window size and stream limit', async t => {
@@ -113,10 +113,10 @@ void t.test('a percent-encoded grpc-message becomes the details of the error', a
   await t.rejects(channel.call(echo, Buffer.alloc(0), { timeout }), { code: 9, details: '100 % of it' })
 })
 
-void t.test('a reset or malformed response fails with the matching gRPC code, and the next call works', async t => {
+void t.test('a reset or malformed response fails a gRPC call with the right code; the next call succeeds', async t => {
   for (const { what, reply, error } of [
     {
-      what: 'refused',
+      what: 'REFUSED_STREAM',
       reply: (stream: ServerHttp2Stream): void => {
         stream.close(7)
       },
@@ -137,7 +137,7 @@ void t.test('a reset or malformed response fails with the matching gRPC code, an
       error: { code: 13, sent: true },
     },
     {
-      what: 'somebody in between',
+      what: 'a 503 from a proxy',
       reply: (stream: ServerHttp2Stream): void => {
         stream.respond({ ':status': 503 })
         stream.end('<html>')
@@ -145,7 +145,7 @@ void t.test('a reset or malformed response fails with the matching gRPC code, an
       error: { code: 14, sent: true },
     },
     {
-      what: 'a status that is none',
+      what: 'an invalid grpc-status',
       reply: (stream: ServerHttp2Stream): void => {
         stream.respond({ ':status': 200, 'grpc-status': 'good' }, { endStream: true })
       },
@@ -173,7 +173,7 @@ void t.test('a reset or malformed response fails with the matching gRPC code, an
       error: { code: 13, sent: true },
     },
     {
-      what: 'the connection',
+      what: 'a dropped connection',
       reply: (stream: ServerHttp2Stream): void => {
         stream.session?.destroy()
       },
@@ -199,7 +199,7 @@ void t.test('after a GOAWAY, accepted gRPC calls complete and the others are rep
     if (calls.length === 0) sessions++
     calls.push(stream)
     if (calls.length === 2) {
-      // It promises the first call only.
+      // The GOAWAY accepts only the first call.
       stream.session?.goaway(0, 1)
       const [first] = calls
       setImmediate(() => {
@@ -256,7 +256,7 @@ void t.test(
         ends.push(error)
       },
     }
-    // The connection is open by the second one.
+    // The second stream starts on a connection that is already open.
     const short = 1000
     const streams = [
       await channel.stream(echo, handlers, { timeout: short }),
@@ -307,7 +307,7 @@ void t.test(
   },
 )
 
-void t.test('keep-alive pings close only a silent connection', async t => {
+void t.test('a gRPC connection is closed only if its keep-alive pings get no response', async t => {
   const outcome = (target: DialTarget): Promise<string | undefined> =>
     new Promise(resolve => {
       const keepAlive = { intervalMs: 20, timeoutMs: 300 }

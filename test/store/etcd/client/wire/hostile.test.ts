@@ -12,7 +12,7 @@ const word = (value: number): Buffer => {
 const data = (hex: string, flags = 0): Buffer => frame(frameType.data, flags, 1, Buffer.from(hex, 'hex'))
 const headers = (hex: string, flags = 4): Buffer => frame(frameType.headers, flags, 1, Buffer.from(hex, 'hex'))
 
-void t.test('after a connection error, only calls above the last stream ID of a GOAWAY count as not sent', async t => {
+void t.test('a failed gRPC call counts as never sent only if it is above the last stream ID of a GOAWAY', async t => {
   const goAway = (last: number, code: number): Buffer =>
     frame(frameType.goAway, 0, 0, Buffer.concat([word(last), word(code)]))
   for (const [what, response, sent] of [
@@ -42,11 +42,11 @@ void t.test(
   },
 )
 
-void t.test('an invalid gRPC message fails its call but leaves the connection usable', async t => {
+void t.test('an invalid gRPC message fails its call but does not close the connection', async t => {
   for (const [what, response, error] of [
     ['a message of 4 GiB', data('00ffffffff'), { code: 8, details: /4294967295 bytes/ }],
     ['a compressed message', data('010000000100'), { code: 13, details: /compressed/ }],
-    ['no message of that kind', data('00000000020a05'), { code: 13, details: /malformed/ }],
+    ['malformed protobuf', data('00000000020a05'), { code: 13, details: /malformed/ }],
     [
       'a reset within a message',
       Buffer.concat([data('0000000005aa'), frame(frameType.reset, 0, 1, word(2))]),
@@ -59,11 +59,11 @@ void t.test('an invalid gRPC message fails its call but leaves the connection us
     const method = { ...methods.range, path: echo.path }
     await t.rejects(channel.call(method, { key: Buffer.alloc(1) }, { timeout }), { name: 'GrpcError', ...error }, what)
     await t.rejects(channel.call(method, { key: Buffer.alloc(1) }, { timeout: 50 }), { code: 4 })
-    t.equal(server.connections, 1, `${what}: the connection is as good as before`)
+    t.equal(server.connections, 1, `${what}: the connection is reused`)
   }
 })
 
-void t.test('a call fails if the server is silent, drops the connection or does not speak HTTP/2', async t => {
+void t.test('a gRPC call fails if the server is silent, drops the connection or does not speak HTTP/2', async t => {
   const mute = await hostile(t, Buffer.alloc(0))
   await t.rejects(channelTo(t, mute.endpoint).call(echo, Buffer.alloc(0), { timeout: 50 }), {
     code: 14,
@@ -109,7 +109,7 @@ void t.test('a gRPC response is decoded from chunks of any size, despite pings, 
     t.strictSame(
       await channelTo(t, endpoint).call(echo, Buffer.alloc(0), { timeout }),
       Buffer.from('abc'),
-      `by ${size}`,
+      `chunks of ${size} bytes`,
     )
   }
 })

@@ -82,7 +82,7 @@ const watchCreate = fc.record({
   fragment: fc.boolean(),
 })
 
-/** The requests that muster makes, as protobufjs reads them. */
+/** Tests the encoder of one request type against protobufjs. */
 function written<Request extends object>(
   type: string,
   method: EtcdMethod<Request, unknown>,
@@ -121,7 +121,7 @@ written('AlarmRequest', methods.alarm, fc.record({ action: fc.nat(2), memberID: 
 written('MoveLeaderRequest', methods.moveLeader, fc.record({ targetID: unsigned }))
 written('AuthenticateRequest', methods.authenticate, fc.record({ name: text, password: text }))
 
-/** Fields that muster does not read. Etcd sends some of them; the others stand for those of a newer one. */
+/** Fields that muster ignores. etcd sends some of them; the others simulate a newer etcd. */
 const unread = fc.record(
   { clusterId: unsigned, memberId: unsigned, extraFixed64: unsigned, extraMessage: fc.constant({ text: 'new' }) },
   { requiredKeys: [] },
@@ -173,7 +173,7 @@ const member: fc.Arbitrary<MemberMessage> = fc.record({
   isLearner: fc.boolean(),
 })
 
-/** The responses of etcd as protobufjs writes them, with what muster does not read, and as muster reads them. */
+/** Tests the decoder of one response type on messages that protobufjs encodes, with extra fields. */
 function read<Response extends object>(
   type: string,
   method: EtcdMethod<never, Response>,
@@ -228,16 +228,16 @@ read(
 )
 read('AuthenticateResponse', methods.authenticate, fc.record({ token: text }))
 
-void t.test('invalid protobuf bytes throw MalformedMessage and no other error', t => {
+void t.test('decoding invalid protobuf bytes from etcd throws MalformedMessage and no other error', t => {
   for (const [what, hex] of [
     ['a length beyond the end', '0a05'],
     ['a length of more than 32 bits', '0affffffffff01'],
-    ['a number that ends too early', '1080'],
-    ['a number of eleven bytes', '10ffffffffffffffffffff01'],
-    ['a number that no number holds', '0a0918ffffffffffffff7f'],
+    ['a truncated varint', '1080'],
+    ['a varint of eleven bytes', '10ffffffffffffffffffff01'],
+    ['a varint above the safe integer range', '0a0918ffffffffffffff7f'],
     ['a group', '0b0c'],
     ['field 0', '0001'],
-    ['a fixed number that ends too early', '0d0102'],
+    ['a truncated fixed32', '0d0102'],
   ] as const)
     t.throws(() => methods.range.decode(Buffer.from(hex, 'hex')), MalformedMessage, what)
   fc.assert(

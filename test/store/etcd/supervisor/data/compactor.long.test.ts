@@ -14,7 +14,7 @@ import { openChild } from '../support/child.js'
 
 const quota = 1600
 
-/** What a series of looks, two seconds apart unless told otherwise, calls for. */
+/** Returns the planned action for each status sample. Samples are two seconds apart by default. */
 function steps(samples: readonly Partial<StatusSample>[]): readonly (CompactionStep | undefined)[] {
   let state: CompactionState = initialCompactionState(quota)
   return samples.map((given, i) => {
@@ -46,7 +46,7 @@ const rows: readonly {
     expected: Array.from({ length: 7 }, () => nothing),
   },
   {
-    title: 'growth of 1/16 of the etcd quota is compacted once it is 10 s old',
+    title: 'etcd is compacted 10 s after its database has grown by 1/16 of the quota',
     samples: [10, 60, 111, 200, 200, 200, 200, 200, 100, 150, 200, 250, 250, 250, 250, 250].map(inUse => ({ inUse })),
     expected: Array.from({ length: 16 }, (_, i) => (i === 7 ? compact(3) : i === 14 ? compact(10) : nothing)),
   },
@@ -56,12 +56,12 @@ const rows: readonly {
     expected: Array.from({ length: 9 }, (_, i) => (i === 8 ? compact(4) : nothing)),
   },
   {
-    title: 'frequent status samples do not cause extra etcd compactions',
+    title: 'polling the database size more often does not cause extra etcd compactions',
     samples: Array.from({ length: 100 }, (_, i) => ({ at: i * 200, inUse: i * 3 })),
     expected: Array.from({ length: 100 }, (_, i) => (i === 84 ? compact(35) : nothing)),
   },
   {
-    title: "the initial size of etcd's database does not count as growth",
+    title: "the initial size of etcd's database does not count as growth that triggers compaction",
     samples: [700, 700, 700, 700, 700, 700, 700].map(inUse => ({ inUse })),
     expected: Array.from({ length: 7 }, () => nothing),
   },
@@ -71,12 +71,12 @@ const rows: readonly {
     expected: [compact(1), nothing, nothing, nothing, nothing, compact(6), nothing],
   },
   {
-    title: 'an etcd follower compacts urgently only above 5/8 of the quota',
+    title: 'an etcd follower is compacted to the latest revision only above 5/8 of the quota',
     samples: [801, 999, 1001].map(inUse => ({ inUse, isLeader: false })),
     expected: [nothing, nothing, compact(3)],
   },
   {
-    title: 'an urgent etcd compaction is not repeated without new writes',
+    title: 'above half of the quota, etcd is not compacted again without new writes',
     samples: [801, 801, 801, 801, 801, 801, 801].map(inUse => ({ inUse, revision: revision(5) })),
     expected: [compact(5), ...Array.from({ length: 6 }, () => nothing)],
   },
@@ -107,7 +107,7 @@ const rows: readonly {
     ),
   },
   {
-    title: 'the compactor does not clear a CORRUPT alarm',
+    title: 'automatic etcd compaction does not clear a CORRUPT alarm',
     samples: [{ alarms: ['CORRUPT'], size: 10, inUse: 10 }],
     expected: [nothing],
   },
@@ -134,18 +134,18 @@ t.test('a full etcd accepts writes again after automatic compaction, or once key
         return false
       },
     )
-  // Faster than anybody looks.
+  // Fills the database faster than the compactor polls.
   const fill = async (key: (i: number) => string): Promise<void> => {
     for (let i = 0; i < 2000; i++) if (!(await put(key(i)))) return
-    t.fail('it is not full')
+    t.fail('etcd did not reach its quota')
   }
   await fill(() => 'same')
-  await until('it takes writes again', () => put('same'))
+  await until('etcd accepts writes again', () => put('same'))
   const warnings = [
     'defragmenting etcd: the database has reached its quota but has reclaimable space',
     'etcd accepts writes again: its database has free space',
   ]
-  // An etcd that is slow to forget what was compacted is rewritten once more.
+  // If etcd frees the compacted space late, it is defragmented again, so a warning may repeat.
   t.strictSame([...new Set(etcd.log.messages('warn').filter(message => warnings.includes(message)))], warnings)
   t.strictSame(
     (await store.load()).entries.map(({ key }) => key),
@@ -155,7 +155,7 @@ t.test('a full etcd accepts writes again after automatic compaction, or once key
 
   await fill(i => `k/${i}`)
   await store.commit({ when: [], then: [{ kind: 'delete-range', from: 'k/', to: 'k0' }] })
-  await until('it takes writes again', () => put('other'))
+  await until('etcd accepts writes again', () => put('other'))
   t.strictSame(
     (await store.load()).entries.map(({ key }) => key),
     ['other', 'same'],
@@ -174,15 +174,15 @@ t.test("overwriting a key repeatedly does not fill etcd's database", async t => 
   t.teardown(() => store.close())
   const put = (key: string, size: number) =>
     store.commit({ when: [], then: [{ kind: 'put', key, value: Buffer.alloc(size) }] })
-  // The first sixteenth is noticed ten seconds after the start.
+  // Compaction starts 10 s after the database has grown by 1/16 of the quota.
   for (let written = 0; written < 100; written++) await put('large', 1024 * 1024)
-  await until('it is compacted', () => metrics.values.get('etcd.compactions'))
-  await until('the room is there again', async () => {
-    // What is in use is counted when something is written.
+  await until('etcd is compacted', () => metrics.values.get('etcd.compactions'))
+  await until('the space is reclaimed', async () => {
+    // etcd updates the size in use only on a write.
     await put('little', 1)
     return (await etcd.process.admin.status()).inUse < 40 * 1024 * 1024
   })
-  // A busy machine makes etcd complain of how long things take.
+  // On a busy machine etcd warns about slow operations.
   t.strictSame(
     etcd.log.messages('warn').filter(message => !/too long|slow|on time/.test(message)),
     [],

@@ -25,7 +25,7 @@ void t.test('a new etcd cluster starts at a given revision, and so does a member
   fs.writeFileSync(leftover, seedDatabase(7))
   await addLearner(t, first, second)
   const applied = (await first.process.admin.status()).appliedIndex
-  await until('it has caught up', async () => (await second.process.admin.status()).appliedIndex >= applied)
+  await until('the learner catches up', async () => (await second.process.admin.status()).appliedIndex >= applied)
   t.equal(await revisionOf(second), await revisionOf(first))
   t.ok(fs.existsSync(path.join(second.directory, 'former-1/member/snap/db')), 'the leftover is moved aside')
 })

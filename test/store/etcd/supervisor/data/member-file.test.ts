@@ -25,7 +25,7 @@ void t.test('the last four previous peer URLs of each etcd member are retained',
       { name: 'a', peerUrls: [url(1)] },
       { name: 'b', peerUrls: [url(2)] },
     ],
-    'who never moved was nowhere else',
+    'a member that never moved has no previous URLs',
   )
   const moved = withPreviousUrls(
     first,
@@ -39,22 +39,22 @@ void t.test('the last four previous peer URLs of each etcd member are retained',
   t.strictSame(
     withPreviousUrls(moved, [{ name: 'b', peerUrls: [url(2)] }], own),
     [{ name: 'b', peerUrls: [url(2)], previousUrls: [url(3)] }],
-    'a view that is older turns them round',
+    'an outdated member list swaps the current and the previous URL',
   )
   t.strictSame(
     withPreviousUrls(first, [{ name: 'a', peerUrls: [url(1)] }], { name: 'a', peerUrl: url(9) }),
     [{ name: 'a', peerUrls: [url(1)], previousUrls: [url(9)] }],
-    'where this one is now, before the cluster has it',
+    "the local member's new URL is recorded before the cluster lists it",
   )
   const often = Array.from({ length: 9 }, (_, i) => url(10 + i)).reduce(
     (known, at) => withPreviousUrls(known, [{ name: 'b', peerUrls: [at] }], own),
     first,
   )
-  t.strictSame(often[0]?.previousUrls, [14, 15, 16, 17].map(url), 'no more than a few')
+  t.strictSame(often[0]?.previousUrls, [14, 15, 16, 17].map(url), 'only the last four')
   t.end()
 })
 
-void t.test('members.json round-trips the members, and an invalid file counts as empty', t => {
+void t.test('the persisted etcd member list round-trips, and an invalid file reads as an empty list', t => {
   const directory = t.testdir()
   const members = [
     { name: 'a', peerUrls: [url(1)] },

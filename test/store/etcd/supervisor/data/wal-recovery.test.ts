@@ -9,12 +9,12 @@ import { killAll, processesOf } from '../../../../support/processes.js'
 import { until } from '../../../../support/until.js'
 import { addLearner, openChild, type Child } from '../support/child.js'
 
-/** Two members, so that the second is told that an entry is committed with the next one only. */
+/** Starts two voters. The follower persists the commit index of an entry only with the next entry. */
 async function pair(t: Test): Promise<{ readonly first: Child; readonly second: Child }> {
   const first = await openChild(t)
   await first.process.start({ how: 'bootstrap' })
   const { second, id } = await addLearner(t, first)
-  await until('it is promoted', () =>
+  await until('the learner is promoted', () =>
     first.process.admin.promote(id).then(
       () => true,
       () => false,
@@ -26,7 +26,7 @@ async function pair(t: Test): Promise<{ readonly first: Child; readonly second: 
 const openStore = (child: Child): Store =>
   openEtcdStore({ connection: { endpoints: [child.process.endpoint] }, prefix: 'p/', holdTimeout: milliseconds(5000) })
 
-/** Writes values one after the other through the first, and kills both as soon as the last one is acknowledged. */
+/** Writes the values in order through the first member, and kills both members after the last acknowledgement. */
 async function writeAndKill(
   { first, second }: { readonly first: Child; readonly second: Child },
   values: readonly string[],
@@ -34,7 +34,7 @@ async function writeAndKill(
   const store = openStore(first)
   for (const [number, value] of values.entries()) {
     await until(
-      'it is written',
+      'the value is written',
       async () =>
         (await store.commit({ when: [], then: [{ kind: 'put', key: `k${number}`, value: Buffer.from(value) }] })).ok,
     )
@@ -53,7 +53,7 @@ const segments = (child: Child): readonly string[] => {
     .map(name => path.join(folder, name))
 }
 
-/** Where each record begins. */
+/** The offset of each WAL record. */
 function recordsOf(bytes: Buffer): readonly number[] {
   const starts: number[] = []
   for (let at = 0; at < bytes.length && bytes.readBigUInt64LE(at) !== 0n;) {
@@ -68,7 +68,7 @@ async function valuesAlone(t: Test, child: Child): Promise<readonly number[]> {
   await child.process.start({ how: 'force-new-cluster' })
   const store = openStore(child)
   t.teardown(() => store.close())
-  const { entries } = await until('it is read', () => store.load().catch(() => undefined))
+  const { entries } = await until('the store loads', () => store.load().catch(() => undefined))
   return entries.filter(({ key }) => key.startsWith('k')).map(({ value }) => value.length)
 }
 
@@ -95,16 +95,16 @@ t.test('forcing a new cluster retains the last acknowledged write of a killed et
   t.equal(
     before.state?.commit,
     BigInt(before.entry?.index ?? 0) - 1n,
-    'it has not noted that the last one is committed',
+    'the follower has not recorded the last entry as committed',
   )
   t.strictSame(await child.process.lastEntry(), before.entry)
   t.strictSame(await valuesAlone(t, child), [3, 6])
 })
 
-t.test('WAL recovery finds the last entry in a log with several segments', async t => {
+t.test('recovery finds the last Raft entry in an etcd WAL with several segments', async t => {
   const both = await pair(t)
   const child = both.second
-  // A file is followed by another one from 64 MB on, and these are about as large as may be.
+  // etcd starts a new segment after 64 MB, and each value is close to the request size limit.
   const large = 'x'.repeat(10_400_000)
   await writeAndKill(
     both,
@@ -125,7 +125,7 @@ t.test('WAL recovery finds the last entry in a log with several segments', async
   )
   await child.process.stop()
 
-  // A file that has just been begun has no entry yet: a sum, the member and Raft's state.
+  // A new segment has no entry yet, only a checksum, the member's metadata and the Raft hard state.
   const newest = segments(child).at(-1) ?? ''
   const before = segments(child)
     .slice(0, -1)
@@ -160,9 +160,9 @@ t.test('a truncated or corrupt etcd WAL is read up to the damage, and recovery e
   const [file = ''] = segments(child)
   const whole = fs.readFileSync(file)
   const { end, entry } = readWalSegment(whole)
-  // Records of Raft's state stand behind the entry or not, as it came; the last record is found from what is left.
+  // Depending on timing, the last record is the entry or a Raft hard state that follows it.
   const last = recordsOf(whole).at(-1) ?? 0
-  // A file is preallocated with 64 MB of zeros; some of them are as good as all when it is read some hundred times.
+  // A segment is preallocated with 64 MB of zeros. Use only 4 KiB of them, since it is parsed hundreds of times.
   const start = whole.subarray(0, end + 4096)
   for (let cut = last + 1; cut < end; cut++) {
     const bytes = Buffer.concat([start.subarray(0, cut), Buffer.alloc(start.length - cut)])
@@ -174,7 +174,7 @@ t.test('a truncated or corrupt etcd WAL is read up to the damage, and recovery e
     const bytes = Buffer.from(start)
     bytes[at] = (bytes[at] ?? 0) ^ 0x10
     const part = readWalSegment(bytes)
-    // The padding is looked at by nobody.
+    // The checksum does not cover the padding.
     if (part.end !== end) t.match(part, { end: last, isClean: false }, `altered at ${at - last}`)
     else t.ok(at >= end - 7)
   }
@@ -193,7 +193,7 @@ t.test('a truncated or corrupt etcd WAL is read up to the damage, and recovery e
   t.match(child.log.messages('warn').at(-1), 'etcd 3.6.0')
   t.equal(await commitWholeLog(child.directory), 1)
   t.ok(fs.readFileSync(path.join(child.directory, `${path.basename(file)}.before-recovery`)).equals(whole))
-  t.equal(await commitWholeLog(child.directory), 0, 'once is enough')
+  t.equal(await commitWholeLog(child.directory), 0, 'a second recovery changes nothing')
   t.match(readWalSegment(fs.readFileSync(file)), { entry, isClean: true, state: { commit: BigInt(entry?.index ?? 0) } })
   t.equal(
     await lastEntry(path.join(child.directory, 'none')).catch(

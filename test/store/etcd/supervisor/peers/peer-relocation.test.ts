@@ -11,7 +11,7 @@ import { openRemoteChild, type RemoteChild } from '../support/remote-child.js'
 const names = ['n1', 'n2', 'n3'] as const
 const directories = (t: Test): readonly string[] => names.map(() => path.join(temporaryDirectory(t), 'etcd'))
 
-/** Three servers that vote, on three places. */
+/** Starts a cluster of three voters, one on each host. */
 async function form(
   t: Test,
   hosts: readonly AgentHost[],
@@ -20,15 +20,15 @@ async function form(
 ): Promise<readonly RemoteChild[]> {
   const children = open(t, hosts, folders, key)
   const [first, ...others] = children
-  if (first === undefined) throw new Error('no places')
+  if (first === undefined) throw new Error('no hosts')
   await first.start({ how: 'bootstrap' })
-  await until('the first leads', async () => (await first.status()).leader !== '')
+  await until('the first member is the leader', async () => (await first.status()).leader !== '')
   for (const child of others) {
     const { member, members } = await first.addLearner(child.peerUrl)
     await child.start({ how: 'join', members: members.map(({ name, peerUrls }) => ({ name, peerUrl: peerUrls[0] })) })
-    await until('it votes', () => first.promote(member.id).then(() => true))
+    await until('the learner is promoted', () => first.promote(member.id).then(() => true))
   }
-  await until('all know all', async () =>
+  await until('every member lists three voters', async () =>
     (await Promise.all(children.map(child => child.members()))).every(
       members => members.length === 3 && members.every(({ learner, name }) => !learner && name !== ''),
     ),
@@ -39,7 +39,7 @@ async function form(
 const open = (t: Test, hosts: readonly AgentHost[], folders: readonly string[], key = ''): readonly RemoteChild[] =>
   hosts.map((host, at) => openRemoteChild(t, host, folders[at] ?? '', names[at] ?? '', key))
 
-/** Every server learns where the others are now, and the cluster has a quorum and the new addresses. */
+/** Restarts the members, gives each the new addresses of its peers, and waits for a quorum at those addresses. */
 async function meet(t: Test, children: readonly RemoteChild[], cluster: string): Promise<void> {
   await Promise.all(children.map(child => child.start({ how: 'restart' })))
   for (const child of children) {
@@ -82,7 +82,7 @@ void t.test('three etcd members regain a quorum after moving to other addresses 
     ((await moved[0]?.lines()) ?? []).filter(({ message }) => message.startsWith('addresses of servers have changed'))
       .length,
     1,
-    'the next start needs no bridge',
+    'the next start needs no peer proxy',
   )
 })
 

@@ -64,7 +64,7 @@ export async function openChild(
   process.onState(state => {
     states.push(state)
   })
-  // Its timers do not keep a program alive, and a test has nothing else that does.
+  // The supervisor's timers are unref'd, so without this timer the test process would exit.
   const alive = setInterval(() => undefined, 60_000)
   t.teardown(async () => {
     await process.stop()
@@ -91,9 +91,9 @@ export async function addLearner(
   identity?: MemberIdentity,
 ): Promise<{ readonly second: Child; readonly id: string }> {
   const second = existing ?? (await openChild(t, { name, ...(identity && { identity }) }))
-  await until('the first leads', async () => (await first.process.admin.status()).leader !== '')
+  await until('the first member has a leader', async () => (await first.process.admin.status()).leader !== '')
   // etcd may reject a membership change right after another one, so retry.
-  const { member, members } = await until('etcd takes it', () =>
+  const { member, members } = await until('etcd accepts the learner', () =>
     first.process.admin.addLearner([second.process.peerUrl]).catch(() => undefined),
   )
   await second.process.start({
@@ -101,7 +101,7 @@ export async function addLearner(
     members: members.map(({ name, peerUrls }) => ({ name, peerUrl: peerUrls[0] ?? '' })),
   })
   await until(
-    'it answers and has caught up',
+    'the learner runs and has a leader',
     async () => second.process.state === 'running' && (await second.process.admin.status()).leader !== '',
   )
   return { second, id: member.id }

@@ -14,7 +14,7 @@ export interface Pending {
   readonly what: 'open' | 'adopt' | 'announce' | 'launch' | 'isUp' | 'servesClients' | 'readMembers' | 'readPeers'
   /** `yes` is the result of effects that return a boolean. */
   readonly succeed: (yes: boolean) => void
-  /** Undefined where it cannot fail. */
+  /** Undefined for an effect that cannot fail. */
   readonly fail: (() => void) | undefined
 }
 
@@ -66,7 +66,7 @@ export class FakeEtcds implements SupervisorEffects {
   complete(what: Pending['what'], yes = true): void {
     const at = this.pending.findIndex(one => one.what === what)
     const [found] = at === -1 ? [] : this.pending.splice(at, 1)
-    if (found === undefined) throw new Error(`nobody waits for ${what}, but for: ${this.waits}`)
+    if (found === undefined) throw new Error(`${what} is not pending; pending: ${this.waits}`)
     found.succeed(yes)
   }
 
@@ -95,7 +95,7 @@ export class FakeEtcds implements SupervisorEffects {
     this.launches.push(how)
     if (this.pending.some(({ what }) => what === 'launch')) this.violations.push('launched twice at once')
     return this.#pend('launch', true, () => {
-      if (this.alive.length > 0) this.violations.push('launched beside another one')
+      if (this.alive.length > 0) this.violations.push('launched while another etcd runs')
       if (!this.isHeld) this.violations.push('launched without the lock')
       const { pid, exited } = this.#add(true)
       return { pid, started: '', isAdopted: false, exited }
@@ -122,18 +122,18 @@ export class FakeEtcds implements SupervisorEffects {
   }
   syncMembers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readMembers', false, yes => {
-      if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
+      if (counts() && !this.isHeld) this.violations.push('saved members without the lock')
       return yes
     })
   }
   readPeerPortMembers(counts: () => boolean): Promise<boolean> {
     return this.#pend('readPeers', false, yes => {
-      if (counts() && !this.isHeld) this.violations.push('kept what it read without the lock')
+      if (counts() && !this.isHeld) this.violations.push('saved members without the lock')
       return yes
     })
   }
   release(): void {
-    if (this.ours.length > 0) this.violations.push('let go while one of its own runs')
+    if (this.ours.length > 0) this.violations.push('released the lock while its etcd runs')
     this.isHeld = false
   }
   countRestart(): void {
