@@ -1,7 +1,7 @@
 import t from 'tap'
 import { musterProcess as muster } from '../support/muster.js'
 
-t.test('check-config lists each key as working unchanged, having no effect or having a newer spelling', async t => {
+t.test('muster check-config reports each Consul config key as supported, renamed or without effect', async t => {
   const cwd = t.testdir({
     'consul.d': {
       'consul.hcl': [
@@ -44,7 +44,7 @@ t.test('check-config lists each key as working unchanged, having no effect or ha
   t.notMatch(out, /secret-of-the-agent/)
 })
 
-t.test('check-config lists the keys that prevent startup first, and exits with 1', async t => {
+t.test('muster check-config first lists the config keys that prevent startup, and exits with 1', async t => {
   const cwd = t.testdir({
     'cloud.hcl': 'server = true\nretry_join = ["provider=azure tag_name=a tag_value=b"]',
     'half.json': '{"service": ',

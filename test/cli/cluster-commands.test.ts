@@ -188,7 +188,7 @@ t.test('operator autopilot shows the configuration and state, and updates the co
   t.equal((await at(stub, 'operator', 'autopilot', 'state', '-format=xml')).code, 1)
 })
 
-t.test('keygen generates encryption and join keys, and keyring lists and installs keys', async t => {
+t.test('muster keygen generates gossip encryption keys, and muster keyring lists and installs them', async t => {
   const { out: key } = await muster(['keygen'])
   t.match(key, /^[A-Za-z0-9+/]{43}=\n$/)
   const { out: joinKey } = await muster(['keygen', '-join', key.trim()])
@@ -275,7 +275,7 @@ t.test("services deregister finds the service's node, and requires -node if seve
   t.equal(two.requests.at(-1), 'PUT /v1/catalog/deregister {"Node":"n3","ServiceID":"web1"}')
 })
 
-t.test('services deregister handles external, unknown and file-declared services on a real agent', async t => {
+t.test('services deregister removes an external service, and warns about unknown and file-declared IDs', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
   await agent.api('/v1/catalog/register', {
     method: 'PUT',

@@ -34,7 +34,7 @@ t.test('if no agent is listening, commands print the address and how to start an
   t.match((await muster(['info', '-http-addr=ftp://x:y:z'])).err, /is not a valid agent address/)
 })
 
-t.test('using https:// for a plaintext port fails with a hint to use http://', async t => {
+t.test('a CLI command that uses https:// for a plaintext port fails with a hint to use http://', async t => {
   const agent = await startAgent(t, { dev: true })
   const { code, err } = await muster(['members', `-http-addr=https://127.0.0.1:${agent.http}`])
   t.equal(code, 1)
@@ -64,7 +64,7 @@ t.test('the CLI reads the agent address from -http-addr, then MUSTER_*, then CON
   t.match(typo.err, /did you mean "address"\?/)
 })
 
-t.test('members, info, catalog, services, maint, checks, reload and leave work against a real agent', async t => {
+t.test("members, info, catalog, services, maint, checks, reload and leave print a real agent's results", async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80, tags: ['v1', 'a'] }, node_meta: { rack: 'r1' } } },
   })
@@ -105,7 +105,7 @@ t.test('members, info, catalog, services, maint, checks, reload and leave work a
     JSON.stringify({ services: [{ name: 'db', port: 5432, check: { ttl: '1h', status: 'passing' } }] }),
   )
   t.equal(await ok('services', 'register', file), 'Registered service: db\n')
-  t.equal(await ok('services'), await ok('services', 'list'), 'the group alone means the list')
+  t.equal(await ok('services'), await ok('services', 'list'), '"services" defaults to "services list"')
   t.match((await commandLine(['services', '-h'], { port })).out, /^Usage: muster services COMMAND/)
   t.strictSame(await commandLine(['services', 'lst'], { port }), {
     code: 1,
@@ -175,9 +175,9 @@ t.test('members, info, catalog, services, maint, checks, reload and leave work a
   t.equal(await ok('ready'), 'The agent is ready.\n')
   t.match(await ok('reload'), /^Configuration reload triggered: 0 added, 0 changed, 0 removed/)
   t.equal(await ok('leave'), 'Graceful leave complete\n')
-  t.match((await commandLine(['members'], { port })).err, /no agent answers/, 'its port is free')
-  await until('it exits', () => agent.child.exitCode !== null || agent.child.signalCode !== null)
-  t.equal(await agent.stop(), 0, 'a left agent ends with 0')
+  t.match((await commandLine(['members'], { port })).err, /no agent answers/, 'the HTTP port is closed')
+  await until('the agent exits', () => agent.child.exitCode !== null || agent.child.signalCode !== null)
+  t.equal(await agent.stop(), 0, 'the agent exits with 0 after leaving')
 })
 
 t.test("muster monitor streams the agent's log, and exits with 1 when the agent stops", async t => {
@@ -191,7 +191,7 @@ t.test("muster monitor streams the agent's log, and exits with 1 when the agent 
   })
   const ended = new Promise<number | null>(resolve => monitor.once('close', resolve))
   let port = 1
-  await until('a change of the configuration is told', () => {
+  await until('a configuration change is logged', () => {
     if (port % 20 === 1) writeConf(path.join(agent.conf, 'web.json'), { service: { name: 'web', port } })
     port++
     return out.includes('configuration')
@@ -231,13 +231,13 @@ t.test('the debug log has a line for each HTTP request, even on a cache hit, wit
       .map(line => JSON.parse(line) as Record<string, unknown>)
       .filter(line => line['@message'] === 'Request finished')
   const has = (url: string) => seen().some(line => line.url === url)
-  await until('it follows', async () => {
+  await until('the monitor streams the log', async () => {
     await agent.api('/v1/status/leader')
     return has('/v1/status/leader')
   })
   for (const target of requests) await agent.api(target)
   await agent.api('/v1/status/peers')
-  await until('all are seen', () => has('/v1/status/peers'))
+  await until('all requests are logged', () => has('/v1/status/peers'))
   const logged = seen()
     .map(({ url, method, status, '@module': part }) => [part, method, url, status])
     .filter(([, , url]) => url !== '/v1/status/leader' && url !== '/v1/status/peers')

@@ -29,7 +29,7 @@ const shells: Readonly<Record<string, (script: string, folder: string) => Comple
     })
     return out.split('\n').map(text => text.split('\t')[0] ?? '')
   },
-  // Its completion needs a terminal. These stand in for the functions that show candidates there.
+  // zsh completion needs a terminal, so the functions that show candidates are stubbed.
   zsh: (script, folder) => async line => {
     const shown = `
       compdef() { :; }; compset() { :; }; _files() { print -rl -- *; }; compadd() { print -rl -- "$@"; }
@@ -49,7 +49,7 @@ async function scriptFor(t: Test, shell: string): Promise<string> {
 }
 
 for (const [shell, completerFor] of Object.entries(shells))
-  t.test(`${shell} completes commands, options and their values`, async t => {
+  t.test(`the ${shell} completion script completes muster commands, flags and flag values`, async t => {
     const folder = temporaryDirectory(t)
     fs.writeFileSync(path.join(folder, 'backup.snap'), '')
     const complete = completerFor(await scriptFor(t, shell), folder)

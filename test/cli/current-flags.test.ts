@@ -9,7 +9,7 @@ import { commandLine } from '../support/command-line.js'
 
 // The commands and flags that Consul added after 1.10.
 
-void t.test('commands and flags that Consul added after 1.10 work against an agent', async t => {
+void t.test('the CLI supports the commands and flags that Consul added after 1.10', async t => {
   const { port, ok, membership } = await serveAcl(t, { consulVersion: '1.21' })
   membership.operator = new FakeOperator()
   const cwd = t.testdir({ 'node.hcl': 'TemplatedPolicy "builtin/node" { Name = "n2" }' })
@@ -22,7 +22,7 @@ void t.test('commands and flags that Consul added after 1.10 work against an age
   const json = async (line: string) =>
     JSON.parse(await out(`${line} -format=json`)) as Readonly<Record<string, unknown>>
 
-  await t.test('token and role updates append or replace templated policies and preserve other links', async t => {
+  await t.test('ACL token and role updates append or replace templated policies, and retain identities', async t => {
     for (const [kind, made] of [
       ['token', ''],
       ['role', ' -name=r'],
@@ -44,7 +44,7 @@ void t.test('commands and flags that Consul added after 1.10 work against an age
     t.match(await out('acl templated-policy read -name=builtin/service -meta'), /Schema:\n{/)
   })
 
-  await t.test('token commands accept -accessor-id, and binding rule commands accept -bind-vars', async t => {
+  await t.test('acl token commands accept -accessor-id, and acl binding-rule commands accept -bind-vars', async t => {
     const { AccessorID } = await ok('PUT', '/v1/acl/token', { Description: 'first' })
     t.match(await json(`acl token clone -accessor-id=${AccessorID}`), { Description: 'first' })
     t.match(await out(`acl token delete -accessor-id=${AccessorID}`), /deleted/)
@@ -64,7 +64,7 @@ void t.test('commands and flags that Consul added after 1.10 work against an age
     t.match(await run(`${create} -bind-vars=web`), { code: 1, err: /write -bind-vars Name=VALUE/ })
   })
 
-  await t.test('-filter, force-leave -wan, operator usage, list-peers and version match Consul 1.21', async t => {
+  await t.test("watch, members, force-leave, operator and version have Consul 1.21's flags and output", async t => {
     for (const Service of ['web', 'consul'])
       await ok('PUT', '/v1/catalog/register', { Node: 'a', Address: 'a', Service: { Service } })
     t.strictSame(JSON.parse(await out('watch -type=services -filter=ServiceName==web')), { web: [] })

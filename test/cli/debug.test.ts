@@ -13,7 +13,7 @@ t.test('muster debug stops capturing on SIGINT and still writes an archive, with
   await agent.api('/v1/kv/secret', { method: 'PUT', body: 'opensesame' })
   const output = path.join(agent.directory, 'bundle')
   const debug = startCommand(t, agent, 'debug', `-output=${output}`)
-  await until('the first interval has begun', () => debug.out().includes('Beginning capture interval'))
+  await until('the first capture interval has started', () => debug.out().includes('Beginning capture interval'))
   debug.child.kill('SIGINT')
   t.equal(await debug.exited, 0, debug.out())
   t.match(debug.out(), 'Saved debug archive: bundle.tar.gz')
@@ -58,7 +58,7 @@ t.test('muster debug captures CPU and heap profiles, and skips them if enable_de
   t.match(read('heap.heapprofile'), { head: { callFrame: Object }, samples: Array })
   writeConf(path.join(agent.conf, 'off.json'), { enable_debug: false })
   await until(
-    'the agent takes none any more',
+    'the agent has disabled profiling',
     async () => (await agent.api('/debug/pprof/heap?seconds=1')).status === 404,
   )
   const skipped = await muster(['debug', '-archive=false', '-capture=pprof', '-duration=10s', `-output=${output}2`], {
@@ -82,7 +82,7 @@ t.test('debug -archive=false writes only the requested targets, and leaves no fi
     t.equal((await muster(['debug', ...args], { agent })).code, 1, args.join())
   const nowhere = await muster(['debug', `-output=${path.join(output, 'absent', 'x')}`], { agent })
   t.match(nowhere, { code: 1, err: /x\.tar\.gz cannot be written: ENOENT[^]*set -output to a path/ })
-  t.notMatch(nowhere.out, 'capture interval', 'it does not gather for minutes first')
+  t.notMatch(nowhere.out, 'capture interval', 'the error comes before any capture')
   t.match(await muster(['debug', '-http-addr=127.0.0.1:1', `-output=${path.join(output, 'none')}`]), {
     code: 1,
     err: 'no agent answers',
@@ -90,6 +90,6 @@ t.test('debug -archive=false writes only the requested targets, and leaves no fi
   t.strictSame(
     fs.readdirSync(output).sort(),
     ['agent.json', 'config.json', 'host.json', 'index.json'],
-    'nothing is left of those',
+    'the failed runs leave no files behind',
   )
 })

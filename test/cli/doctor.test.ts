@@ -14,10 +14,10 @@ interface Finding {
   readonly Remedy: string
 }
 
-t.test('doctor exits with 0 for a healthy agent, and warns that DNS forwarding is not set up', async t => {
+t.test('muster doctor exits with 0 for a healthy agent, and warns that DNS forwarding is not set up', async t => {
   const first = await startAgent(t)
   await first.stop()
-  // Now its DNS port is a configured one, which it reports.
+  // The restart configures the DNS port explicitly, so the agent reports it.
   const agent = await first.restart()
   const conf = path.join(agent.directory, 'conf')
   fs.writeFileSync(path.join(conf, 'agent.json'), JSON.stringify({ data_dir: agent.dataDir, domain: 'consul' }))
@@ -32,10 +32,10 @@ t.test('doctor exits with 0 for a healthy agent, and warns that DNS forwarding i
   ])
   t.match(of('disk'), [{ Found: /GB are free/ }])
   t.ok(of('files').length > 0)
-  t.strictSame(of('ports'), [], 'they are its own')
+  t.strictSame(of('ports'), [], "the agent's own ports are not conflicts")
 })
 
-t.test('doctor warns about an agent with a low open file limit', async t => {
+t.test('muster doctor warns about an agent with a low open file limit', async t => {
   const agent = await startAgent(t, { dev: true })
   t.equal((await run('prlimit', ['--nofile=500:500', `--pid=${agent.child.pid}`])).code, 0)
   const { out } = await commandLine(['doctor'], { port: agent.http })
@@ -45,7 +45,7 @@ t.test('doctor warns about an agent with a low open file limit', async t => {
   )
 })
 
-t.test('doctor lists each problem that prevents an agent from starting, with a remedy', async t => {
+t.test('muster doctor lists each problem that prevents an agent from starting, with a remedy', async t => {
   const taken = net.createServer().listen(0, '127.0.0.1')
   await new Promise(resolve => taken.once('listening', resolve))
   t.teardown(() => taken.close())

@@ -7,7 +7,7 @@ import { isRunning } from '../support/processes.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
-t.test('exec runs a command on the matching servers and client agents that allow remote exec', async t => {
+t.test('muster exec runs a command on the matching servers and client agents that allow remote exec', async t => {
   const cluster = await startCluster(t, {
     servers: 1,
     clients: 2,
@@ -15,8 +15,8 @@ t.test('exec runs a command on the matching servers and client agents that allow
   })
   const [server] = cluster.servers
   const [c1, c2] = cluster.clients
-  if (server === undefined || c1 === undefined || c2 === undefined) throw new Error('they were not started')
-  await until('the events of all reach all', async () => {
+  if (server === undefined || c1 === undefined || c2 === undefined) throw new Error('an agent is missing')
+  await until('a user event reaches every agent', async () => {
     await server.put('/v1/event/fire/hello', '')
     return (await Promise.all(cluster.agents.map(agent => agent.get<unknown[]>('/v1/event/list')))).every(
       list => list.length > 0,
@@ -49,9 +49,9 @@ t.test('exec runs a command on the matching servers and client agents that allow
   const file = path.join(t.testdir(), 'pid')
   const exec = startCommand(t, { address: c1.address, http: 8500 }, 'exec', `echo $$ > ${file}.$$; exec sleep 1000`)
   const pids = (): number[] => fs.readdirSync(path.dirname(file)).map(name => Number(name.split('.').at(-1)))
-  await until('two run it', () => pids().length === 2)
+  await until('two agents run the command', () => pids().length === 2)
   exec.child.kill('SIGINT')
   await exec.exited
-  await until('they are killed when nobody listens any more', () => !pids().some(isRunning))
-  t.equal(pids().length, 2, 'the one with disable_remote_exec runs nothing')
+  await until('the commands are killed after exec has exited', () => !pids().some(isRunning))
+  t.equal(pids().length, 2, 'the agent with disable_remote_exec runs nothing')
 })

@@ -22,7 +22,7 @@ t.test("muster exec prints each node's output and exit code, and removes its own
   }
   const exec = startCommand(t, agent, 'exec', '-wait=2s', '-verbose', '-node=^n', 'uptime', '-p')
   const job = await until(
-    'the job is written and told of',
+    'the job is written and its event is fired',
     async () => exec.out().includes('Fired') && (await jobs())[0],
   )
   t.strictSame(JSON.parse(Buffer.from(job.Value, 'base64').toString()), {
@@ -39,7 +39,7 @@ t.test("muster exec prints each node's output and exit code, and removes its own
   await report('n1/out/00001', '')
   await report('n1/exit', '0')
   await report('n2/exit', '1')
-  t.equal(await exec.exited, 2, 'one of them failed')
+  t.equal(await exec.exited, 2, 'the command failed on one node')
   const out = exec.out()
   for (const line of [
     '==> n1: acknowledged',
@@ -72,7 +72,7 @@ t.test('muster exec exits with 0 if no node responds, and with 1 for invalid arg
     t.match(await muster(['exec', ...args], { agent }), { code: 1, err: message }, message)
 })
 
-t.test('empty responses to blocking queries do not extend the -wait timeout of exec', async t => {
+t.test('empty responses to blocking queries do not extend the -wait timeout of muster exec', async t => {
   const ID = 'adf4238a-882b-9ddc-4a9d-5b6758e4159e'
   const stub = await startApiStub(t, {
     'PUT /v1/session/create': { body: { ID } },

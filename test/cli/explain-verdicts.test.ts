@@ -16,7 +16,7 @@ const rules = {
   operator: 'agent_prefix "" { policy = "read" }',
 }
 
-/** Forwards to the agent, but lacks the route for verdicts, as earlier releases do. */
+/** Forwards to the agent, but returns 404 for /v1/agent/dns/verdict, as earlier releases do. */
 async function asOlderAgent(t: Test, agent: AgentProcess): Promise<number> {
   const server = http.createServer((request, response) => {
     const { method, url: path = '', headers } = request

@@ -47,7 +47,7 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
     Address: '10.0.0.6',
     Service: { ID: 'db6', Service: 'db', Priority: 3 },
   })
-  await until('the tag is there', async () => (await dig(agent, 'primary.db.service.test')).answer.length > 0)
+  await until('the tag resolves in DNS', async () => (await dig(agent, 'primary.db.service.test')).answer.length > 0)
 
   const { Instances } = await explained(agent, 'DB')
   t.strictSame(Object.fromEntries(Instances.map(({ ID, Reasons }) => [ID, Reasons])), {

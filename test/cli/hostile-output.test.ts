@@ -58,7 +58,7 @@ const responses = {
   'PUT /v1/agent/join/x': { status: 500, body: evil },
 }
 
-t.test('commands escape control characters and newlines in the names and output that the API returns', async t => {
+t.test('CLI commands escape control characters and newlines in the names and output that the API returns', async t => {
   const stub = await startApiStub(t, responses)
   const env = { MUSTER_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   const commands = [
@@ -91,7 +91,7 @@ t.test('commands escape control characters and newlines in the names and output 
     t.match(out + err, /evil\\u001b\[2J/, args.join(' '))
     t.notMatch((out + err).replace(/[\n\t]/g, ''), /[\p{Cc}\u202e]/u, args.join(' '))
     if (args.includes('-format=json'))
-      t.match(JSON.stringify(JSON.parse(out)), /evil\\u001b\[2J\\nforged/, `${args.join(' ')}: the value is whole`)
+      t.match(JSON.stringify(JSON.parse(out)), /evil\\u001b\[2J\\nforged/, `${args.join(' ')}: the value is intact`)
     else if (args[0] !== 'join') t.notMatch(out, /^forged/m, args.join(' '))
   }
 })
@@ -112,5 +112,5 @@ t.test("CLI output escapes control characters but preserves Unicode text and the
   t.equal(printableLines('a\tb\nc\rd\u0000'), 'a\tb\nc\\u000dd\\u0000')
   t.equal(printable('gr\u00fc\u00df \u{1f600} e\u0301'), 'gr\u00fc\u00df \u{1f600} e\u0301')
   t.equal(renderText(styled('red', 'x')), '\u001b[31mx\u001b[0m')
-  t.equal(renderText(styled('red', '\u001b[32mx')), '\u001b[31m\\u001b[32mx\u001b[0m', 'user text brings no colours')
+  t.equal(renderText(styled('red', '\u001b[32mx')), '\u001b[31m\\u001b[32mx\u001b[0m', 'user text cannot set colors')
 })

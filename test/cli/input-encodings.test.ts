@@ -23,7 +23,7 @@ void t.test('CLI input in UTF-8 or UTF-16 is decoded, with or without a byte ord
     t.throws(() => decodeText(bytes, 'f'), { message })
 })
 
-void t.test('commands read UTF-16 input files, reject Latin-1 files and trim whitespace from ACL tokens', async t => {
+void t.test('CLI commands read UTF-16 input files, reject Latin-1 files and trim whitespace from tokens', async t => {
   const token = '11111111-2222-4333-8444-555555555555'
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: token } }
   const agent = await startAgent(t, { dev: true, conf: { 'acl.json': { acl } } })

@@ -4,23 +4,23 @@ import { commands } from '../../src/cli/commands.js'
 import { startAgent } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 
-/** Commands that need more than an agent and its files; their own tests have them. */
+/** Commands that need more than an agent and its files; their own tests cover them. */
 const elsewhere = /^acl |^snapshot inspect$|^rtt$/
 
-/** Whose JSON has names of datacenters, services and the like as keys. */
+/** Commands whose JSON has the names of datacenters, services and the like as keys. */
 const keyedByName = ['info', 'catalog services', 'keyring', 'operator usage instances']
 
-/** Whose JSON also has the deprecated lower-case fields. */
+/** Commands whose JSON also has the deprecated lower-case fields. */
 const withLegacyFields = ['validate', 'plan', 'reload']
 
-/** What has no `-format=json`, since it shows no data, or nothing else than JSON. */
+/** Commands without `-format=json`, by reason. */
 const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor', 'template'],
-  'it prints JSON always': ['kv export', 'watch'],
-  'it prints one word, or a text for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
+  'it always prints JSON': ['kv export', 'watch'],
+  'it prints one word, or input for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
   'it prints only JSON': ['snapshot decode'],
   'it writes files': ['debug', 'login', 'snapshot save', 'tls ca create', 'tls cert create'],
-  'it does something, and says that it is done': [
+  'it performs an action and prints only a confirmation': [
     ...['join', 'leave', 'force-leave', 'logout', 'services register', 'services deregister', 'snapshot restore'],
     ...['kv put', 'kv delete', 'kv import'],
     ...['operator raft remove-peer', 'operator raft transfer-leader', 'operator autopilot set-config'],
@@ -29,12 +29,12 @@ const without: Readonly<Record<string, readonly string[]>> = {
   ],
 }
 
-t.test('every command that shows data supports -format=json and then prints only JSON', async t => {
+t.test('every CLI command that shows data supports -format=json and then prints only JSON', async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80 } } },
     flags: ['-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s='],
   })
-  /** What some of them need beside the address of an agent. */
+  /** Arguments that some commands require besides the agent's address. */
   const needed: Readonly<Record<string, readonly string[]>> = {
     'validate': [agent.conf],
     'check': [agent.conf],
@@ -54,13 +54,13 @@ t.test('every command that shows data supports -format=json and then prints only
       const { out, err } = await commandLine(line, { port: agent.http })
       t.doesNotThrow(() => void JSON.parse(out), `${entry.name}: ${out.slice(0, 200)}${err}`)
       if (![...keyedByName, ...withLegacyFields].includes(entry.name))
-        t.notMatch(out, /^ {2,4}"[a-z][A-Za-z_]*":/m, `${entry.name}: keys as Consul's`)
+        t.notMatch(out, /^ {2,4}"[a-z][A-Za-z_]*":/m, `${entry.name}: keys are capitalized as in Consul`)
     }
   }
   t.strictSame(lacking.sort(), Object.values(without).flat().sort(), 'a command either has -format=json, or a reason')
 })
 
-t.test('JSON output matches JSON.stringify, and preserves all digits of 64-bit integers', t => {
+t.test("the CLI's JSON output matches JSON.stringify, and preserves all digits of 64-bit integers", t => {
   const print = (value: unknown, indent?: string): string => {
     const printed: string[] = []
     printJson({ out: text => void printed.push(String(text)) }, value, indent)

@@ -11,7 +11,7 @@ const times = { retryDelay: 1, requestTimeout: 50, blockingTimeout: 100 }
 const running = (): AbortSignal => new AbortController().signal
 const silence = (signal: AbortSignal): Promise<never> =>
   new Promise((_, reject) => {
-    // As an open connection does, it keeps the process going.
+    // Prevents the process from exiting, as an open connection would.
     const open = setInterval(() => undefined, 1000)
     signal.addEventListener('abort', () => {
       clearInterval(open)
@@ -37,12 +37,12 @@ t.test('muster lock treats its lock as lost after the configured number of retri
     t.strictSame(
       requests,
       ['', '7', ...Array.from({ length: retries }, () => '')],
-      'after a failure it is asked without waiting for a change',
+      'a retry after a failure is a non-blocking query',
     )
   }
 })
 
-t.test('a successful response resets the failure count of the loop that monitors a held lock', async t => {
+t.test('while muster lock monitors its lock, a successful response resets the count of failed requests', async t => {
   let requests = 0
   const lost = await untilLost(
     {
@@ -53,7 +53,7 @@ t.test('a successful response resets the failure count of the loop that monitors
     running(),
     times,
   )
-  t.strictSame([lost, requests], [true, 9], 'lost when it was said so, not before')
+  t.strictSame([lost, requests], [true, 9], 'the lock is lost only once the agent reports that')
 })
 
 t.test('stopping the loop that monitors a held lock does not report the lock as lost', async t => {
@@ -135,7 +135,7 @@ t.test('muster lock releases a lock acquired after -timeout has expired, without
   t.strictSame(await (await agent.api('/v1/session/list')).json(), [])
 })
 
-t.test('a command reports a truncated HTTP response as an unreachable agent', async t => {
+t.test('the CLI reports a truncated HTTP response as an unreachable agent', async t => {
   const agent = await startAgent(t, { dev: true })
   await agent.api('/v1/kv/k', { method: 'PUT', body: 'value' })
   const torn = await startProxy(t, agent, (_, response) => {

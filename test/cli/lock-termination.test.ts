@@ -58,7 +58,7 @@ t.test('when muster lock loses its lock, it terminates its child process and all
   t.match(holder.out(), 'told')
   t.match(holder.out(), 'Lock lost')
   const pid = Number(fs.readFileSync(alive, 'utf8'))
-  await until('what it started is gone', () => hasExited(pid))
+  await until('the grandchild process has exited', () => hasExited(pid))
 })
 
 t.test('muster lock forwards signals to its child, and releases the lock when the child exits', async t => {
@@ -67,18 +67,17 @@ t.test('muster lock forwards signals to its child, and releases the lock when th
   const holder = startCommand(t, agent, 'lock', '-shell=false', 'jobs/d', process.execPath, '-e', script)
   await until('the program runs', () => holder.out().includes('begun'), timeoutMs)
   holder.child.kill('SIGHUP')
-  await until('the program was told', () => holder.out().includes('hup'), timeoutMs)
+  await until('the program has received SIGHUP', () => holder.out().includes('hup'), timeoutMs)
   holder.child.kill('SIGTERM')
   t.equal(await holder.exited, 0)
   t.match(holder.out(), 'term')
-  t.strictSame(await entries(agent, 'jobs/d'), [], 'the lock was given back')
+  t.strictSame(await entries(agent, 'jobs/d'), [], 'the lock is released')
   t.strictSame(await sessions(agent), [])
 })
 
 t.test('muster lock kills a process tree that ignores SIGTERM or SIGINT, and releases the lock', async t => {
   const pidFile = (name: string): string => path.join(agent.directory, `begun-${name}`)
-  // Each waits out the grace time, so all of them do it at once. Neither shells nor what they wait for care for
-  // signals.
+  // Each case waits out the grace period, so they run concurrently. The shells and their children ignore signals.
   const ignoreForgotten = (name: string): string =>
     `trap '' TERM INT; sh -c 'echo $$ > ${pidFile(name)}; while :; do sleep 1; done'; true`
   const holders = (
@@ -118,9 +117,9 @@ t.test('muster lock kills a process tree that ignores SIGTERM or SIGINT, and rel
   for (const { name, signal, code, command } of holders) {
     t.equal(await command.exited, code, name)
     t.match(command.out(), `Error running handler: signal: ${name === 'left' ? signal : 'SIGKILL'}`, name)
-    t.ok(hasExited(pids.get(name) ?? 0), `nothing of ${name} runs on`)
+    t.ok(hasExited(pids.get(name) ?? 0), `no process of ${name} is still running`)
   }
-  t.strictSame(await entries(agent, 'jobs/deaf'), [], 'the locks were given back')
+  t.strictSame(await entries(agent, 'jobs/deaf'), [], 'the locks are released')
   t.strictSame(await sessions(agent), [])
 })
 
@@ -136,13 +135,13 @@ t.test("muster lock lets a shell's children finish their cleanup after the shell
   holder.child.kill('SIGTERM')
   t.equal(await holder.exited, 0)
   t.match(holder.out(), 'tidied')
-  t.strictSame(await entries(agent, 'jobs/tidy'), [], 'the lock was given back')
+  t.strictSame(await entries(agent, 'jobs/tidy'), [], 'the lock is released')
 })
 
 t.test('muster lock exits on SIGTERM while it waits for an unresponsive agent', async t => {
   const stub = await startSilentServer(t)
   const waiting = startCommand(t, { http: stub.port }, 'lock', 'jobs/h', 'echo never')
-  await until('it has asked', () => stub.requests() > 0, timeoutMs)
+  await until('the command has sent a request', () => stub.requests() > 0, timeoutMs)
   waiting.child.kill('SIGTERM')
   t.equal(await waiting.exited, 1)
   t.equal(waiting.out(), 'Shutdown triggered or timeout during lock acquisition\n')

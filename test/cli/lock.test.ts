@@ -30,7 +30,7 @@ t.test('muster lock runs its child while it holds the lock, then removes its key
   t.match(
     await muster(['lock', '-shell=false', 'jobs/a', 'echo', '-h'], { agent }),
     { code: 0, out: '-h\n' },
-    'flags behind the program are its own',
+    'flags after the program name are passed to the program',
   )
   t.match(await muster(['lock', '-pass-stdin', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: 'given' })
   t.matchStrict(await muster(['lock', 'jobs/a', 'cat'], { agent, input: 'given' }), { code: 0, out: '' })
@@ -50,7 +50,7 @@ t.test('muster lock runs its child while it holds the lock, then removes its key
   t.match(
     await muster(['lock', '-timeout=0', '-monitor-retry=0', 'jobs/a', 'echo ran'], { agent }),
     { code: 0, out: 'ran\n' },
-    'without end',
+    '-timeout=0 means no timeout',
   )
   for (const line of [
     ['/', 'echo ran'],
@@ -60,17 +60,17 @@ t.test('muster lock runs its child while it holds the lock, then removes its key
   t.match(
     await muster(['lock', '-timeout=1000h', 'jobs/a', 'echo ran'], { agent }),
     { code: 0, out: 'ran\n' },
-    'longer than a timer',
+    'a timeout beyond the range of setTimeout is accepted',
   )
   t.match(
     await muster(['lock', '-stale', '-name=', 'jobs/a', 'echo ran'], { agent }),
     { code: 0, out: 'ran\n' },
-    'a lock is read from the leader all the same',
+    '-stale and an empty -name are accepted',
   )
   t.match(
     await muster(['lock', '-verbose', '//jobs//a/x/../', 'true'], { agent }),
     { code: 0, out: /^Setting up lock at path: jobs\/a\/\.lock\n/ },
-    'the key that other tools mean',
+    'the prefix is normalized, so that other tools use the same key',
   )
   t.match(await muster(['lock', '-verbose', '-n=2', 'jobs/a/', 'true'], { agent }), {
     code: 0,
@@ -97,27 +97,27 @@ t.test("lock -n counts other clients' semaphore holders even if their KV keys la
   t.matchStrict(
     await muster(['lock', '-n=2', '-timeout=300ms', 'jobs/g', 'echo never'], { agent }),
     { code: 1, out: '' },
-    'both places are taken',
+    'both slots are held',
   )
   await agent.api(`/v1/session/destroy/${ids[0] ?? ''}`, { method: 'PUT' })
   t.match(
     await muster(['lock', '-n=2', 'jobs/g', 'echo second'], { agent }),
     { code: 0, out: 'second\n' },
-    'who has gone counts no longer',
+    'a holder whose session was destroyed no longer counts',
   )
   await agent.api(`/v1/session/destroy/${ids[1] ?? ''}`, { method: 'PUT' })
   await agent.api(`/v1/kv/jobs/g/.lock?flags=${semaphore}`, { method: 'PUT', body: '' })
   t.match(
     await muster(['lock', '-n=3', 'jobs/g', 'echo empty'], { agent }),
     { code: 0, out: 'empty\n' },
-    'a key without a value is one that nobody holds',
+    'an empty semaphore key has no holders',
   )
   t.strictSame(await entries(agent, 'jobs/g'), [])
 })
 
 t.test('a second muster lock command waits until the first releases the lock', async t => {
   const first = startCommand(t, agent, 'lock', '-pass-stdin', 'jobs/b', 'echo first; cat')
-  await until('the first holds it', () => first.out().includes('first'), timeoutMs)
+  await until('the first command holds the lock', () => first.out().includes('first'), timeoutMs)
   const [entry] = await entries(agent, 'jobs/b')
   t.match(entry, { Key: 'jobs/b/.lock', Session: /./ })
   t.match(await (await agent.api('/v1/kv/jobs/b/.lock')).text(), /"Flags": ?3304740253564472344[,}]/)
@@ -144,7 +144,7 @@ t.test("lock -n admits at most n holders and uses Consul's semaphore key layout"
     startCommand(t, agent, 'lock', '-n=2', '-pass-stdin', 'jobs/e', `echo ${name}; cat`),
   )
   await until(
-    'both hold it',
+    'both commands hold the semaphore',
     () => one?.out().includes('one') === true && two?.out().includes('two') === true,
     timeoutMs,
   )

@@ -42,7 +42,7 @@ void t.test('muster rtt estimates round-trip times between nodes, to the agent, 
   t.match(
     await rtt('n2'),
     { code: 0, out: 'Estimated n2 <-> n1 rtt: 3.200 ms (using LAN coordinates)\n' },
-    'the agent is the other one',
+    'the second node defaults to the agent',
   )
   t.match(await rtt('absent', 'n2'), { code: 1, err: /Could not find a coordinate for node "absent"/ })
   t.match(await rtt('n2', 'absent'), { code: 1, err: /Could not find a coordinate for node "absent"/ })

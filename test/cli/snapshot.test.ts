@@ -73,7 +73,7 @@ t.test('snapshot inspect reports the same counts for a Consul archive as Consul 
   t.match(out, /\n muster does not restore:\n[^]*records \(ConfigEntry, FederationState\): service mesh data/)
 })
 
-t.test('snapshot save and reload work against a Consul agent, and a truncated snapshot is not saved', async t => {
+t.test('against a Consul agent, snapshot save writes only a complete archive, and muster reload succeeds', async t => {
   const archive = fs.readFileSync('test/fixtures/snapshots/consul-1.10-open.snap')
   const damaged = Buffer.from(archive.subarray(0, -40))
   const stub = { snapshot: archive, requests: [] as string[] }

@@ -125,7 +125,7 @@ async function listening(t: Test, server: Server): Promise<string> {
   return `127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-void t.test('a TLS connection error names the certificate problem and the flag that fixes it', async t => {
+void t.test('a TLS connection error in the CLI names the certificate problem and the flag that fixes it', async t => {
   const folder = temporaryDirectory(t)
   const muster = commandLine(folder)
   const [issuer, other] = [testCa(), testCa('Other CA')]
@@ -189,7 +189,7 @@ void t.test('a TLS connection error names the certificate problem and the flag t
     CONSUL_CLIENT_KEY: 'own-key.pem',
     CONSUL_TLS_SERVER_NAME: 'agent.test',
   }
-  t.match(await muster('ready', env), { code: 0 }, "by variables, muster's own before those of Consul")
+  t.match(await muster('ready', env), { code: 0 }, 'MUSTER_* variables override CONSUL_* variables')
   t.match(await muster('ready', { CONSUL_HTTP_ADDR: `https://${expired}`, CONSUL_HTTP_SSL_VERIFY: 'false' }), {
     code: 0,
   })

@@ -6,7 +6,7 @@ import { commandLine } from '../support/command-line.js'
 
 const tokenHeader = 'x-consul-token'
 
-t.test('a command that fails points out a flag that was written after an argument', async t => {
+t.test('a failing CLI command points out a flag that was written after a positional argument', async t => {
   const cases: readonly (readonly [args: readonly string[], late: string | undefined])[] = [
     [['kv', 'put', 'color', 'red', '-token-file', 'api.token'], '-token-file'],
     [['kv', 'get', 'color', '--token=secret'], '--token'],
@@ -22,7 +22,7 @@ t.test('a command that fails points out a flag that was written after an argumen
   }
 })
 
-t.test('unexpected arguments are rejected, or ignored with a note where Consul ignores them', async t => {
+t.test('the CLI rejects unexpected arguments, or ignores them with a note where Consul ignores them', async t => {
   const { port } = await startApiStub(t, {
     'GET /v1/agent/members': {
       body: [{ Name: 'n', Addr: '10.0.0.1', Port: 8301, Status: 1, ProtocolCur: 2, Tags: {} }],
@@ -49,7 +49,7 @@ t.test('unexpected arguments are rejected, or ignored with a note where Consul i
   })
 })
 
-t.test('an invalid boolean environment variable counts as false and causes a warning', async t => {
+t.test('the CLI treats an invalid boolean environment variable as false and prints a warning', async t => {
   const { port } = await startApiStub(t, { 'GET /v1/agent/members': { body: [] } })
   for (const [name, value] of [
     ['CONSUL_HTTP_SSL', 'yes'],

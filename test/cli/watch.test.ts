@@ -77,11 +77,11 @@ t.test('muster watch runs its handler once for each change, and exits with 1 whe
     '-key=k',
     `cat >> ${file}; echo "$CONSUL_INDEX" >> ${file}; test ! -e ${file}.stop`,
   )
-  await until('the first state is given', () => lines().length === 2, timeoutMs)
+  await until('the handler has received the initial state', () => lines().length === 2, timeoutMs)
   t.equal(lines()[0], 'null')
   await put(agent, 'other', 'x')
   await put(agent, 'k', 'v')
-  await until('the change is given', () => lines().length === 4, timeoutMs)
+  await until('the handler has received the change', () => lines().length === 4, timeoutMs)
   t.match(JSON.parse(lines()[2] ?? ''), { Key: 'k', Value: 'dg==' })
   t.match(lines()[3], /^\d+$/)
   fs.writeFileSync(`${file}.stop`, '')
@@ -114,9 +114,9 @@ t.test('an agent_service watch detects changes by content hash, in the CLI and i
     ],
   })
   startCommand(t, agent, 'watch', '-type=agent_service', '-name=changing', `cat >> ${file}`)
-  await until('both have seen it', () => ports(file).length === 1 && ports(declared).length === 1, timeoutMs)
+  await until('both handlers have run', () => ports(file).length === 1 && ports(declared).length === 1, timeoutMs)
   await register(2)
-  await until('both have seen the change', () => ports(file).length === 2 && ports(declared).length === 2, timeoutMs)
+  await until('both handlers have rerun', () => ports(file).length === 2 && ports(declared).length === 2, timeoutMs)
   t.strictSame(
     [ports(file), ports(declared)],
     [
@@ -129,7 +129,7 @@ t.test('an agent_service watch detects changes by content hash, in the CLI and i
 t.test('muster watch stops its handler and exits with 0 on SIGTERM or SIGINT', async t => {
   const idle = startCommand(t, agent, 'watch', '-type=nodes', '-shell=false', 'cat')
   await until(
-    'it has shown the first state',
+    'the handler has printed the initial state',
     () => idle.out().includes('serfHealth') || idle.out().includes('n1'),
     timeoutMs,
   )
@@ -138,5 +138,5 @@ t.test('muster watch stops its handler and exits with 0 on SIGTERM or SIGINT', a
   const busy = startCommand(t, agent, 'watch', '-type=nodes', 'echo begun; exec sleep 60')
   await until('the program runs', () => busy.out().includes('begun'), timeoutMs)
   busy.child.kill('SIGINT')
-  t.equal(await busy.exited, 0, 'the program ended, and with it the command')
+  t.equal(await busy.exited, 0, 'the command exits once its handler has stopped')
 })

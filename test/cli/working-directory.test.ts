@@ -23,7 +23,7 @@ function directoryWith(t: Test, files: Readonly<Record<string, string>>): string
   return root
 }
 
-t.test("in a deleted working directory, absolute paths work and the parent directory's .musterrc applies", async t => {
+t.test("in a deleted working directory, the CLI still reads absolute paths and the parent's .musterrc", async t => {
   const root = directoryWith(t, {
     'web.json':
       '{ enable_local_script_checks: true, check: { name: "up", args: ["tee", "/dev/stderr"], interval: "1s" } }',
@@ -39,7 +39,7 @@ t.test("in a deleted working directory, absolute paths work and the parent direc
   t.match(members, { code: 1, err: /no agent answers at 127\.0\.0\.1:1\b/ })
 })
 
-t.test('in a deleted working directory, a relative path is an error without a stack trace', async t => {
+t.test('in a deleted working directory, the CLI rejects a relative path without a stack trace', async t => {
   const root = temporaryDirectory(t)
   const lines = [
     ['validate', 'conf'],

@@ -6,7 +6,7 @@ import { until } from '../support/until.js'
 
 const web1 = { service: { id: 'web1', name: 'web', port: 8080 } }
 
-/** An entry of a service's health, as Consul 1.10 gives it. */
+/** An entry of a service's health, as Consul 1.10 returns it. */
 const healthEntry = (id: string, status: string): unknown => ({
   Node: { Node: 'n1', Address: '192.0.2.1' },
   Service: {
@@ -21,22 +21,22 @@ const healthEntry = (id: string, status: string): unknown => ({
   Checks: [{ Status: 'passing' }, { Status: status }],
 })
 
-t.test('a service watch turns stale when its agent hangs, and retains the last known instances', async t => {
+t.test("the client library's service watch turns stale when its agent hangs, but retains its instances", async t => {
   const agent = await startAgent(t, { conf: { 'web.json': web1 } })
   const web = new Client({ address: `http://127.0.0.1:${agent.http}` }).service('web')
   const instances = web[Symbol.asyncIterator]()
   t.match(await instances.next(), { value: [{ id: 'web1', address: '127.0.0.1', port: 8080, status: 'passing' }] })
   const next = instances.next()
   agent.child.kill('SIGSTOP')
-  await until('the agent counts as away', () => web.stale)
+  await until('the watch is stale', () => web.stale)
   t.equal(web.instances.length, 1)
   agent.child.kill('SIGCONT')
-  await until('it is back', () => !web.stale)
+  await until('the watch is current again', () => !web.stale)
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: '{"ID":"web2","Name":"web","Port":8081}' })
-  t.equal(((await next).value as Instance[]).length, 2, 'the loop goes on with the next change')
+  t.equal(((await next).value as Instance[]).length, 2, 'iteration continues with the next change')
 })
 
-t.test('a service watch resets its blocking index after an error or a lower index, and can be aborted', async t => {
+t.test("the client library's service watch resets its blocking index after an error or a lower index", async t => {
   const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: ['passing', 'warning', 'critical'].map(one => healthEntry(one, one)) },
     { status: 403, body: 'Permission denied' },
@@ -68,25 +68,25 @@ t.test('a service watch resets its blocking index after an error or a lower inde
       [['back', 5]],
       [['last', 5]],
     ],
-    'critical ones are left out, and a warning has its own weight',
+    'critical instances are omitted, and instances in warning have their warning weight',
   )
   t.strictSame(staleMessages, [`GET http://127.0.0.1:${stub.port}/v1/health/service/web: 403 Permission denied`])
   t.strictSame(
     stub.requests.map(line => new URL(line.split(' ')[1] ?? '', 'http://stub').searchParams.get('index')),
     ['0', '7', '0', '9', '0'],
-    'after an error, and when the index went back, the next answer comes at once',
+    'the query after an error or a lower index does not block',
   )
   t.match(stub.requests[0], 'tag=v1')
   t.equal(stub.headers[0]?.['x-consul-token'], 'secret')
 })
 
-t.test('a service watch throws if the agent rejects its first query', async t => {
+t.test("the client library's service watch throws if the agent rejects its first query", async t => {
   const stub = await startApiStub(t, { 'GET /v1/health/service/web': { status: 403, body: 'ACL not found' } })
   const loop = new Client({ address: `http://127.0.0.1:${stub.port}` }).service('web')[Symbol.asyncIterator]()
   await t.rejects(loop.next(), { name: 'AgentError', status: 403, message: /ACL not found/ })
 })
 
-t.test('a watch of a service that the token cannot read throws instead of yielding no instances', async t => {
+t.test("the client library's service watch throws if ACLs hide the service, instead of yielding nothing", async t => {
   const root = 'b4d1c1a0-0000-4000-8000-000000000001'
   const agent = await startAgent(t, {
     conf: {
@@ -107,7 +107,7 @@ t.test('a watch of a service that the token cannot read throws instead of yieldi
       readonly SecretID: string
     }>
   }
-  await until('the service is there', async () => (await first('web', root)).length === 1)
+  await until('the service is in the catalog', async () => (await first('web', root)).length === 1)
   t.strictSame(await first('none', root), [])
   await t.rejects(first('web'), { name: 'AgentError', status: 403, message: /without a token lacks/ })
   await put('/v1/acl/policy', { Name: 'other', Rules: 'service "other" { policy = "read" }' })
@@ -115,7 +115,7 @@ t.test('a watch of a service that the token cannot read throws instead of yieldi
   await t.rejects(first('web', SecretID), { name: 'AgentError', status: 403, message: /service\/web: .*see|lacks/ })
 })
 
-t.test('a service watch retains the known instances when its token loses read permission', async t => {
+t.test("the client library's service watch retains its instances when its token loses read permission", async t => {
   const responses: StubResponse[] = [
     { headers: { 'X-Consul-Index': '7' }, body: [healthEntry('one', 'passing')] },
     { headers: { 'X-Consul-Index': '8', 'X-Consul-Results-Filtered-By-ACLs': 'true' }, body: [] },
@@ -128,13 +128,13 @@ t.test('a service watch retains the known instances when its token loses read pe
   web.on('stale', ({ message }) => staleMessages.push(`${web.instances.length} ${message}`))
   const instances = web[Symbol.asyncIterator]()
   await instances.next()
-  t.strictSame((await instances.next()).value, [], 'once the agent says that there are none')
+  t.strictSame((await instances.next()).value, [], 'an unfiltered empty result clears the instances')
   t.strictSame(staleMessages, [
     `1 GET http://127.0.0.1:${stub.port}/v1/health/service/web: the results were filtered by ACLs`,
   ])
 })
 
-t.test('KV writes and deletes with cas succeed only if the index matches', async t => {
+t.test("the client library's KV writes and deletes with cas succeed only if the index matches", async t => {
   const agent = await startAgent(t, { dev: true })
   const { kv } = new Client({ address: `http://127.0.0.1:${agent.http}` })
   for (const key of ['plain', 'a/../b', 'a b/ü%2F?&#', 'folder/']) {
@@ -149,10 +149,10 @@ t.test('KV writes and deletes with cas succeed only if the index matches', async
     t.equal(await kv.delete(key), true)
     t.equal(await kv.get(key), undefined)
   }
-  await t.rejects(kv.get('..'), TypeError, 'it would lead to another path')
+  await t.rejects(kv.get('..'), TypeError, 'the key would change the URL path')
 })
 
-t.test('a lock has one holder at a time, and is lost when its agent stops responding', async t => {
+t.test('a client library lock has one holder at a time, and is lost when its agent stops responding', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': { session_ttl_min: '1s' } } })
   const client = new Client({ address: `http://127.0.0.1:${agent.http}` })
   const first = await client.lock('job', { value: 'first' })
@@ -170,26 +170,26 @@ t.test('a lock has one holder at a time, and is lost when its agent stops respon
   t.equal(String((await client.kv.get('job'))?.value), 'first')
   released = true
   await first.release()
-  t.equal(first.signal.aborted, false, 'it was not lost')
+  t.equal(first.signal.aborted, false, 'a released lock does not count as lost')
   const second = await waiting
 
   const lost = new Promise(resolve => {
     second.signal.addEventListener('abort', resolve)
   })
   await new Promise(resolve => setTimeout(resolve, 6000))
-  t.equal(second.signal.aborted, false, 'it is renewed: it has been held for longer than its time to live')
+  t.equal(second.signal.aborted, false, 'session renewal holds the lock beyond its TTL')
   await agent.stop('SIGKILL')
   await lost
   t.match(second.signal.reason, { message: 'the lock on job is lost: the agent has not responded for 5 s' })
   await second.release()
 })
 
-t.test('an AgentError names the request and the reason for the failure', async t => {
+t.test('a failed client library request throws an AgentError that names the method and URL', async t => {
   const client = new Client({ address: 'http://127.0.0.1:1' })
   const error: unknown = await client.kv.get('x').catch((error: unknown) => error)
   t.type(error, AgentError)
   t.match(error, { message: /^GET http:\/\/127\.0\.0\.1:1\/v1\/kv\/x: /, status: undefined })
-  t.throws(() => new Client({ token: 'sec\nret' }), { message: /^(?!.*sec)/s }, 'and never have the token')
+  t.throws(() => new Client({ token: 'sec\nret' }), { message: /^(?!.*sec)/s }, 'errors do not reveal the token')
 })
 
 t.test("the client library's pick() selects service instances by weight", async t => {
@@ -200,7 +200,7 @@ t.test("the client library's pick() selects service instances by weight", async 
   t.equal(
     pick([{ weight: 0 }, last], () => 0.5),
     last,
-    'without any weight all are alike',
+    'if all weights are 0, the choice is uniform',
   )
   t.equal(pick([]), undefined)
 })

@@ -14,7 +14,7 @@ const [setup = '', ...examples] = fencedBlocks(fs.readFileSync('client/README.md
   ({ text }) => text,
 )
 
-/** Runs a program to its end, which has to be a good one. */
+/** Runs a program, and throws unless it exits with 0. */
 async function succeed(directory: string, command: string, ...args: string[]): Promise<void> {
   const { code, out, err } = await run(...withoutNodeOptions(command, args), { cwd: directory, timeout: 300_000 })
   if (code !== 0) throw new Error(`${command} ${args.join(' ')}: ${out}${err}`)
@@ -42,7 +42,7 @@ async function install(t: Test, agent: AgentProcess): Promise<string> {
   return directory
 }
 
-/** Starts an example; the test's end kills it. */
+/** Starts an example, which is killed at teardown. */
 function start(t: Test, directory: string, example: number): { out: () => string; ended: Promise<number | null> } {
   const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory })
   let out = ''
@@ -59,7 +59,7 @@ function start(t: Test, directory: string, example: number): { out: () => string
   }
 }
 
-t.test("the examples in the client library's README work as documented", async t => {
+t.test("the examples in the client library's README compile and run against a real agent", async t => {
   t.equal(examples.length, 4)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
@@ -70,14 +70,17 @@ t.test("the examples in the client library's README work as documented", async t
     const { out } = start(t, directory, 0)
     await until('the instance is shown', () => out().includes(`[ '127.0.0.1:${web.port}' ]`))
     await agent.stop('SIGKILL')
-    await until('the loss is told', () => out().includes('using the last known instances: GET '))
+    await until('the disconnect is reported', () => out().includes('using the last known instances: GET '))
     await agent.restart()
-    await until('the return is told', () => out().includes('reconnected to the agent'))
+    await until('the reconnect is reported', () => out().includes('reconnected to the agent'))
     writeConf(path.join(agent.conf, 'more.json'), { service: { id: 'web2', name: 'web', port: 8081 } })
     await until('the change is shown', () => out().includes('127.0.0.1:8081'))
-    t.notMatch(out(), '[]', 'the instances were never gone')
+    t.notMatch(out(), '[]', 'the instance list is never empty')
     fs.rmSync(path.join(agent.conf, 'more.json'))
-    await until('it is gone', async () => !(await (await agent.api('/v1/health/service/web')).text()).includes('web2'))
+    await until(
+      'web2 is removed',
+      async () => !(await (await agent.api('/v1/health/service/web')).text()).includes('web2'),
+    )
   })
 
   await t.test("the README's HTTP request example reaches a service instance", async t => {

@@ -80,8 +80,8 @@ void t.test('HAProxy discovers and retains every instance, through A and SRV rec
     `resolvers ${name}\n  nameserver muster 127.0.0.1:${dns.port}\n  timeout resolve 30ms\n  timeout retry 1s\n  ${more}\n`
   const backend = (name: string, servers: number, target: string, section: string): string =>
     `backend ${name}\n  server-template s 1-${servers} ${target} check inter 200ms resolvers ${section} resolve-prefer ipv4 init-addr none\n`
-  // HAProxy's own payload size, 512, stands for plain UDP: 3 answers, others each time. `hold obsolete` keeps those
-  // that were seen before.
+  // HAProxy's default payload size, 512, counts as plain UDP: each response has 3 varying records. `hold obsolete`
+  // retains the addresses from earlier responses.
   const haproxy = await startHaproxy(
     t,
     [
@@ -107,7 +107,7 @@ void t.test('HAProxy discovers and retains every instance, through A and SRV rec
   for (const section of ['usual', 'forgetful', 'roomy']) {
     const before = await haproxy.counter(section, 'valid')
     await until(
-      `${section} has asked again and again`,
+      `resolver ${section} has received 20 more responses`,
       async () => (await haproxy.counter(section, 'valid')) >= before + 20,
     )
     t.strictSame(
@@ -116,5 +116,5 @@ void t.test('HAProxy discovers and retains every instance, through A and SRV rec
       section,
     )
   }
-  for (const [name, servers] of all.slice(0, -1)) t.equal(await haproxy.up(name), servers, `${name} keeps them`)
+  for (const [name, servers] of all.slice(0, -1)) t.equal(await haproxy.up(name), servers, `${name} retains all`)
 })

@@ -95,7 +95,7 @@ void t.test('after any catalog change, a cached DNS answer equals a freshly buil
       const { responder: cached, counts } = responderOn(catalog)
       try {
         for (const one of changes) {
-          // Asked twice before each change, so that every answer is a kept one when the change comes.
+          // An answer is cached on its second query, so this fills the cache before each change.
           for (const question of questions) for (let i = 0; i < 2; i++) answer(cached, question)
           await apply(catalog, one)
           const { responder: fresh } = responderOn(catalog)
@@ -119,7 +119,7 @@ void t.test('after any catalog change, a cached DNS answer equals a freshly buil
   t.ok(hits > 1000, 'the cache was in use')
 })
 
-/** Which of several CNAMEs is given is a matter of chance, so only that there is one counts. */
+/** The choice among several CNAMEs is random, so only the presence of a CNAME is compared. */
 function normal(given: unknown): unknown {
   const reply = given as { rcode: string; answers: readonly string[] }
   return reply.answers.some(record => record.includes(' CNAME ')) ? { rcode: reply.rcode, cname: true } : reply

@@ -28,7 +28,7 @@ void t.test(
       for (const answer of (await dns.query({ name, edns: 1232 })).answers) seen.add(answer)
       await clock.advance(250)
     }
-    t.equal(seen.size, 400, 'every instance gets its turn although nothing changes')
+    t.equal(seen.size, 400, 'every instance appears, although the catalog does not change')
 
     await dns.register(instance(400, '2001:db8::1'), instance(0, addressOf(0), 'critical'))
     t.equal((await dns.query({ name, type: 'AAAA' })).answers.length, 1, 'the only IPv6 address is found')
@@ -37,7 +37,7 @@ void t.test(
   },
 )
 
-void t.test('a DNS answer includes an address that only one of 601 instances has, despite many duplicates', async t => {
+void t.test('a DNS answer includes a unique address even if hundreds of instances share another address', async t => {
   const common = Array.from({ length: 600 }, (_, at) => instance(at, at % 2 ? '10.0.0.1' : `h${at}.example.com`))
   const dns = await startDns(t, { entries: [...common, instance(600, '10.0.0.2')] })
   const { answers, tc } = await dns.query(name)

@@ -59,7 +59,7 @@ void t.test("a DNS name can select a service's named port and a datacenter", asy
     t.equal(data(await dns.query({ name: `${name}.consul`, type, edns: 4096 })), expected, `${type} ${name}`)
 })
 
-void t.test('a prepared query resolves by its RFC 2782 name', async t => {
+void t.test('a prepared query resolves in DNS by its RFC 2782 name, _name._tcp.query.consul', async t => {
   const catalog = await openCatalog(t, [web(1, { port: 81 }), web(2, { port: 82 })])
   const instances = catalog.health.instances('web')
   const known = new Map([
@@ -80,7 +80,7 @@ void t.test('a prepared query resolves by its RFC 2782 name', async t => {
   t.equal(await srv('_absent._tcp.query.consul'), 'NXDOMAIN')
 })
 
-void t.test('A queries return only the instances of the most preferred priority with a healthy instance', async t => {
+void t.test('DNS address answers list only the healthy instances with the lowest priority value', async t => {
   const cases = [
     [[web(1), web(2, { priority: 2 })], '10.0.0.1'],
     [[web(1), web(2, { priority: 0 }), web(3, { priority: 0 })], '10.0.0.2, 10.0.0.3'],
@@ -102,5 +102,5 @@ void t.test("SRV records carry the instance's priority, and truncation drops the
       ['0', '2', '9'],
     )
   }
-  t.equal((await dns.query('spare.web.service.consul')).answers.length, 3, 'the best among those with the tag')
+  t.equal((await dns.query('spare.web.service.consul')).answers.length, 3, 'priority applies among tagged instances')
 })

@@ -8,10 +8,7 @@ import { until } from '../support/until.js'
 import { framed } from './support/dns-client.js'
 import { startDns } from './support/fixture.js'
 
-/**
- * What a recursor of the test does with a question: gives records, or a response code, or says that they did not fit,
- * or says nothing.
- */
+/** A fake recursor's reply: records, a response code, 'cut' for a truncated reply, or undefined for no reply. */
 type Behaviour = (
   question: { name: string; type: string },
   transport: 'udp' | 'tcp',
@@ -82,7 +79,7 @@ const addresses = ({ name, type }: { name: string; type: string }): Answer[] =>
     : type === 'AAAA'
       ? [{ type: 'AAAA', name, ttl: 300, data: '2001:db8::7' }]
       : []
-/** Where one keeps silent: long enough for those beside it that answer, on a busy machine too. */
+/** The timeout for tests with a silent recursor. Long enough for the other recursors to answer on a busy machine. */
 const quick = { recursorTimeout: milliseconds(4000) }
 
 void t.test('a DNS recursor can be configured by host name', async t => {
@@ -106,7 +103,7 @@ void t.test("names outside the agent's domain are forwarded to a recursor over t
   t.match(
     await dns.query('nope.service.consul'),
     { rcode: 'NXDOMAIN', aa: true, ra: true },
-    "the zone's own names are not",
+    "names in the agent's domain are not forwarded",
   )
 })
 
@@ -129,7 +126,7 @@ void t.test('the next recursor is tried after SERVFAIL, REFUSED or a timeout', a
   const good = await startRecursor(t, addresses)
   const dns = await startDns(t, {
     settings: { recursors: ['127.0.0.1:1', silent.at, failing.at, rejecting.at, good.at], dns: quick },
-    // It stands still: what is reported once in a while is reported once, however long the answers take.
+    // Time is frozen, so each rate-limited warning is logged once, however long the queries take.
     clock: new FakeClock(),
   })
   for (const transport of ['udp', 'tcp'] as const)
@@ -138,7 +135,7 @@ void t.test('the next recursor is tried after SERVFAIL, REFUSED or a timeout', a
     [silent.received.length, failing.received.length, rejecting.received.length, good.received.length],
     [2, 2, 2, 2],
   )
-  t.equal(dns.log.messages('warn').length, 4, 'each failing recursor is reported once in a while')
+  t.equal(dns.log.messages('warn').length, 4, 'each failing recursor is logged once')
   dns.update({ recursors: [silent.at, failing.at], dns: quick })
   t.match(await dns.query('a.example'), { rcode: 'SERVFAIL', ra: true, aa: false })
   dns.update({ recursors: [] })
@@ -166,10 +163,10 @@ void t.test('recursor_strategy random spreads queries over the recursors', async
   dns.update({ recursors: both.map(({ at }) => at) })
   const before = both[1]?.received.length
   for (let i = 0; i < 10; i++) await dns.query('a.example')
-  t.equal(both[1]?.received.length, before, 'sequential asks the first one only')
+  t.equal(both[1]?.received.length, before, 'the sequential strategy queries only the first recursor')
 })
 
-void t.test('forged recursor replies are ignored', async t => {
+void t.test("DNS recursor replies that do not match the query's ID or name are ignored", async t => {
   const forge = (reply: Buffer): Buffer[] => {
     const otherId = Buffer.from(reply)
     otherId.writeUInt16BE((reply.readUInt16BE(0) + 1) & 0xffff)
@@ -185,7 +182,7 @@ void t.test('forged recursor replies are ignored', async t => {
     t.strictSame((await dns.query({ name: 'a.example', transport })).answers, ['a.example 300 A 198.51.100.7'])
 })
 
-void t.test("external host names resolve with the service's TTL, to at most five records without EDNS", async t => {
+void t.test("DNS adds a recursor's records for an instance's external host name, at most 5 without EDNS", async t => {
   const recursor = await startRecursor(t, ({ name, type }) =>
     name === 'many.example.com'
       ? Array.from({ length: 8 }, (_, i) => a(name, `198.51.100.${i}`))
@@ -239,7 +236,7 @@ void t.test('an SRV answer includes the AAAA record of an IPv6-only external hos
   })
 })
 
-void t.test("a recursor's record gets the smaller of its own TTL and the service's", async t => {
+void t.test('a record that a DNS recursor resolved for a service has its TTL capped at service_ttl', async t => {
   const recursor = await startRecursor(t, ({ name, type }) =>
     type === 'A' ? [{ type: 'A', name, ttl: name.startsWith('short') ? 7 : 3600, data: '198.51.100.7' }] : [],
   )
@@ -275,13 +272,13 @@ void t.test('a truncated UDP reply from a recursor is retried over TCP', async t
   t.match(
     await dns.query({ name: 'of20.example.com', edns: 1232 }),
     { tc: false, rcode: 'NOERROR', answers: { length: 20 } },
-    'the whole, where it fits',
+    'the complete answer is returned if it fits',
   )
   t.strictSame(recursor.received, ['udp of20.example.com A', 'tcp of20.example.com A'])
   t.match(
     await dns.query({ name: 'site.service.consul', edns: 1232 }),
     { tc: false, answers: { length: 21 } },
-    'addresses behind a host name too',
+    "the lookup of an instance's host name is retried too",
   )
   for (const edns of [0, 512, 1232, 4096, 65_535]) {
     const cut = await dns.query({ name: 'of600.example.com', edns })
@@ -307,7 +304,7 @@ void t.test('an oversized recursor reply is limited to udp_answer_size', async t
   t.match(await dns.query({ name: 'a.example', edns: 65_535 }), { tc: false, answers: { length: 300 } })
 })
 
-void t.test('TC is set if truncation leaves CNAME records without their address', async t => {
+void t.test('a DNS answer sets the TC flag if truncation leaves CNAME records without their address', async t => {
   const recursor = await startRecursor(t, ({ type }) => [
     { type: 'CNAME', name: 'www.example.com', ttl: 300, data: 'a.example.com' },
     { type: 'CNAME', name: 'a.example.com', ttl: 300, data: 'b.example.com' },
@@ -323,7 +320,7 @@ void t.test('TC is set if truncation leaves CNAME records without their address'
   t.match(await dns.query('site.service.consul'), { tc: false, answers: { length: 4 } })
 })
 
-void t.test('a service address that is an unresolvable host name is returned as a CNAME without addresses', async t => {
+void t.test('a node whose address is an unresolvable host name gets a CNAME without address records', async t => {
   const dns = await startDns(t, {
     settings: { recursors: ['127.0.0.1:1'], dns: quick },
     entries: [{ node: 'ext', address: 'db.example.com' }],
@@ -344,7 +341,7 @@ void t.test('the number of concurrent recursor queries is limited', async t => {
     }
   })
   const slow = await startRecursor(t, () => failure)
-  // With a clock of its own the server answers in this process, not in several that each have their limit.
+  // With an injected clock the server runs in this process, not in several that each have their own limit.
   const dns = await startDns(t, { settings: { recursors: [slow.at] }, clock: new FakeClock() })
   let finished = 0
   const outcomes: Promise<string>[] = []
@@ -355,10 +352,10 @@ void t.test('the number of concurrent recursor queries is limited', async t => {
         return rcode
       }),
     )
-    // Both servers read some thirty packets a turn, and what they cannot hold is lost.
+    // Each server reads about 30 packets per event loop turn, and a full socket buffer drops packets.
     if (outcomes.length % 20 === 0) await new Promise(resolve => setImmediate(resolve))
   }
-  await until('those that are too many have their answer', () => finished === 700 - 512)
+  await until('the queries above the limit are answered', () => finished === 700 - 512)
   t.equal(slow.received.length, 512)
   fail()
   t.strictSame(new Set(await Promise.all(outcomes)), new Set(['SERVFAIL']))

@@ -112,7 +112,7 @@ void t.test('the DNS cache key includes letter case, flags and EDNS size, but no
   for (let cookie = 0; cookie < 5; cookie++)
     t.equal(readReply(await exchangeUdp(dns.port, withCookie(cookie))).answers.length, 3)
   await dns.server.close()
-  // The answer to the second question is the first that is kept.
+  // An answer is cached on its second query, so three of the five cookie queries are hits.
   t.equal(dns.metrics.values.get('dns.cache_hits'), 3)
   t.equal(dns.metrics.values.get('dns.queries'), 7)
 })
@@ -126,7 +126,7 @@ void t.test("DNS queries for the agent's domain get SERVFAIL while the agent is 
   ready = true
   t.equal((await dns.query('web.service.consul')).answers.length, 3)
   ready = false
-  t.equal((await dns.query('web.service.consul')).rcode, 'SERVFAIL', 'nor from an answer kept from before')
+  t.equal((await dns.query('web.service.consul')).rcode, 'SERVFAIL', 'cached answers are not served either')
 })
 
 void t.test('with allow_stale off, every DNS answer waits until the local catalog is confirmed current', async t => {
@@ -147,10 +147,10 @@ void t.test('with allow_stale off, every DNS answer waits until the local catalo
   t.equal(barriers, 3)
   dns.update({})
   await dns.query('web.service.consul')
-  t.equal(barriers, 3, 'none while stale answers are allowed')
+  t.equal(barriers, 3, 'no barrier while stale answers are allowed')
   age = Number.MAX_SAFE_INTEGER
   await dns.query('web.service.consul')
-  t.equal(barriers, 4, 'one more when the view is older than max_stale')
+  t.equal(barriers, 4, 'a barrier once the catalog is older than max_stale')
 })
 
 void t.test('if the catalog cannot be confirmed current, a DNS query gets SERVFAIL instead of a crash', async t => {
@@ -163,7 +163,7 @@ void t.test('if the catalog cannot be confirmed current, a DNS query gets SERVFA
   t.match(dns.log.messages('error'), ['DNS query failed'])
 })
 
-void t.test('with an invalid DNS token, queries get SERVFAIL and one warning is logged', async t => {
+void t.test('if the ACL token used for DNS is invalid, queries get SERVFAIL and one warning is logged', async t => {
   const denied = (): never => {
     throw aclNotFound()
   }
@@ -224,7 +224,7 @@ void t.test('a malformed DNS query gets FORMERR if its header is readable, and n
   t.equal(answers.length, 1, 'only the query has an answer')
 })
 
-void t.test('DNS over TCP handles pipelined and fragmented queries, and disconnects non-DNS clients', async t => {
+void t.test('DNS over TCP answers pipelined and fragmented queries, and disconnects non-DNS clients', async t => {
   const dns = await startDns(t, { entries: web })
   const queries = Array.from({ length: 200 }, (_, i) =>
     encodeQuestion({ name: i % 2 === 0 ? 'web.service.consul' : 'nope.service.consul' }),
@@ -238,7 +238,7 @@ void t.test('DNS over TCP handles pipelined and fragmented queries, and disconne
     })
     for (let at = 0; at < stream.length; at += piece) socket.write(stream.subarray(at, at + piece))
     const ids: number[] = []
-    await until('all are answered', () => {
+    await until('all queries are answered', () => {
       while (received.length >= 2 && received.length >= 2 + received.readUInt16BE(0)) {
         ids.push(received.readUInt16BE(2))
         received = received.subarray(2 + received.readUInt16BE(0))
@@ -302,7 +302,7 @@ void t.test('if its port is in use, the DNS server fails to start with a hint an
   await t.rejects(make(0, '192.0.2.77').start(), { code: 'DNS_LISTEN', hint: /not one of this machine/ })
   const free = make(first.port, '127.0.0.4')
   await free.start()
-  t.equal(free.addresses[0]?.port, first.port, 'what the failed start had bound is free again')
+  t.equal(free.addresses[0]?.port, first.port, 'the failed start has released its sockets')
   await free.close()
   const off = make(-1)
   await off.start()

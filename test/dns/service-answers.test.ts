@@ -37,7 +37,7 @@ void t.test("DNS omits an instance while one of its checks or its node's checks 
   t.strictSame(await tail(), ['1', '2'])
 })
 
-void t.test('the SRV weight depends on the worst check status', async t => {
+void t.test("an SRV record has the instance's passing or warning weight, by its worst check status", async t => {
   const weights = { passing: 10, warning: 3 }
   const dns = await startDns(t, {
     entries: [
@@ -112,7 +112,7 @@ void t.test('a node name that is invalid in DNS is replaced by its .addr name in
   t.equal((await dns.query({ name: '1.0.0.10.in-addr.arpa', type: 'PTR' })).rcode, 'SERVFAIL')
 })
 
-void t.test('DNS follows in-domain host names without looping, and prefers instances with an IP address', async t => {
+void t.test('DNS follows CNAMEs to .consul names without looping, and prefers instances with an IP', async t => {
   const dns = await startDns(t, {
     entries: [
       web('a', '10.0.0.1', { name: 'itself', id: 'itself', address: 'itself.service.consul' }),
@@ -133,7 +133,7 @@ void t.test('DNS follows in-domain host names without looping, and prefers insta
   ])
   const circle = await dns.query({ name: 'ping.service.consul', edns: 4096 })
   t.equal(circle.rcode, 'NOERROR')
-  t.ok(circle.answers.length <= 4, 'the circle ends')
+  t.ok(circle.answers.length <= 4, 'the CNAME loop terminates')
   t.strictSame((await dns.query('mixed.service.consul')).answers, ['mixed.service.consul 0 A 10.0.0.2'])
   t.equal((await dns.query('one.service.consul')).answers.length, 1, 'a name has one CNAME')
   t.strictSame((await dns.query('l1.service.consul')).answers, [
@@ -244,7 +244,7 @@ void t.test("a prepared query over DNS gets the client's address, and sets the a
     t.strictSame(
       (await dns.query('Near.query.consul')).ordered.map(answer => answer.slice(-1)),
       ['1', '2', '3'],
-      'the order stays',
+      "the query's order is preserved",
     )
   t.match((await dns.query('near.query.consul')).answers[0], /^near.query.consul 7 A /)
   t.strictSame((await dns.query({ name: 'later.query.consul', type: 'SRV' })).answers, [
@@ -252,7 +252,7 @@ void t.test("a prepared query over DNS gets the client's address, and sets the a
   ])
   t.equal((await dns.query('empty.query.consul')).rcode, 'NXDOMAIN')
   t.equal((await dns.query('a.b.query.consul')).rcode, 'NXDOMAIN')
-  t.equal((await dns.query('near.query.dc2.consul')).rcode, 'NXDOMAIN', 'queries are those of the local datacenter')
+  t.equal((await dns.query('near.query.dc2.consul')).rcode, 'NXDOMAIN', 'only local prepared queries resolve')
   await dns.query({ name: 'near.query.consul', edns: 1232, subnet: '192.0.2.0/24' })
   t.strictSame(
     [seen[0], seen.at(-1), seen.find(line => line.startsWith('a.b'))],
@@ -260,7 +260,7 @@ void t.test("a prepared query over DNS gets the client's address, and sets the a
   )
 })
 
-void t.test('nodes and services that the DNS token cannot read are treated as absent', async t => {
+void t.test('DNS answers omit the nodes and services that the ACL token used for DNS cannot read', async t => {
   const access = {
     epoch: 0,
     hidden: new Set<string>(),
@@ -324,13 +324,13 @@ void t.test('a service or node whose address is a host name returns a CNAME for 
   t.match(
     await dns.query({ name: 'pair.service.consul', type: 'MX' }),
     { answers: [/ CNAME (?:one|two)\.example\.com$/] },
-    'one of them',
+    'one of the two host names is returned',
   )
   t.equal((await dns.query({ name: 'pair.service.consul', type: 'MX' })).answers.length, 1)
   t.match(
     await dns.query({ name: 'told.node.consul', type: 'TXT' }),
     { answers: ['told.node.consul 0 TXT ["a=b"]'] },
-    'texts of its own',
+    "a node's own TXT records replace the CNAME",
   )
   for (const name of [
     'mixed.service.consul',

@@ -51,15 +51,15 @@ const query = framed(encodeQuestion({ name: 'web.service.consul', type: 'SRV' })
 void t.test('the DNS server closes an idle TCP connection', async t => {
   const { open } = await listen(t, { connections: 10, idle: 50, pending: 4, perTurn: 32 })
   const client = await open()
-  await until('it is closed', () => client.closed)
+  await until('the connection is closed', () => client.closed)
 })
 
 void t.test('a DNS TCP connection above the connection limit closes the oldest connection', async t => {
   const { open } = await listen(t, { connections: 2, idle: 60_000, pending: 4, perTurn: 32 })
   const [first, second, third] = [await open(), await open(), await open()]
-  await until('the first is closed', () => first.closed)
+  await until('the oldest connection is closed', () => first.closed)
   for (const client of [second, third]) client.socket.write(query)
-  await until('the others are answered', () => second.bytes > 0 && third.bytes > 0)
+  await until('the other connections get answers', () => second.bytes > 0 && third.bytes > 0)
 })
 
 void t.test('the DNS server stops reading queries from a TCP client that does not read its responses', async t => {
@@ -69,16 +69,16 @@ void t.test('the DNS server stops reading queries from a TCP client that does no
   const total = 5000
   client.socket.write(Buffer.concat(Array.from({ length: total }, () => query)))
   let before = -1
-  await until('the server stands still', async () => {
+  await until('the server has stopped reading', async () => {
     const still = counts.queries > 0 && counts.queries === before
     before = counts.queries
     await new Promise(resolve => setTimeout(resolve, 50))
     return still
   })
-  // Some 11 kB for each answer: 5000 are far more than the system's buffers and the stream's hold by themselves.
-  t.ok(counts.queries < total, `${counts.queries} of ${total} were answered into the blue`)
+  // At about 11 kB each, 5000 answers far exceed the kernel and stream buffers.
+  t.ok(counts.queries < total, `${counts.queries} of ${total} were answered while the client was paused`)
   client.socket.resume()
-  await until('it goes on when the client reads', () => counts.queries === total)
+  await until('the server resumes once the client reads', () => counts.queries === total)
 })
 
 void t.test('a DNS TCP connection with many queries does not starve other connections', async t => {
@@ -86,7 +86,7 @@ void t.test('a DNS TCP connection with many queries does not starve other connec
   const { open, counts } = await listen(t, { connections: 10, idle: 60_000, pending: 4, perTurn })
   const [greedy, modest] = [await open(), await open()]
   const total = 300
-  // Answers so short that the stream takes all of them without a pause.
+  // These answers are too short to cause backpressure.
   greedy.socket.write(
     Buffer.concat(Array.from({ length: total }, () => framed(encodeQuestion({ name: 'n1.node.consul' })))),
   )
@@ -100,9 +100,9 @@ void t.test('a DNS TCP connection with many queries does not starve other connec
     most = Math.max(most, counts.queries - before)
     before = counts.queries
   }
-  t.ok(modestAt > 0 && modestAt < total, `the other one asked after ${modestAt}`)
+  t.ok(modestAt > 0 && modestAt < total, `the second connection sent its query after ${modestAt} queries`)
   t.ok(most <= perTurn, `${most} were answered in one round of the event loop`)
-  await until('both are answered', () => modest.bytes > 0 && greedy.bytes > 0)
+  await until('both connections get answers', () => modest.bytes > 0 && greedy.bytes > 0)
 })
 
 const hasIpv6 = Object.values(os.networkInterfaces())

@@ -15,7 +15,7 @@ import { queryDns, type Question, type Reply } from './support/dns-client.js'
 import { openCatalog } from './support/fixture.js'
 import { dnsSettings } from './support/settings.js'
 
-/** DNS of an agent without a catalog of its own, and the server that it has its views from. */
+/** Starts a client agent's DNS server, and the server that streams it views (cached parts of the catalog). */
 async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   const catalog = await openCatalog(t)
   const cluster = testRpcServer()
@@ -97,7 +97,7 @@ void t.test('a client agent returns the same DNS answers as a server, from the f
   t.match(
     (await query('alias.service.consul')).answers,
     [/CNAME.*web\.service\.consul/, /192\.0\.2\.1/],
-    'names that are followed are fetched as well',
+    'CNAME targets are fetched too',
   )
   t.equal((await query('nothing.service.consul')).rcode, 'NXDOMAIN')
   t.equal((await query('nothing.nowhere.consul')).rcode, 'NXDOMAIN')
@@ -107,7 +107,7 @@ void t.test("a client agent's DNS answers reflect catalog changes, even for name
   const { catalog, query } = await start(t)
   t.equal((await query('web.service.consul')).rcode, 'NXDOMAIN')
   await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'web', port: 80 } }))
-  await until('the birth is seen', async () => (await query('web.service.consul')).answers.length === 1)
+  await until('the new service resolves', async () => (await query('web.service.consul')).answers.length === 1)
   await catalog.execute(register({ node: 'n1', address: '192.0.2.9' }))
   await until(
     'the new address is seen',
@@ -129,12 +129,12 @@ void t.test('with no server reachable, a client agent resolves cached names; oth
   t.equal((await query('web.service.consul')).answers.length, 1)
   t.equal((await query({ name: 'web.service.consul', type: 'SRV' })).answers.length, 1)
   t.equal((await query('other.service.consul')).rcode, 'SERVFAIL')
-  t.equal((await query('n1.node.consul')).rcode, 'SERVFAIL', 'its node was never asked for')
+  t.equal((await query('n1.node.consul')).rcode, 'SERVFAIL', 'the node itself was never queried')
   t.equal((await query('some.query.consul')).rcode, 'SERVFAIL')
-  t.strictSame(log.messages('error'), [], 'which is no defect')
+  t.strictSame(log.messages('error'), [], 'an unreachable server is not logged as an error')
 })
 
-void t.test('without allow_stale, DNS reflects all earlier writes, and fails if no server is reachable', async t => {
+void t.test("without allow_stale, a client agent's DNS sees all earlier writes, or fails with no server", async t => {
   const { catalog, query, cutOff } = await start(t, { settings: dnsSettings({ dns: { allowStale: false } }) })
   for (let last = 1; last <= 20; last++) {
     await catalog.execute(register({ node: 'n1', address: `192.0.2.${last}`, service: { name: 'web', port: 80 } }))
@@ -163,7 +163,7 @@ async function withFixedViews(t: Test, deps: Partial<DnsServerDeps>) {
   return { state, result }
 }
 
-void t.test("max_stale applies to DNS answers from a client agent's cached views", async t => {
+void t.test("a client agent's DNS returns SERVFAIL if its cached catalog data is older than max_stale", async t => {
   const { state, result } = await withFixedViews(t, { settings: dnsSettings({ dns: { maxStale: seconds(5) } }) })
   state.age = 5000
   for (let i = 0; i < 3; i++) t.equal(await result('web.service'), '192.0.2.1')
@@ -171,7 +171,7 @@ void t.test("max_stale applies to DNS answers from a client agent's cached views
   t.equal(await result('web.service'), 'SERVFAIL')
 })
 
-void t.test("with no cached view, a client agent's DNS returns local healthy instances or else SERVFAIL", async t => {
+void t.test("for a service it cannot fetch, a client agent's DNS falls back to healthy local instances", async t => {
   const local = await openCatalog(t)
   for (const name of ['web', 'own', 'sick', 'hidden']) {
     const checks = [{ name, serviceId: name, status: name === 'sick' ? 'critical' : 'passing' }]
@@ -202,10 +202,10 @@ void t.test("with no cached view, a client agent's DNS returns local healthy ins
   for (const [name, answer] of Object.entries(expected)) t.equal(await result(name), answer, name)
   t.equal(await result('own.service', 'AAAA'), 'NOERROR')
   const strict = await withFixedViews(t, { ...deps, settings: dnsSettings({ dns: { allowStale: false } }) })
-  t.equal(await strict.result('own.service'), 'SERVFAIL', 'not without allow_stale')
+  t.equal(await strict.result('own.service'), 'SERVFAIL', 'the fallback requires allow_stale')
 })
 
-void t.test('a DNS token that no server can resolve causes SERVFAIL, not NXDOMAIN', async t => {
+void t.test('if no server can resolve the ACL token used for DNS, queries get SERVFAIL, not NXDOMAIN', async t => {
   const access = { epoch: 0, isTokenUnresolved: true, node: () => false, service: () => false }
   t.equal(await (await withFixedViews(t, { access })).result('web.service'), 'SERVFAIL')
 })

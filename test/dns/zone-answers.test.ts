@@ -26,13 +26,13 @@ void t.test('an NS answer lists at most three healthy servers, with their addres
   t.equal(soa.authorities.length, 3)
 })
 
-void t.test('without servers, an NS query gets an empty answer with the SOA record', async t => {
+void t.test('with no servers in the catalog, an NS query gets an empty answer with the SOA record', async t => {
   const dns = await startDns(t)
   const ns = await dns.query({ name: 'consul', type: 'NS' })
   t.match(ns, { rcode: 'NOERROR', answers: EmptyArray, authorities: [/SOA/] })
 })
 
-void t.test('the negative TTL is min_ttl if set, otherwise 1 s with EDNS and 0 without', async t => {
+void t.test('the TTL of a negative DNS answer is soa.min_ttl if set, else 1 s with EDNS and 0 without', async t => {
   const dns = await startDns(t, { entries: [{ node: 'a', address: '10.0.0.1', service: { id: 'web', name: 'web' } }] })
   const soa = async (edns: number, name = 'nope.service.consul', type: 'A' | 'AAAA' = 'A'): Promise<string> =>
     (await dns.query({ name, type, edns })).authorities.join()
@@ -47,7 +47,7 @@ void t.test('the negative TTL is min_ttl if set, otherwise 1 s with EDNS and 0 w
   }
 })
 
-void t.test('the SOA record names the queried domain', async t => {
+void t.test('with alt_domain set, the SOA record names the domain that was queried', async t => {
   const dns = await startDns(t, { settings: { altDomain: 'test.example' } })
   t.match((await dns.query('nope.service.test.example')).authorities, [
     /^test\.example 0 SOA ns\.test\.example hostmaster\.test\.example/,
@@ -55,7 +55,7 @@ void t.test('the SOA record names the queried domain', async t => {
   t.match((await dns.query('nope.service.consul')).authorities, [/^consul 0 SOA/])
 })
 
-void t.test('a reverse lookup returns the node or service that has the address', async t => {
+void t.test('a reverse DNS lookup returns the node or service that has the address', async t => {
   const dns = await startDns(t, {
     entries: [
       { node: 'n', address: '2001:DB8::6', service: { id: 'web', name: 'web', address: '10.0.0.9' } },
@@ -91,16 +91,16 @@ void t.test('a reverse lookup returns the node or service that has the address',
   })
 })
 
-void t.test('a node resolves by its ID or an ID prefix', async t => {
+void t.test('a node resolves in DNS by its ID or a unique ID prefix', async t => {
   const id = '5f0d9fc2-8f3c-4f6a-9d5a-6f6cf6c1f3a1'
   const dns = await startDns(t, { entries: [{ node: 'n', id, address: '10.0.0.1' }] })
   for (const name of [id, id.toUpperCase(), id.slice(0, 8)])
     t.strictSame((await dns.query(`${name}.node.consul`)).answers, [`${name}.node.consul 0 A 10.0.0.1`])
   await dns.register({ node: 'm', id: `${id.slice(0, 8)}-0000-4f6a-9d5a-6f6cf6c1f3a1`, address: '10.0.0.2' })
-  t.equal((await dns.query(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'no longer the only one')
+  t.equal((await dns.query(`${id.slice(0, 8)}.node.consul`)).rcode, 'NXDOMAIN', 'the prefix is now ambiguous')
 })
 
-void t.test('a node resolves in DNS by its ID or an ID prefix', async t => {
+void t.test('node metadata is served as DNS TXT records, escaped as in RFC 1464', async t => {
   const long = 'v'.repeat(300)
   const dns = await startDns(t, {
     entries: [{ node: 'n', address: '10.0.0.1', meta: { 'a=b': 'c`d=e', ' lead ': 'x', 'rfc1035-a': 'plain', long } }],
@@ -112,7 +112,7 @@ void t.test('a node resolves in DNS by its ID or an ID prefix', async t => {
   )
 })
 
-void t.test('a .addr name resolves to the address that it encodes', async t => {
+void t.test('a DNS name HEX.addr.consul resolves to the IP address that it encodes', async t => {
   const dns = await startDns(t)
   const table = [
     ['c0000201.addr.consul', 'A', 'NOERROR', 1],
@@ -151,7 +151,7 @@ void t.test('cached DNS answers expire by monotonic time, even if the wall clock
     return [...answers, ...authorities].flatMap(one => (one.type === 'SOA' ? (one.data.serial ?? []) : []))[0]
   }
   t.equal(await serial(), wall / 1000)
-  // Someone corrects a clock that was a day ahead.
+  // The wall clock is set back by a day.
   wall -= 86_400_000
   elapsed += 2_000
   t.equal(await serial(), wall / 1000)

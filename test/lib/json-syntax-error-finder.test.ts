@@ -36,7 +36,7 @@ t.test('a syntax error in a JSON body has a position and quotes no words from th
   ]
   for (const [source, expected] of cases) {
     const problem = findJsonSyntaxError(source, jsonBody)
-    if (typeof problem !== 'object') t.fail(`no fault in ${source}`)
+    if (typeof problem !== 'object') t.fail(`no error in ${source}`)
     else {
       t.equal(`${new LineMap(source).label(problem.at)} ${problem.message}`, expected, source)
       t.equal(problem.hint, undefined)
@@ -46,7 +46,7 @@ t.test('a syntax error in a JSON body has a position and quotes no words from th
   t.equal(
     findJsonSyntaxError(`${'['.repeat(100_000)}${']'.repeat(100_000)}`, jsonBody),
     undefined,
-    'depth is no matter',
+    'deep nesting is accepted',
   )
   t.end()
 })
@@ -63,7 +63,7 @@ for (const [name, dialect, parse] of [
   ['JSON', jsonBody, JSON.parse],
   ['JSON5', json5File, JSON5.parse],
 ] as const) {
-  t.test(`a syntax error is found exactly for input that is not valid ${name}`, t => {
+  t.test(`the syntax error finder reports an error exactly when ${name}.parse rejects the input`, t => {
     fc.assert(
       fc.property(
         fc.oneof(

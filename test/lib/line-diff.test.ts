@@ -4,7 +4,7 @@ import { lineDiff } from '../../src/lib/text/line-diff.js'
 
 const lines = (letters: string): string => [...letters].map(letter => `${letter}\n`).join('')
 
-t.test('a diff groups changed lines in hunks with context', async t => {
+t.test('a unified diff groups changed lines in hunks with context', async t => {
   t.equal(lineDiff('a\n', 'a\n'), '')
   t.equal(lineDiff('', 'a'), '@@ -0,0 +1,1 @@\n+a\n\\ No newline at end of file\n')
   t.equal(
@@ -13,7 +13,7 @@ t.test('a diff groups changed lines in hunks with context', async t => {
   )
 })
 
-t.test('applying a diff gives the new text', async t => {
+t.test('applying the unified diff of two random strings to the first yields the second', async t => {
   const text = fc.stringMatching(/^[abc]{0,30}$/).map(lines)
   const applies = fc.property(text, text, (before, after) => {
     const result = before.split(/(?<=\n)/)

@@ -36,7 +36,7 @@ void t.test('invalid, unsupported and too large regular expressions are rejected
   t.end()
 })
 
-void t.test('a regular expression that would backtrack exponentially still finishes', t => {
+void t.test('capturing groups with a regular expression prone to exponential backtracking finishes', t => {
   const text = `${'a'.repeat(1000)}!`
   t.equal(compileCaptures('^(a+)+$')(text), undefined)
   t.equal(compileCaptures('(a|aa|a*)*b')(text), undefined)
@@ -44,7 +44,7 @@ void t.test('a regular expression that would backtrack exponentially still finis
   t.end()
 })
 
-void t.test('captures equal those of JavaScript where the regex syntax is the same', t => {
+void t.test("the RE2 engine captures the same groups as JavaScript's RegExp for their common syntax", t => {
   const atom = fc.constantFrom('a', 'b', '1', '.', '\\w', '\\d', '[ab]', '[^a]', '\\b', '^', '$')
   // Repetitions of something empty are left out: the two languages differ in how often they iterate.
   const { expression } = fc.letrec<{ expression: string; sequence: string; part: string }>(tie => ({

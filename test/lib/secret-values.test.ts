@@ -35,10 +35,10 @@ t.test('truncating a string at any offset reveals no part of a secret', async t 
   })
   t.notMatch(cuts.join(), anyPart)
   t.strictSame(cuts[5], ['ab<hidden>', '<hidden>é<hidden>cd', '<hidden>cd'])
-  t.equal(secretsOf('abcdef', 'defghi').mask('-abcdefghi-'), '-<hidden>-', 'nor an overlap')
+  t.equal(secretsOf('abcdef', 'defghi').mask('-abcdefghi-'), '-<hidden>-', 'overlapping secrets are masked together')
 })
 
-t.test('a secret is masked after it was quoted or encoded', async t => {
+t.test('a secret is also masked in its JSON-quoted, URL-encoded and base64 forms', async t => {
   const value = `a "b"\\<c>&\u0001é/+:=@ d`
   const url = new URL('http://u@host')
   url.password = value
@@ -57,7 +57,7 @@ t.test('a secret is masked after it was quoted or encoded', async t => {
       t.match(secretsOf(written).mask(Buffer.from(`${user}:${value}`).toString('base64')), /^.{2,6}<hidden>.?=*$/)
 })
 
-t.test('the message of a failed HTTP check expectation masks the secrets that it quotes', async t => {
+t.test('an HTTP check masks secrets when it reports a mismatch with the expected body or headers', async t => {
   const text = `token ${secret}`
   const response = { code: 200, headers: { a: [text] }, latency: 0 }
   const cases = [
@@ -75,7 +75,7 @@ t.test('the message of a failed HTTP check expectation masks the secrets that it
   }
 })
 
-t.test('the output of checks and watch handlers is masked before it is truncated', async t => {
+t.test('secrets in the output of checks and watch handlers are masked before the output is truncated', async t => {
   const server = createServer((request, response) => {
     if (request.url === '/broken') response.write(`token ${secret.slice(0, 50)}`, () => response.socket?.end())
     else response.end(secret + '-'.repeat(4090))
@@ -102,7 +102,7 @@ t.test('the output of checks and watch handlers is masked before it is truncated
   await runner.close()
 })
 
-t.test('the log and a displayed file are masked before they are truncated', async t => {
+t.test('secrets in log lines and displayed config files are masked before the text is truncated', async t => {
   const text = '-'.repeat(8180) + secret
   t.notMatch(JSON.stringify(cleanFields({ text, list: [text], error: new Error(text) }, secrets)), anyPart)
   t.match(scrub(`${'-'.repeat(8170)} http://u:${secret}@host`), 'http://u:<hidden>')

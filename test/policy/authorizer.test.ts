@@ -79,7 +79,7 @@ t.test('an exact ACL rule takes precedence over prefix rules, and otherwise the 
   assert.equal(permissions.allowsSome('event', 'read'), false)
 })
 
-t.test('if several policies have a rule for one name, the strongest applies, whatever their order', async () => {
+t.test('if ACL policies have rules for the same name, deny beats write beats read, in any policy order', async () => {
   const one = `key "a" { policy = "read" } key_prefix "b" { policy = "write" } key "c" { policy = "write" }
     service "web" { policy = "read" } operator = "read" keyring = "write" acl = "read" node_prefix "" { policy = "write" }`
   const two = `key "a" { policy = "write" } key_prefix "b" { policy = "deny" } key "c" { policy = "list" }
@@ -104,7 +104,7 @@ t.test('if several policies have a rule for one name, the strongest applies, wha
   assert.notEqual(authorizer([one]).fingerprint, authorizer([one], 'allow').fingerprint)
 })
 
-t.test('the default policy applies where no rule matches, but never grants acl access', async () => {
+t.test('the default ACL policy applies where no rule matches, but never grants acl:read or acl:write', async () => {
   const permissions = authorizer(['key_prefix "secret/" { policy = "deny" } node "ext" { policy = "read" }'], 'allow')
   check(permissions, {
     'key write open': true,
@@ -120,7 +120,7 @@ t.test('the default policy applies where no rule matches, but never grants acl a
   assert.equal(permissions.allowsAll('key', 'write', 'open/'), true)
 })
 
-t.test('a recursive delete requires write access to the prefix and everything under it', async () => {
+t.test('a recursive KV delete requires write access to the prefix and everything under it', async () => {
   const permissions = authorizer([
     `key_prefix "t/" { policy = "write" } key_prefix "t/keep/" { policy = "read" } key "u/x" { policy = "write" }
      key_prefix "v/" { policy = "write" } key "v/pinned" { policy = "read" } key_prefix "z" { policy = "write" }`,
@@ -167,7 +167,7 @@ t.test('intention permissions derive from service rules unless a rule sets inten
   })
 })
 
-t.test('an ACL permission check is evaluated, or rejected for an unknown resource or access level', async () => {
+t.test('an ACL permission query returns allow or deny, or 400 for an unknown resource or access level', async () => {
   const permissions = authorizer([
     'key_prefix "a/" { policy = "write" } key "a/b" { policy = "read" } operator = "read"',
   ])
@@ -197,7 +197,7 @@ t.test('the agent recovery token can only write its own agent and read nodes', a
   })
 })
 
-t.test('tokens with equal read permissions have the same read-permission hash, whatever they may write', async () => {
+t.test("the hash of an ACL token's read permissions does not depend on its write permissions", async () => {
   const [web, api, node] = [serviceRules('web'), serviceRules('api'), nodeRules('n1')].map(text => authorizer([text]))
   assert.equal(web?.view('service', 'node'), api?.view('service', 'node'))
   assert.equal(web?.view('service'), node?.view('service'))
@@ -362,7 +362,7 @@ t.test('an authorizer over separate policies decides and explains as if they wer
   )
 })
 
-t.test("a cached read-permission hash always equals the hash computed from the token's merged rules", async () => {
+t.test("the cached hash of a token's read permissions equals the hash computed from its merged rules", async () => {
   const text = fc.stringMatching(/^[ab]{0,2}$/)
   const one = fc.record({ match: fc.constantFrom('exact', 'prefix'), resource: fc.constant('key'), name: text, level })
   const identities = fc.array(fc.array(one, { maxLength: 3 }), { maxLength: 3 })
@@ -385,7 +385,7 @@ t.test("a cached read-permission hash always equals the hash computed from the t
   )
 })
 
-t.test('the read-permission hash, which agents of different versions compare, does not change', async () => {
+t.test("the hash of a token's read permissions is pinned, since agents compare it across versions", async () => {
   const permissions = authorizer([
     serviceRules('web'),
     'service "db" { policy = "deny" } node_prefix "x" { policy = "deny" }',
@@ -426,7 +426,7 @@ t.test('two tokens have the same read-permission hash if and only if they can re
     }),
     { numRuns: propertyRuns(2000) },
   )
-  assert.ok(equal > 100, 'too few of the pairs are equal for this to say much')
+  assert.ok(equal > 100, 'too few pairs are equal for a meaningful test')
 })
 
 t.test('ACL rules have the same fingerprint after a round trip through JSON', async () => {

@@ -18,7 +18,7 @@ function errorOf(read: () => unknown): MusterError {
     assert.ok(error instanceof MusterError)
     return error
   }
-  throw new Error('it was not refused')
+  throw new Error('expected an error')
 }
 
 const readable: Readonly<Record<string, readonly string[]>> = {
@@ -136,7 +136,7 @@ t.test('legacy ACL rules are translated to the current syntax, with their commen
   assert.match(error.message, /^Failed to parse rules: At 1:/)
 })
 
-void t.test('an unknown rule keyword causes a warning that suggests the closest keyword', async () => {
+void t.test('an unknown keyword in ACL rules causes a warning that suggests the closest keyword', async () => {
   const cases: Readonly<Record<string, readonly string[]>> = {
     'key "a" { policy = "read" } ACL = "read"': [],
     'acl = "read"\nkye "a" { policy = "read" }': [

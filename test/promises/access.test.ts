@@ -24,7 +24,7 @@ async function forceFullSync(agent: AgentProcess, token: string): Promise<void> 
       headers: { 'X-Consul-Token': token },
       body: JSON.stringify({ Token: secret }),
     })
-  await until('the node was compared', () => compared() > before)
+  await until('a full sync has run', () => compared() > before)
 }
 
 t.test(
@@ -42,7 +42,7 @@ t.test(
     const { SecretID: token } = JSON.parse(out) as { readonly SecretID: string }
     const logOffset = agent.output().length
     await forceFullSync(agent, token)
-    t.equal((await dig(agent, 'web.service.consul')).answer.length, 1, 'the service is there, and DNS may show it')
+    t.equal((await dig(agent, 'web.service.consul')).answer.length, 1, 'the service is synced and visible in DNS')
     await agent.api('/v1/agent/service/register', {
       method: 'PUT',
       headers: { 'X-Consul-Token': token },
@@ -50,13 +50,13 @@ t.test(
     })
     await forceFullSync(agent, token)
     t.strictSame(denials(agent.output().slice(logOffset)), [])
-    t.notMatch(agent.output(), 'corrected an entry', 'nobody had changed what was refused')
+    t.notMatch(agent.output(), 'corrected an entry', 'a denied sync is not logged as a correction')
 
     await agent.stop()
     const again = await agent.restart()
     await forceFullSync(again, token)
     t.equal((await dig(again, 'web.service.consul')).answer.length, 1)
-    t.strictSame(denials(again.output()), [], 'its tokens are there after a restart')
+    t.strictSame(denials(again.output()), [], "the agent's tokens survive a restart")
   },
 )
 
@@ -71,7 +71,7 @@ t.test('watches, exec jobs and services from files are authorized with their con
     ...(token !== undefined && { token }),
   })
   writeConf(path.join(agent.conf, 'watches.json'), { watches: [watch('with', management), watch('without')] })
-  await until('both have run', () => ['with', 'without'].every(name => fs.existsSync(seen(name))))
+  await until('both watch handlers have run', () => ['with', 'without'].every(name => fs.existsSync(seen(name))))
   t.match(fs.readFileSync(seen('with'), 'utf8'), '"Node":"n1"')
   t.equal(fs.readFileSync(seen('without'), 'utf8').trim(), '[]')
 
@@ -88,10 +88,10 @@ t.test('watches, exec jobs and services from files are authorized with their con
   t.match(await muster(['exec', `-token=${management}`, 'echo', 'done'], { agent }), { code: 0, out: 'done' })
 
   writeConf(path.join(agent.conf, 'web.json'), web)
-  await until('it is refused', () => agent.output().includes('sync of local entries was denied by ACLs'))
+  await until('the sync is denied', () => agent.output().includes('sync of local entries was denied by ACLs'))
   const { SecretID: ofFiles } = await put('/v1/acl/token', { ServiceIdentities: [{ ServiceName: 'web' }] })
   writeConf(path.join(agent.conf, 'tokens.json'), { acl: { tokens: { config_file_service_registration: ofFiles } } })
-  await until('a token in a file counts as soon as it is read', async () => {
+  await until('the service is synced with the token from the new file', async () => {
     const headers = { 'X-Consul-Token': management }
     return ((await (await agent.api('/v1/catalog/service/web', { headers })).json()) as readonly unknown[]).length === 1
   })

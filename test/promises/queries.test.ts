@@ -31,7 +31,7 @@ t.test('a blocking query wakes for changes to its own result, and not for unrela
       }),
     )
     const response = await blocked
-    t.ok(Number(response.headers.get('x-consul-index')) > Number(index), `${path} is woken by its own`)
+    t.ok(Number(response.headers.get('x-consul-index')) > Number(index), `${path} wakes on change`)
     await agent.api('/v1/catalog/deregister', put({ Node: 'n2', ServiceID: path }))
   }
 })
@@ -51,7 +51,7 @@ t.test('a truncated DNS answer sets the TC flag, and TCP returns all records', a
   t.equal((await dig(agent, '+bufsize=4096', 'web.service.consul', 'A')).answer.length, 60)
 })
 
-t.test('negative DNS answers have the right rcode and an SOA record with a positive TTL', async t => {
+t.test('DNS returns NOERROR for a missing record type and NXDOMAIN for a missing name, each with an SOA', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web', port: 80 } } } })
   const nodata = await dig(agent, 'web.service.consul', 'AAAA')
   t.equal(nodata.status, 'NOERROR')

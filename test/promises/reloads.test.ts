@@ -6,7 +6,7 @@ import { dig } from '../support/dig.js'
 import { muster } from '../support/muster.js'
 import { until } from '../support/until.js'
 
-t.test('reloading unchanged files changes neither the health response nor its index', async t => {
+t.test("reloading unchanged config files changes neither a service's health response nor its index", async t => {
   const agent = await startAgent(t, {
     conf: { 'web.json': { service: { name: 'web', port: 80, check: { ttl: '1h', status: 'passing' } } } },
   })
@@ -28,9 +28,9 @@ t.test('an invalid config file is reported in the CLI, log and metrics, and the 
   t.match(reload.err, /zz\.json:[12]:\d+/)
   t.equal((await dig(agent, '+short', 'web.service.consul')).status, 'none', '+short prints records only')
   t.strictSame((await dig(agent, 'web.service.consul')).answer, ['web.service.consul. 0 IN A 127.0.0.1'])
-  t.match(agent.output(), /zz\.json:[12]:\d+/, 'the log says it too')
+  t.match(agent.output(), /zz\.json:[12]:\d+/, 'the error is logged')
   const metrics = await (await agent.api('/v1/agent/metrics?format=prometheus')).text()
-  t.match(metrics, /reload_failures\S* [1-9]/, 'and a metric')
+  t.match(metrics, /reload_failures\S* [1-9]/, 'the failure is counted in a metric')
   fs.rmSync(path.join(agent.conf, 'zz.json'))
   t.equal((await muster(['reload'], { agent })).code, 0)
 })
@@ -55,14 +55,14 @@ t.test('a service ID in two files is an error that names both, and muster servic
   t.match(validated.out + validated.err, /a\.json:\d+/)
   t.match(validated.out + validated.err, /b\.json:\d+/)
   t.equal((await muster(['reload'], { agent })).code, 1)
-  t.match((await dig(agent, 'web.service.consul', 'SRV')).answer[0], / 80 /, 'what ran goes on')
+  t.match((await dig(agent, 'web.service.consul', 'SRV')).answer[0], / 80 /, 'the running service is unchanged')
 })
 
 t.test('a .json config file may have comments, unquoted keys and trailing commas', async t => {
   const agent = await startAgent(t)
   fs.writeFileSync(path.join(agent.conf, 'web.json'), '// web\n{service: {name: "web", port: 80,},}\n')
   t.equal((await muster(['validate', agent.conf])).code, 0)
-  await until('it is live', async () => (await dig(agent, 'web.service.consul')).answer.length === 1)
+  await until('the service resolves', async () => (await dig(agent, 'web.service.consul')).answer.length === 1)
 })
 
 t.test('a reload reports a setting that needs a restart, with both values and its location', async t => {
@@ -104,5 +104,5 @@ t.test('SIGHUP reloads the configuration', async t => {
   const agent = await startAgent(t, { flags: ['-auto-reload-config=false'] })
   writeConf(path.join(agent.conf, 'web.json'), { service: { name: 'web', port: 80 } })
   agent.child.kill('SIGHUP')
-  await until('the file is live', async () => (await dig(agent, 'web.service.consul')).answer.length === 1)
+  await until('the service resolves', async () => (await dig(agent, 'web.service.consul')).answer.length === 1)
 })

@@ -26,7 +26,7 @@ t.test('a health query never returns an empty list while the agent is stopped, k
       return 'no answer'
     }
   }
-  await until('both are passing', async () => (await passing('web')) === 1 && (await passing('api')) === 1)
+  await until('both services are passing', async () => (await passing('web')) === 1 && (await passing('api')) === 1)
 
   for (const signal of ['SIGTERM', 'SIGKILL', 'SIGKILL'] as const) {
     const seen: (number | 'no answer')[] = []
@@ -39,7 +39,7 @@ t.test('a health query never returns an empty list while the agent is stopped, k
     })()
     await agent.stop(signal)
     agent = await agent.restart()
-    await until('it answers again', async () => (await passing('web')) === 1 && (await passing('api')) === 1)
+    await until('both services pass again', async () => (await passing('web')) === 1 && (await passing('api')) === 1)
     polling = false
     await poll
     t.notOk(seen.includes(0), `${signal}: errors are allowed, an empty list is not`)
@@ -57,7 +57,7 @@ t.test('an agent accepts and serves a registration as soon as muster ready succe
   }
 })
 
-t.test('every acknowledged registration survives kill -9', async t => {
+t.test('every acknowledged catalog registration survives kill -9 of the agent', async t => {
   let agent = await startAgent(t)
   for (let round = 0; round < propertyRuns(3); round++) {
     const acknowledged: string[] = []

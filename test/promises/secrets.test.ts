@@ -53,7 +53,7 @@ const broken = {
   'cut.json': `{"service": {"name": "cut", "token": "${secret(36)}`,
 }
 
-t.test('no log, API response, CLI output or debug bundle contains a token', async t => {
+t.test("no log, API response, CLI output or debug bundle contains an ACL token's secret", async t => {
   const agent = await startAgent(t, { conf, flags: ['-log-level=trace'] })
   const outputs: [string, string][] = []
   const record = (where: string, text: string): void => {
@@ -122,7 +122,7 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
 
   const bundle = path.join(agent.directory, 'bundle')
   const debug = startCommand(t, agent, 'debug', `-token=${management}`, `-output=${bundle}`)
-  await until('the first interval has begun', () => debug.out().includes('Beginning capture interval'), 30_000)
+  await until('the first capture has started', () => debug.out().includes('Beginning capture interval'), 30_000)
   debug.child.kill('SIGINT')
   await debug.exited
   const files = unpackTar(gunzipSync(fs.readFileSync(`${bundle}.tar.gz`)))
@@ -133,7 +133,7 @@ t.test('no log, API response, CLI output or debug bundle contains a token', asyn
   await again.stop()
   record('the log', agent.output() + again.output())
 
-  t.ok(outputs.find(([where]) => where === 'the log')?.[1].includes('compared this node'), 'the log is that of details')
+  t.ok(outputs.find(([where]) => where === 'the log')?.[1].includes('compared this node'), 'the log has debug lines')
   const leaks = outputs.flatMap(([where, text]) =>
     [...text.matchAll(new RegExp(`.{0,80}${mark}.{0,40}`, 'g'))].map(([found]) => `${where}: ${found}`),
   )

@@ -22,12 +22,12 @@ t.test('a check that flaps below failures_before_critical does not change its Mo
   const check = async (): Promise<{ Status: string; ModifyIndex: number } | undefined> =>
     ((await (await agent.api('/v1/health/checks/web')).json()) as { Status: string; ModifyIndex: number }[])[0]
   const count = (): number => (fs.existsSync(runs) ? fs.readFileSync(runs, 'utf8').trim().split('\n').length : 0)
-  const settled = await until('it is passing', async () => {
+  const settled = await until('the check is passing', async () => {
     const found = await check()
     return found?.Status === 'passing' && found
   })
   const from = count()
-  await until('it has run some more times', () => count() >= from + 8)
+  await until('the check has run 8 more times', () => count() >= from + 8)
   t.equal((await check())?.ModifyIndex, settled.ModifyIndex)
 })
 
@@ -43,9 +43,9 @@ t.test(
     const output = async (): Promise<string> =>
       ((await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>)['service:web']
         ?.Output ?? ''
-    const first = await until('the first output is there', async () => await output())
+    const first = await until('the check has produced output', async () => await output())
     await until(
-      'the catalog has it',
+      'the service is passing in the catalog',
       async () => ((await (await agent.api('/v1/health/service/web?passing')).json()) as unknown[]).length === 1,
     )
     const before = await index()

@@ -13,9 +13,9 @@ t.test('a watch handler runs at startup and when its result changes, but not on 
   writeConf(path.join(agent.conf, 'watch.json'), {
     watches: [{ type: 'service', service: 'web', args: ['sh', '-c', `echo x >> ${fired}`] }],
   })
-  await until('it has run', () => lines() === 1)
+  await until('the handler has run', () => lines() === 1)
   t.equal((await muster(['reload'], { agent })).code, 0)
-  await until('what was read is remembered, in a file that stays open', () =>
+  await until('the last-good config file, which stays open, exists', () =>
     fs.existsSync(path.join(agent.dataDir, 'config', 'last-good')),
   )
   const before = descriptors()
@@ -23,8 +23,8 @@ t.test('a watch handler runs at startup and when its result changes, but not on 
   t.equal(lines(), 1)
   await until('no descriptor is left behind', () => descriptors() <= before)
   writeConf(path.join(agent.conf, 'web.json'), { service: { name: 'web', port: 80 } })
-  await until('the change has run it', () => lines() === 2)
+  await until('the handler has run for the change', () => lines() === 2)
   writeConf(path.join(agent.conf, 'other.json'), { service: { name: 'other', port: 80 } })
   t.equal((await muster(['reload'], { agent })).code, 0)
-  t.equal(lines(), 2, 'another service is none of its business')
+  t.equal(lines(), 2, 'an unrelated service does not trigger the handler')
 })

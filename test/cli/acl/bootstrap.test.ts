@@ -61,10 +61,10 @@ For each other agent, create a file and copy it into its configuration directory
     ].map(body => `PUT /v1/acl/token ${JSON.stringify(body)}`),
   )
   t.ok(stub.requests.includes('PUT /v1/agent/token/agent?keep= {"Token":"s1"}'))
-  t.ok(stub.requests.includes('DELETE /v1/acl/token/a1'), 'nobody would know the secret of one that was not given')
+  t.ok(stub.requests.includes('DELETE /v1/acl/token/a1'), 'a token that the agent did not accept is deleted')
 })
 
-t.test('acl agent-tokens runs separately from acl bootstrap, and exits with 1 if it cannot set a token', async t => {
+t.test("acl agent-tokens sets the agent's tokens without bootstrapping, and exits with 1 if any fails", async t => {
   const stub = await startApiStub(t, responses)
   const failed = await runCommand(stub, ['acl', 'agent-tokens'])
   t.match(failed, { code: 1, out: /^Tokens that the agent n1 .*\n {3}agent +a1 /, err: /^The agent lacks a token/ })
@@ -89,7 +89,7 @@ t.test('acl bootstrap -format=json prints only the management token; -no-agent-t
   })
 })
 
-t.test('acl agent-tokens deletes the tokens of earlier runs for this agent, and no others', async t => {
+t.test('acl agent-tokens deletes the ACL tokens that it replaces on this agent, and no others', async t => {
   const listed = (AccessorID: string, Description: string, CreateTime = first.CreateTime) => ({
     AccessorID,
     Description,

@@ -6,7 +6,7 @@ import { runCommand } from './command-line.js'
 const denials = [{ Resource: 'key', Segment: 'a', Access: 'read', Count: 2, LastTime: '2026-12-01T00:00:00Z' }]
 const rule = 'key "a" { policy = "read" }'
 
-t.test('"acl missing" prints valid rules despite newlines in a description, and lists unreachable servers', async t => {
+t.test('"acl missing" prints parsable rules for denied requests, even if a token description has newlines', async t => {
   const stub = await startApiStub(t, {
     'GET /v1/acl/missing': {
       body: {

@@ -141,7 +141,7 @@ t.test('acl commands print tokens, policies, roles, auth methods and binding rul
   for (const [line, out] of rows)
     t.strictSame(await runCommand(stub, ['acl', ...line.split(' ')]), { code: 0, out, err: '' }, line)
   const list = await runCommand(stub, ['acl', 'token', 'list'])
-  t.match(list.out, /Legacy: {11}false\nPolicies:[^]*\n\nAccessorID: {7}bbbb0000/, 'an empty line between two')
+  t.match(list.out, /Legacy: {11}false\nPolicies:[^]*\n\nAccessorID: {7}bbbb0000/, 'a blank line separates tokens')
   const json = await runCommand(stub, ['acl', 'policy', 'read', '-id', policyId, '-format', 'json'])
   t.ok(json.out.startsWith('{\n    "CreateIndex": 7,\n    "ModifyIndex": 8,\n    "ID"'), 'indexes come first')
   t.strictSame(JSON.parse(json.out), policy)
@@ -149,7 +149,7 @@ t.test('acl commands print tokens, policies, roles, auth methods and binding rul
     [`GET /v1/acl/policy/${policyId}`]: { body: { ...policy, Datacenters: undefined } },
   })
   const read = await runCommand(everywhere, ['acl', 'policy', 'read', '-id', policyId, '-format', 'json'])
-  t.strictSame(JSON.parse(read.out), { ...policy, Datacenters: null }, 'the API leaves them out, Consul prints null')
+  t.strictSame(JSON.parse(read.out), { ...policy, Datacenters: null }, 'omitted Datacenters print as null')
 })
 
 t.test('acl commands exit with 1 and a message for invalid flags, missing objects and denied requests', async t => {

@@ -41,7 +41,7 @@ const withLeader = (leader: string): Readonly<Record<string, StubResponse>> => (
   'GET /v1/status/leader': { body: JSON.stringify(leader) },
 })
 
-t.test('against a Consul agent, muster plan explains its failure; ready, services, checks and debug work', async t => {
+t.test('against a Consul agent, muster ready, services, checks and debug succeed, but plan is unsupported', async t => {
   const stub = await startApiStub(t, withLeader('127.0.0.1:8300'))
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.matchStrict(await muster(['plan'], { env }), {
@@ -71,7 +71,7 @@ t.test('muster ready reports a Consul agent without a leader as started but not 
   t.match(await muster(['ready', '-level=started'], { env }), { code: 0, out: 'The agent has started.\n' })
 })
 
-t.test('an HTTP server that returns 404 for everything is not treated as a Consul agent', async t => {
+t.test('the CLI does not treat an HTTP server that returns 404 for everything as a Consul agent', async t => {
   const stub = await startApiStub(t, {})
   const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${stub.port}` }
   t.match(await muster(['plan'], { env }), { code: 1, err: /^Error: Unexpected response code: 404/ })

@@ -16,7 +16,7 @@ t.test('the CLI limits the wait of a blocking query to 45 seconds', async t => {
   t.strictSame(queries, [{ tag: ['a', 'b'] }, { index: ['1'], wait: ['45s'] }, { hash: ['a'], wait: ['4s'] }])
 })
 
-t.test('a blocking query that gets no response fails shortly after its wait time', async t => {
+t.test('the CLI fails a blocking query that gets no response shortly after its wait time', async t => {
   const request: ApiClient['request'] = async (_method, _path, _query, _body, limited = signal) => {
     await once(limited, 'abort')
     throw new Error('aborted')

@@ -103,7 +103,7 @@ t.test('kv put, get, delete, export and import give the expected output and exit
     if (typeof output === 'string') t.equal(printed, output, args.join(' '))
     else t.match(printed, output, args.join(' '))
   }
-  t.match(await musterProcess(['kv', 'get', 'app/file'], { agent }), { code: 0, out: '1\u0000\n2\n' }, 'by its process')
+  t.match(await musterProcess(['kv', 'get', 'app/file'], { agent }), { code: 0, out: '1\u0000\n2\n' }, 'as a process')
   const [, exported] = await run(['export', 'app/'])
   t.match(await run(['import', '-prefix=copy/', '-'], exported), [0, /^Imported: copy\/app\/a\/b\n/])
   const [, copied] = await run(['export', 'copy/'])

@@ -3,7 +3,7 @@ import { commands, tasks } from '../../../src/cli/commands.js'
 import { commandLine } from '../../support/command-line.js'
 import { muster } from '../../support/muster.js'
 
-t.test("every command has help with usage and examples, and usage errors exit with Consul's codes", async t => {
+t.test("every CLI command has help with usage and examples, and usage errors exit with Consul's codes", async t => {
   const overview = await muster(['help'])
   t.equal(overview.code, 0)
   for (const { name, load } of commands) {

@@ -25,9 +25,9 @@ t.test('a CLI table is truncated to the terminal width, and is not truncated wit
       `${width} columns`,
     )
   }
-  t.match(table(wide, { width: 80 }), /^i{25}… {2}t{25}… {2}r{23}…$/m, 'the widest gives way')
-  t.equal(table(wide, { width: 1000 }), table(wide), 'what fits is whole')
-  t.match(table(wide, { width: 5 }), /^i{7}… {2}t{7}… {2}r{23}…$/m, 'something of each is left')
+  t.match(table(wide, { width: 80 }), /^i{25}… {2}t{25}… {2}r{23}…$/m, 'the widest column shrinks')
+  t.equal(table(wide, { width: 1000 }), table(wide), 'a table that fits is not truncated')
+  t.match(table(wide, { width: 5 }), /^i{7}… {2}t{7}… {2}r{23}…$/m, 'columns have a minimum width')
   t.equal(table([]), '')
   t.equal(table([['a\u001b[2J', 'b\nc']]), 'a\\u001b[2J  b\\nc\n')
 })
@@ -72,7 +72,7 @@ t.test('the age of a check status is formatted with its two largest time units',
   for (const [time, shown] of cases) t.equal(age(time, now), shown)
 })
 
-t.test('the status and reason of a service come from its worst check, with maintenance ranked first', async t => {
+t.test("services list shows a service's worst check as its status and reason, ranking maintenance worst", async t => {
   const check = (id: string, Status: string, Output: string, more: Partial<CheckRow> = {}): CheckRow => ({
     Node: 'n1',
     CheckID: id,
@@ -87,7 +87,7 @@ t.test('the status and reason of a service come from its worst check, with maint
   const mark = check('_service_maintenance:web', 'critical', '', { Notes: 'moves to\nanother rack' })
   const cases: readonly (readonly [string, readonly CheckRow[], string, string])[] = [
     ['no checks', [], 'passing', ''],
-    ['all well', [check('a', 'passing', 'ok')], 'passing', ''],
+    ['all checks passing', [check('a', 'passing', 'ok')], 'passing', ''],
     ['another service', [check('a', 'critical', 'no', { ServiceID: 'db' })], 'passing', ''],
     ['warning', [check('a', 'passing', 'ok'), check('b', 'warning', '\n hot \nrest')], 'warning', 'the b: hot'],
     [
@@ -96,7 +96,7 @@ t.test('the status and reason of a service come from its worst check, with maint
       'critical',
       'the b: gone',
     ],
-    ['a check that says nothing', [check('b', 'critical', '')], 'critical', 'the b'],
+    ['a check without output', [check('b', 'critical', '')], 'critical', 'the b'],
     ['a check of the node', [check('disk', 'critical', 'full', { ServiceID: '' })], 'critical', 'the disk: full'],
     ['maintenance before critical', [check('b', 'critical', 'gone'), mark], 'critical', 'maintenance: moves to'],
     [

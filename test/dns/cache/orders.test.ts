@@ -25,10 +25,7 @@ const setOf = (count: number, shuffled = true): AnswerSet => ({
   ),
 })
 
-/**
- * Answers that say nothing but their order, as a packet of the given size. Unless told otherwise, a second passes each
- * time that somebody looks.
- */
+/** An answer whose packets of `size` bytes hold only the record order. By default each clock read adds a second. */
 function cachedAnswer(count: number, size = 200, now?: () => number): CachedAnswer {
   let seconds = 0
   const write = (order: readonly number[]): Buffer => Buffer.alloc(size, Buffer.from(order.slice(0, 16)))
@@ -81,8 +78,7 @@ void t.test('cached DNS answers list each instance first about equally often', a
       firsts.set(first, (firsts.get(first) ?? 0) + 1)
     }
     t.equal(firsts.size, count, `all ${count} come first at some time`)
-    // 2000 each on average; a variant is given out some 16 to 64 times before it changes, which widens the spread to
-    // some 10%.
+    // 2000 each on average; a packet is reused 16 to 64 times, which widens the spread to about 10%.
     for (const [unit, times] of firsts)
       t.ok(times > 1000 && times < 3000, `${unit} of ${count} (${size} bytes): ${times} times`)
   }
@@ -129,5 +125,5 @@ void t.test('the DNS answer cache is limited by total bytes as well as by entry 
   for (let i = 0; i < 100; i++) cache.put(`big-${i}`, cachedAnswer(1, 1000))
   t.ok(cache.size <= 20, `${cache.size} answers of 1000 bytes`)
   cache.put('huge', cachedAnswer(1, 20_000))
-  t.equal(cache.get('huge'), undefined, 'what is larger than the whole is not kept')
+  t.equal(cache.get('huge'), undefined, 'an answer larger than the cache is not cached')
 })

@@ -134,7 +134,7 @@ void t.test('DNS name compression never points to an offset beyond the 14-bit po
   t.ok(reply.additionals.includes('node-999.node.dc1.consul 0 A 10.0.3.231'))
 })
 
-void t.test('a DNS answer with 60 addresses encodes to 1008 bytes', async t => {
+void t.test('a compressed DNS answer with 60 A records encodes to about 1,008 bytes', async t => {
   const query = queryOf('web.service.consul', 1232)
   const answers = Array.from({ length: 60 }, (_, i): DnsRecord => ({
     type: 'A',
@@ -145,7 +145,7 @@ void t.test('a DNS answer with 60 addresses encodes to 1008 bytes', async t => {
   t.ok(Math.abs(encodeMessage(message(query, answers), true).length - 1008) <= 11)
 })
 
-void t.test('name compression preserves the letter case of each owner name', async t => {
+void t.test('DNS name compression preserves the letter case of each owner name', async t => {
   const query = queryOf('WEB.service.Consul')
   const read = packet.decode(
     encodeMessage(

@@ -10,7 +10,7 @@ const many = (count: number, meta: Readonly<Record<string, string>> | null = nul
     service: { id: 'many', name: 'many', port: 8000 },
   }))
 
-void t.test('udp_answer_limit caps plain UDP answers; TC is set for addresses only with enable_truncate', async t => {
+void t.test('udp_answer_limit caps non-EDNS answers; capped A answers set TC only with enable_truncate', async t => {
   const dns = await startDns(t, { entries: many(60) })
   const table = [
     [3, 3],
@@ -44,12 +44,12 @@ void t.test('udp_answer_limit caps plain UDP answers; TC is set for addresses on
   }
   dns.update({ dns: { udpAnswerLimit: 8 } })
   const srv = await dns.query({ name: 'many.service.consul', type: 'SRV' })
-  t.match(srv, { tc: true, answers: { length: 5 }, additionals: { length: 5 } }, 'measured without compression 5 fit')
+  t.match(srv, { tc: true, answers: { length: 5 }, additionals: { length: 5 } }, '5 uncompressed records fit')
   t.ok(
     srv.answers.every(answer =>
       srv.additionals.some(additional => additional.startsWith(`${answer.split(' ').pop() ?? ''} `)),
     ),
-    'only the addresses of those that stay',
+    'each remaining SRV record has its address record',
   )
 })
 
@@ -57,13 +57,13 @@ void t.test('an EDNS answer has as many records as fit the advertised size', asy
   const dns = await startDns(t, { entries: many(60) })
   const whole = await dns.query({ name: 'many.service.consul', edns: 1232 })
   t.match(whole, { tc: false, answers: { length: 60 } })
-  t.equal(whole.size, 1008, 'as measured')
+  t.equal(whole.size, 1008)
   const srv = await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 1232 })
-  t.match(srv, { tc: true, answers: { length: 21 }, additionals: { length: 21 } }, 'as measured')
+  t.match(srv, { tc: true, answers: { length: 21 }, additionals: { length: 21 } })
   for (let size = 513; size < 3000; size += 97) {
     const cut = await dns.query({ name: 'many.service.consul', type: 'SRV', edns: size })
     t.ok(cut.size <= size - 7, `${cut.size} bytes for ${size}`)
-    t.ok(cut.size > size - 7 - 75, `not a whole record less than there is room for: ${cut.size} of ${size}`)
+    t.ok(cut.size > size - 7 - 75, `no further record fits: ${cut.size} of ${size} bytes`)
   }
   t.match(await dns.query({ name: 'many.service.consul', type: 'SRV', edns: 4096 }), {
     tc: false,
@@ -102,7 +102,7 @@ void t.test('a_record_limit caps address records on every transport without TC, 
   })
 })
 
-void t.test('TC is set when addresses do not fit, unless enable_truncate is false', async t => {
+void t.test('a DNS answer sets the TC flag when its addresses do not fit, unless enable_truncate is false', async t => {
   const dns = await startDns(t, { entries: many(100) })
   t.match(await dns.query({ name: 'many.service.consul', edns: 1232 }), { tc: true, answers: { length: 73 } })
   dns.update({ dns: { enableTruncate: false } })
@@ -122,7 +122,7 @@ void t.test('udp_answer_size caps UDP answers, whatever size the client advertis
     const size = Math.min(udpAnswerSize, edns)
     const reply = await dns.query({ name: 'many.service.consul', type, edns })
     t.ok(reply.size <= size, `${reply.size} bytes with ${udpAnswerSize}, ${type}, ${edns}`)
-    // With 512 bytes, plain UDP's rules hold.
+    // At 512 bytes, udp_answer_limit applies instead.
     t.ok(size === 512 || reply.size > size - 90, `${reply.size} bytes: as much as fits`)
     t.equal(reply.tc, true)
   }
@@ -140,7 +140,7 @@ void t.test('a single DNS record larger than udp_answer_size is omitted', async 
   })
 })
 
-void t.test('additional TXT records are dropped before answers, without setting TC', async t => {
+void t.test('DNS truncation drops additional TXT records before answer records, without setting TC', async t => {
   const dns = await startDns(t, { entries: many(2, { text: 'x'.repeat(300) }) })
   t.match(await dns.query({ name: 'many.service.consul', type: 'SRV' }), {
     tc: false,
@@ -153,7 +153,7 @@ void t.test('additional TXT records are dropped before answers, without setting 
   })
 })
 
-void t.test('a node with more metadata than a packet holds still resolves', async t => {
+void t.test('a node with more metadata than a DNS packet holds still resolves to its address', async t => {
   const meta = Object.fromEntries(Array.from({ length: 64 }, (_, i) => [`key-${i}`, 'v'.repeat(500)]))
   const dns = await startDns(t, { entries: [{ node: 'n', address: '10.0.0.1', meta }] })
   for (const edns of [0, 1232]) {
@@ -195,6 +195,6 @@ void t.test('truncated DNS answers include each instance about equally often', a
   const seen = new Map<string, number>()
   for (let i = 0; i < 600; i++)
     for (const answer of (await dns.query('many.service.consul')).answers) seen.set(answer, (seen.get(answer) ?? 0) + 1)
-  t.equal(seen.size, 20, 'every instance is given at some time')
+  t.equal(seen.size, 20, 'every instance appears at least once')
   for (const [answer, times] of seen) t.ok(times > 45 && times < 180, `${answer}: ${times} times, 90 on average`)
 })

@@ -3,7 +3,7 @@ import { closingController } from '../../../src/lib/async/closing-controller.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
-void t.test('aborting closingController() ends 50 pending sleeps without a listener leak warning', async t => {
+void t.test('a shutdown AbortController cancels 50 pending sleeps without a listener leak warning', async t => {
   const warnings: string[] = []
   const onWarning = ({ name }: Error): void => {
     warnings.push(name)

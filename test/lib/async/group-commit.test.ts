@@ -32,7 +32,7 @@ void t.test('group commit batches the requests of one event loop turn, and batch
   const second = commits.submit(4)
   const third = commits.submit(5)
   await turn()
-  t.strictSame(groups, [[1, -2, 3]], 'runs do not overlap')
+  t.strictSame(groups, [[1, -2, 3]], 'batches do not overlap')
   let read = false
   const between = commits.between(() => {
     read = groups.length === 1
@@ -41,7 +41,7 @@ void t.test('group commit batches the requests of one event loop turn, and batch
   gates[0]?.()
   t.strictSame(await Promise.all(first), [10, 'Error: no -2', 30])
   t.equal(await between, 'read')
-  t.equal(read, true, 'a read runs between groups')
+  t.equal(read, true, 'a read runs between batches')
   await turn()
   t.strictSame(groups[1], [4, 5])
   const closing = commits.close()
@@ -51,7 +51,7 @@ void t.test('group commit batches the requests of one event loop turn, and batch
     { code: 'CLOSED' },
   )
   gates[1]?.()
-  t.strictSame(await Promise.all([second, third]), [40, 50], 'what was taken before close is answered')
+  t.strictSame(await Promise.all([second, third]), [40, 50], 'requests accepted before close complete')
   await closing
 })
 
@@ -125,14 +125,14 @@ void t.test('group commit splits a burst from many clients into two batches, but
     await settled()
     await comeOneByOne(commits, come)
     await turn()
-    t.strictSame(laterSizes(), travel.slice(0, 1), 'the first group is under way by the next turn')
+    t.strictSame(laterSizes(), travel.slice(0, 1), 'the first batch starts by the next turn')
     endGroup()
     await settled()
-    t.strictSame(laterSizes(), travel, `${come} after groups of ${before.join(' and ')}`)
+    t.strictSame(laterSizes(), travel, `${come} requests after batches of ${before.join(' and ')}`)
   }
 })
 
-void t.test('group commit delays a small batch for the clients just served, but not if they do not return', async t => {
+void t.test("group commit briefly delays a small batch so that the previous batch's clients can join it", async t => {
   for (const { comeBack, travels } of [
     { comeBack: 60, travels: 32 },
     { comeBack: 0, travels: 4 },
@@ -141,9 +141,9 @@ void t.test('group commit delays a small batch for the clients just served, but 
     await comeOneByOne(commits, 4)
     endGroup()
     await turn()
-    t.strictSame([results.length, laterSizes()], [64, []], 'the large group is answered, and the small one waits')
+    t.strictSame([results.length, laterSizes()], [64, []], 'the large batch completes, and the small batch waits')
     await comeOneByOne(commits, comeBack)
     await settled()
-    t.strictSame(laterSizes(), [travels], `${comeBack} come back`)
+    t.strictSame(laterSizes(), [travels], `${comeBack} clients submit again`)
   }
 })

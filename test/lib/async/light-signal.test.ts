@@ -1,7 +1,7 @@
 import t from 'tap'
 import { LightSignal, type AbortSignalLike } from '../../../src/lib/async/light-signal.js'
 
-void t.test('abort listeners are called once, unless they were removed', async t => {
+void t.test('a lightweight abort signal calls each listener once, unless the listener was removed', async t => {
   const end = new LightSignal()
   const calls: string[] = []
   const first = (): void => {
@@ -20,10 +20,10 @@ void t.test('abort listeners are called once, unless they were removed', async t
   t.equal(end.aborted, true)
   t.strictSame(calls, ['second'])
   end.addEventListener('abort', first)
-  t.strictSame(calls, ['second'], 'what has ended tells nobody any more')
+  t.strictSame(calls, ['second'], 'a listener added after the abort is not called')
 })
 
-void t.test('removing or adding listeners during an abort does not change which are called', async t => {
+void t.test("an abort signal's listener that is removed and re-added during the abort is called once", async t => {
   const end = new LightSignal()
   const calls: string[] = []
   const later = (): void => {
@@ -36,7 +36,7 @@ void t.test('removing or adding listeners during an abort does not change which 
   })
   end.addEventListener('abort', later)
   end.abort()
-  t.strictSame(calls, ['first', 'later'], 'as with what was listening when it ended')
+  t.strictSame(calls, ['first', 'later'], 'the listeners at the time of the abort are called')
 })
 
 void t.test('a native AbortSignal satisfies the lightweight signal interface', async t => {

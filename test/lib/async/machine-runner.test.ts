@@ -4,7 +4,7 @@ import { MachineRunner } from '../../../src/lib/async/machine-runner.js'
 /** The state is the list of handled events, and each event is its own action. */
 const next = (state: string, event: string) => ({ state: state + event, actions: [event] })
 
-void t.test('a state machine handles an event dispatched by an action after the current transition', async t => {
+void t.test('a state machine queues an event dispatched during a transition until that transition ends', async t => {
   const calls: string[] = []
   const runner: MachineRunner<string, string, string> = new MachineRunner<string, string, string>('', {
     next,

@@ -21,10 +21,10 @@ void t.test('blocking queries back off if they return immediately without a chan
   t.strictSame(await starts(['', '', '']), [0, 40, 200])
 })
 
-void t.test('a blocking query that actually waited is repeated without delay', async t => {
+void t.test('the backoff between blocking queries resets when the index changes', async t => {
   t.strictSame(await starts(['7', '7', '7', '8', '9', '9']), [0, 40, 200, 210, 220, 260])
 })
 
-void t.test('a query that blocked is repeated without delay', async t => {
+void t.test('a blocking query that waited for seconds without a change is repeated without delay', async t => {
   t.strictSame(await starts(['7', '7', '7'], 5000), [0, 5000, 10_000])
 })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { addTo, grouped } from '../../../src/lib/data/grouped.js'
 
-t.test('items are grouped by key in their original order', t => {
+t.test('grouped() groups items by key and preserves their order', t => {
   const groups = grouped(['bee', 'ant', 'bat', 'cow', 'ape'], word => word[0])
   t.strictSame(
     [...groups],

@@ -35,12 +35,12 @@ for (const [way, replace] of ways) {
     t.equal(fs.statSync(file).mode & 0o777, 0o600)
     fs.mkdirSync(path.join(folder, 'taken'))
     await t.rejects(replace(path.join(folder, 'taken'), 'x'), { code: 'EISDIR' })
-    t.strictSame(fs.readdirSync(folder).sort(), ['file', 'taken'], 'nothing is left beside it')
+    t.strictSame(fs.readdirSync(folder).sort(), ['file', 'taken'], 'no temporary file is left behind')
     await t.rejects(replace(path.join(folder, 'absent', 'file'), 'x'), { code: 'ENOENT' })
   })
 }
 
-t.test('replaceVerified renames the file only after the verification succeeds', async t => {
+t.test('replaceVerified replaces a file only if its callback accepts the new temporary file', async t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   const seen = await replaceVerified(file, Buffer.from('good'), async temporary => {
@@ -67,9 +67,9 @@ t.test('openToAppend creates a missing file with mode 0600 and appends to an exi
   t.equal(fs.statSync(file).mode & 0o777, 0o600)
 })
 
-const elsewhere = process.platform !== 'linux' && 'files are flushed by a call of its own there'
+const elsewhere = process.platform !== 'linux' && 'O_DSYNC is used only on Linux'
 
-t.test('a file for appending is opened with O_DSYNC', { skip: elsewhere }, async t => {
+t.test('on Linux, openToAppend opens its file with O_DSYNC', { skip: elsewhere }, async t => {
   const file = path.join(temporaryDirectory(t), 'log')
   const log = await openToAppend(file)
   const descriptor = fs.readdirSync('/proc/self/fd').find(name => targetOf(`/proc/self/fd/${name}`) === file)
@@ -78,7 +78,7 @@ t.test('a file for appending is opened with O_DSYNC', { skip: elsewhere }, async
   await log.close()
 })
 
-/** What a descriptor is open on; undefined when it has been closed meanwhile. */
+/** The path of a file descriptor; undefined if it has been closed meanwhile. */
 function targetOf(link: string): string | undefined {
   try {
     return fs.readlinkSync(link)
@@ -87,7 +87,7 @@ function targetOf(link: string): string | undefined {
   }
 }
 
-t.test('removing a missing file is not an error', t => {
+t.test('removeFileSync deletes a file, and ignores a missing file', t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   fs.writeFileSync(file, '')
@@ -110,7 +110,7 @@ t.test('fsync of a directory ignores a file system without support, but fails if
   await t.rejects(flushFolder('/absent'), { code: 'ENOENT' })
 })
 
-t.test('an append fails once the file was moved away or replaced', async t => {
+t.test('appending to an open file fails once the file was moved away or replaced', async t => {
   const folder = temporaryDirectory(t)
   const file = path.join(folder, 'file')
   const opened = await openToAppend(file)

@@ -7,7 +7,7 @@ import t from 'tap'
 import { readSmallFile } from '../../../src/lib/fs/small-files.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-t.test('readSmallFile reads a regular file or a link to one, and rejects others without blocking', async t => {
+t.test('readSmallFile reads regular files, and rejects pipes, devices and huge files without blocking', async t => {
   const folder = temporaryDirectory(t)
   const at = (name: string): string => path.join(folder, name)
   fs.writeFileSync(at('file'), 'ä')

@@ -73,7 +73,7 @@ const outputs: readonly (readonly [template: string, output: string])[] = [
   ['{{define "a"}}x{{end}}1{{include "a" | len}}2', '112'],
 ]
 
-t.test('templates render the same output as in Go', async t => {
+t.test("the template engine renders the same output as Go's text/template", async t => {
   for (const [template, output] of outputs) t.equal(render(template), output, template)
 })
 
@@ -131,21 +131,21 @@ const errors: readonly (readonly [template: string, error: RegExp])[] = [
   ['{{$a := printf "%999999s" ""}}{{range 99}}{{$a}}{{end}}', /larger than 16 MiB/],
 ]
 
-t.test('template errors have a position and a hint', async t => {
+t.test('an invalid Go template fails with the reason, its position and a hint for misspelled names', async t => {
   for (const [template, error] of errors) t.match(render(template), error, template.slice(0, 80))
 })
 
-t.test('a template can use custom delimiters', async t => {
+t.test('a Go template can use custom delimiters', async t => {
   t.equal(render('{{a}} «- .Name -» «/* b */»', { leftDelimiter: '«', rightDelimiter: '»' }), '{{a}}web')
   t.equal(render('((print (1) ))', { leftDelimiter: '((', rightDelimiter: '))' }), '1')
 })
 
-t.test('a missing map key is an error with rejectsMissingKeys', async t => {
+t.test('a Go template fails on a missing map key if rejectsMissingKeys is set', async t => {
   const template = compile({ name: 't', bytes: '{{.Meta.a}}{{.Meta.q}}' })
   t.throws(() => finish(template.execute({ context: undefined, dot, rejectsMissingKeys: true })), /no key "q"/)
 })
 
-t.test('a long template execution pauses periodically', async t => {
+t.test('a long-running Go template periodically yields control to its caller', async t => {
   const steps = compile({ name: 't', bytes: '{{range 100000}}{{end}}' }).execute({ context: undefined })
   t.ok([...steps].length >= 5)
 })

@@ -48,7 +48,7 @@ t.test('bytes, text and floats survive template encoding, quoting and formatting
   )
 })
 
-t.test('a random template renders or fails with a position', async t => {
+t.test('a random Go template either renders or fails with an error that has a line and column', async t => {
   const random = seeded(32)
   const pick = (items: readonly string[]): string => items[Math.floor(random() * items.length)] ?? ''
   const starts = [
@@ -83,5 +83,5 @@ t.test('a random template renders or fails with a position', async t => {
     errors.filter(error => !/^ERROR t:1:\d+: \S/.test(error)),
     [],
   )
-  t.ok(results.length - errors.length > 100, 'some are valid')
+  t.ok(results.length - errors.length > 100, 'some templates are valid')
 })

@@ -14,7 +14,7 @@ const get: Hop = { ...post, method: 'GET', body: '' }
 
 const names = (hop: Hop | undefined): string[] | undefined => hop && Object.keys(hop.headers)
 
-void t.test("a redirect's status and origin decide which method, body and headers are sent on", t => {
+void t.test("an HTTP redirect's status and origin decide the next request's method, body and headers", t => {
   const all = Object.keys(headers)
   const described = ['content-type', 'content-length']
   for (const [hop, status, location, href, method, body, expected] of [
@@ -53,7 +53,7 @@ void t.test("a redirect's status and origin decide which method, body and header
   t.end()
 })
 
-void t.test('a 307 or 308 to another origin is not followed with a body or an unsafe method', t => {
+void t.test('a 307 or 308 redirect to another origin is not followed with a body or an unsafe method', t => {
   for (const hop of [post, { ...get, method: 'DELETE' }, { ...get, body: 'data' }]) {
     for (const status of [307, 308])
       t.equal(afterRedirect(hop, status, 'http://a.test:9103/'), undefined, `${hop.method} ${status}`)
@@ -68,7 +68,7 @@ void t.test('secret headers are not restored when a redirect returns to the firs
   t.end()
 })
 
-void t.test('a response without a redirect status or location is final, and an invalid location throws', t => {
+void t.test('an HTTP redirect is followed only with a 3xx redirect status and a valid Location header', t => {
   t.equal(afterRedirect(get, 302, undefined), undefined)
   for (const status of [200, 300, 304, 305, 404]) t.equal(afterRedirect(get, status, '/new'), undefined, String(status))
   t.throws(() => afterRedirect(get, 302, 'ftp://x/'), { message: 'unsupported protocol scheme "ftp"' })

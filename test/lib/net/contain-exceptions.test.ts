@@ -29,7 +29,7 @@ for (const [listener, server] of [
   ['data', () => net.createServer(socket => socket.on('data', fail))],
   ['request', () => http.createServer(fail)],
 ] as const)
-  void t.test(`an exception in a ${listener} listener closes only that connection`, async t => {
+  void t.test(`an exception in a server's "${listener}" listener closes only that connection`, async t => {
     t.strictSame(await reported(t, server(), port => net.connect(port, '127.0.0.1')), ['broken', 'broken'])
   })
 
@@ -57,7 +57,7 @@ for (const [when, certificates] of [
     t.strictSame(await reported(t, server, connect, errors), ['broken', 'broken'])
   })
 
-void t.test('an error event without a listener is reported', async t => {
+void t.test("a server's error event without a listener is reported instead of crashing the process", async t => {
   const server = net.createServer()
   const errors: string[] = []
   containExceptions(server, error => errors.push(error))

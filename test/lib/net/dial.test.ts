@@ -76,7 +76,7 @@ t.test("a host name's unresponsive and closed addresses do not block its working
   t.match(await dialed(t, { host: working, port: 70_000 }), { code: 'ERR_SOCKET_BAD_PORT' })
 })
 
-t.test('a request that is still connecting ends when it is aborted', async t => {
+t.test('an HTTP request that is still connecting fails with AbortError when it is aborted', async t => {
   const { host, port } = await congested(t)
   for (const more of [{}, { agent: new KeepAliveAgent() }])
     for (const signal of [AbortSignal.abort(), AbortSignal.timeout(10)]) {
@@ -99,7 +99,7 @@ t.test('KeepAliveAgent reuses its connection', async t => {
   t.equal(connections, 1)
 })
 
-t.test('an IP address is verified against the certificate, but never sent as the server name', async t => {
+t.test('an IP address as TLS server name is verified against the certificate, but never sent as SNI', async t => {
   const issuer = testCa()
   const host = await loopbackAddress()
   const server = createTlsServer(issuer.sign('app.test'), socket => socket.end(String(socket.servername)))
@@ -118,7 +118,7 @@ t.test('an IP address is verified against the certificate, but never sent as the
   }
 })
 
-t.test('every kind of check accepts an IP address as tls_server_name', async t => {
+t.test('HTTP, TCP, TLS, gRPC and H2 ping checks accept an IP address as tls_server_name', async t => {
   const issuer = testCa()
   const host = await loopbackAddress()
   const names = new Set<unknown>()
@@ -165,7 +165,7 @@ t.test("an explicit port 80 or 443 in an address is used, although it is the URL
   t.equal(await isListenable(`${host}:80`), false)
 })
 
-t.test('only the dial modules open connections to host names', async t => {
+t.test('no source file outside an allowlist connects directly with node:net, node:tls or node:http', async t => {
   const connects =
     /\b(?:net|tls|https?)\.(?:connect|get|request)\(|import \{[^}]*\b(?:connect|request)\b[^}]*\} from 'node:(?:net|tls|https?)'|new Agent\((?!\{\s+connect|\{\n)/
   const found = fs

@@ -39,7 +39,7 @@ const invalid: readonly (readonly [address: string, why: string, hint: string])[
   ],
 ]
 
-t.test('IP addresses and host names can be served over DNS', t => {
+t.test('IP addresses and well-formed host names pass validation as addresses that DNS can serve', t => {
   for (const address of fine) t.equal(dnsAddressError(address), undefined, address)
   t.end()
 })
@@ -58,12 +58,12 @@ const cycles: readonly (readonly [
   targets: Readonly<Record<string, readonly string[]>>,
   found: readonly (readonly string[])[],
 ])[] = [
-  ['none', { a: ['b'], b: ['c'] }, []],
-  ['two', { a: ['b'], b: ['a'] }, [['a', 'b']]],
-  ['three, entered from outside', { x: ['a'], a: ['b'], b: ['c'], c: ['a'] }, [['a', 'b', 'c']]],
-  ['itself, which leaves that check out', { a: ['a'] }, []],
+  ['no cycle', { a: ['b'], b: ['c'] }, []],
+  ['a cycle of two', { a: ['b'], b: ['a'] }, [['a', 'b']]],
+  ['a cycle of three, entered from outside', { x: ['a'], a: ['b'], b: ['c'], c: ['a'] }, [['a', 'b', 'c']]],
+  ['a self-reference is ignored', { a: ['a'] }, []],
   [
-    'two circles that share a service',
+    'two cycles that share a service',
     { a: ['b', 'c'], b: ['a'], c: ['a'] },
     [
       ['a', 'b'],
@@ -71,10 +71,10 @@ const cycles: readonly (readonly [
     ],
   ],
   ['a diamond', { a: ['b', 'c'], b: ['d'], c: ['d'], d: ['e'] }, []],
-  ['two ways around one service', { a: ['b', 'c'], b: ['d'], c: ['d'], d: ['a'] }, [['a', 'b', 'd']]],
+  ['two paths that close one cycle', { a: ['b', 'c'], b: ['d'], c: ['d'], d: ['a'] }, [['a', 'b', 'd']]],
 ]
 
-t.test('cycles of alias checks are detected', t => {
+t.test('services whose alias checks refer to each other in a cycle are detected', t => {
   for (const [name, targets, found] of cycles) t.strictSame(aliasCycles(new Map(Object.entries(targets))), found, name)
   t.end()
 })
@@ -89,6 +89,6 @@ t.test('cycle detection takes linear time on a long chain of alias checks', t =>
     }
   })(targets)
   t.strictSame(aliasCycles(counting), [])
-  t.ok(lookups <= 50_000, `${lookups} looks`)
+  t.ok(lookups <= 50_000, `${lookups} lookups`)
   t.end()
 })

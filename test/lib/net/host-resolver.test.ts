@@ -66,7 +66,7 @@ t.test('names resolve through /etc/hosts and resolv.conf, and a hanging lookup b
   ] as const)
     t.equal(await find(host), expected, host)
   t.equal(await find('web.example', { family: 4 }), '192.0.2.1 4')
-  t.notOk(areOver, 'while name servers are silent')
+  t.notOk(areOver, 'the unanswered lookups are still pending')
   t.equal(await mute[0], 'EAI_AGAIN')
 })
 

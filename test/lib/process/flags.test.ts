@@ -44,7 +44,7 @@ t.test('flags may follow positional arguments if the command allows it', async t
   t.equal(flagValue(parsed, 'http-port'), undefined)
 })
 
-t.test('a usage error names the flag and has a hint with what is accepted', async t => {
+t.test('an unknown flag or invalid flag value is a usage error that names the flag and has a hint', async t => {
   const cases: readonly (readonly [argv: string[], message: RegExp, hint: RegExp])[] = [
     [['-nod=a'], /flag provided but not defined: -nod/, /did you mean -node\?/],
     [['-node'], /flag needs an argument: -node/, /-node=VALUE/],
@@ -54,7 +54,7 @@ t.test('a usage error names the flag and has a hint with what is accepted', asyn
   for (const [argv, message, hint] of cases) {
     try {
       parseFlags(specs, argv)
-      t.fail(`${argv.join(' ')} was taken`)
+      t.fail(`${argv.join(' ')} was accepted`)
     } catch (error) {
       t.ok(error instanceof MusterError && error.code === 'USAGE')
       if (!(error instanceof MusterError)) return

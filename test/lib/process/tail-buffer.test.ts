@@ -19,7 +19,7 @@ void t.test('TailBuffer retains exactly the last bytes, however the input is chu
   t.end()
 })
 
-void t.test('truncated output has a header with the total size, and complete output has none', t => {
+void t.test('captured process output starts with a "Captured N of M bytes" header only if truncated', t => {
   const tail = new TailBuffer(5)
   tail.push(Buffer.from('12345'))
   t.equal(tail.markedText(), '12345')
@@ -28,7 +28,7 @@ void t.test('truncated output has a header with the total size, and complete out
   t.end()
 })
 
-void t.test('a multi-byte character that truncation splits is dropped, at the start or the end', t => {
+void t.test('truncating captured output drops a multi-byte character instead of splitting it', t => {
   const tail = new TailBuffer(3)
   tail.push(Buffer.from('aé日'))
   t.equal(tail.text(), '日')

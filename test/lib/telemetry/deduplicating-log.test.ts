@@ -25,7 +25,7 @@ void t.test('a repeated failure reason is logged once, and then once a minute wi
 })
 
 void t.test(
-  'a new failure reason is logged immediately, and reasons that were logged are not repeated when they alternate',
+  'the deduplicating log writes each new failure reason immediately, and only once even if reasons alternate',
   t => {
     const { repeats, shown } = made()
     for (const reason of ['a', 'b', 'a', 'b', 'c', 'a']) repeats.log('error', 'failed', reason, { reason })
@@ -45,8 +45,8 @@ void t.test('the deduplicating log evicts its oldest messages, so its memory is 
   for (let i = 0; i < 100; i++) repeats.log('warn', 'failed', String(i))
   t.equal(log.lines.length, 100)
   repeats.log('warn', 'failed', '99')
-  t.equal(log.lines.length, 100, 'the newest are known')
+  t.equal(log.lines.length, 100, 'a recent message is suppressed')
   repeats.log('warn', 'failed', '0')
-  t.equal(log.lines.length, 101, 'the oldest are forgotten')
+  t.equal(log.lines.length, 101, 'an evicted message is logged again')
   t.end()
 })

@@ -78,8 +78,8 @@ void t.test('rotation retains the configured number of old log files and deletes
     file.close()
     const ours = files().filter(name => /^app-\d+\.log$/.test(name))
     t.equal(ours.length, expected)
-    t.equal(readFileSync(join(t.testdirName, ours.at(-1) ?? ''), 'utf8'), '9\n', 'the newest among them')
-    t.equal(files().length, expected + 2, 'and nothing else is touched')
+    t.equal(readFileSync(join(t.testdirName, ours.at(-1) ?? ''), 'utf8'), '9\n', 'the newest file remains')
+    t.equal(files().length, expected + 2, 'unrelated files remain')
   }
   t.end()
 })

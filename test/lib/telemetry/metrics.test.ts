@@ -40,8 +40,8 @@ void t.test('counters, gauges and histograms are rendered in the Prometheus text
     'consul_kv_apply_count 1100',
   ])
     t.ok(text.split('\n').includes(line), line)
-  t.notMatch(text, /^consul_etcd_size /m, 'what has no figure now shows none')
-  t.equal(await metrics.prometheus(), text, 'asking changes nothing')
+  t.notMatch(text, /^consul_etcd_size /m, 'a NaN gauge is omitted')
+  t.equal(await metrics.prometheus(), text, 'scraping changes no value')
   metrics.close()
 })
 
@@ -99,7 +99,7 @@ void t.test('registering a metric name again returns the same instrument, or thr
   t.throws(() => metrics.gauge('a', 'A'), { code: 'METRIC_NAME' })
   metrics.gauge('b', 'B', () => 1)
   metrics.gauge('b', 'B', () => 2)
-  t.match(await metrics.prometheus(), /consul_b 2/, 'the newest reader counts')
+  t.match(await metrics.prometheus(), /consul_b 2/, 'the latest callback supplies the value')
   metrics.close()
 })
 
@@ -115,7 +115,7 @@ void t.test('process metrics report memory and event loop lag and utilization', 
   metrics.close()
 })
 
-void t.test('samples are aggregated to count, sum, min, max, mean and standard deviation', t => {
+void t.test('metric samples are aggregated to count, sum, min, max, mean and standard deviation', t => {
   fc.assert(
     fc.property(fc.array(fc.double({ min: -1e6, max: 1e6, noNaN: true }), { minLength: 2, maxLength: 50 }), values => {
       const collected = new SampleAggregator()

@@ -49,22 +49,22 @@ void t.test('log fields are masked, limited in depth and length, and converted t
       },
     ],
     [
-      'whether there is one is none',
+      'empty values, booleans, IDs and TTLs are not secrets',
       { token: '', encrypt: true, AccessorTokenID: 'x', token_ttl: 3 },
       { token: '', encrypt: true, AccessorTokenID: 'x', token_ttl: 3 },
     ],
-    ['nothing to say', { a: undefined, b: () => 1 }, {}],
+    ['undefined and functions are dropped', { a: undefined, b: () => 1 }, {}],
     [
       'errors with their causes',
       { error: new Error('no answer', { cause }) },
       { error: 'no answer: refused (ECONNREFUSED)' },
     ],
     [
-      'what JSON has not',
+      'types that JSON lacks',
       { big: 10n, date: new Date(0), bytes: Buffer.from('secret'), map: new Map([['a', 1]]), set: new Set([1]) },
       { big: '10', date: '1970-01-01T00:00:00.000Z', bytes: '6 bytes', map: { a: 1 }, set: [1] },
     ],
-    ['circles end', { circle }, { circle: { self: { self: { self: { self: 'object' } } } } }],
+    ['circular references are cut off', { circle }, { circle: { self: { self: { self: { self: 'object' } } } } }],
     ['long lists are cut', { list: Array(100).fill(0) }, { list: [...Array<unknown>(64).fill(0), '... 36 more'] }],
   ] as const)
     t.strictSame(cleanFields(fields), expected, name)
@@ -72,7 +72,7 @@ void t.test('log fields are masked, limited in depth and length, and converted t
   t.end()
 })
 
-void t.test('any log fields serialize to JSON without revealing a secret', t => {
+void t.test('arbitrary log fields serialize to JSON without revealing an ACL token', t => {
   fc.assert(
     fc.property(
       fc.dictionary(fc.string(), fc.anything({ withBigInt: true, withDate: true, withMap: true, withSet: true })),

@@ -89,7 +89,7 @@ t.test('many statsd metrics are split into packets of at most 1,432 bytes', asyn
   t.strictSame(lines.sort(), gauges.map(({ name, value }) => `${name}:${value}|g`).sort())
 })
 
-t.test('the statsd sink skips intervals while a DNS lookup is pending', async t => {
+t.test("the statsd sink drops an interval's metrics while a lookup of its server's name is pending", async t => {
   const server = dgram.createSocket('udp4')
   server.bind(0, '127.0.0.1')
   await once(server, 'listening')
@@ -115,5 +115,5 @@ t.test('the statsd sink skips intervals while a DNS lookup is pending', async t 
   send(5)
   sink.close()
   searches[2]?.(null, '127.0.0.1', 4)
-  t.equal(errors.length, 1, 'what is found after the end is sent nowhere')
+  t.equal(errors.length, 1, 'a lookup that completes after close causes no error')
 })

@@ -125,7 +125,7 @@ void t.test('a regular expression that would be slow to compile is rejected befo
   t.end()
 })
 
-void t.test('matches agree with JavaScript where the regex syntax is the same', t => {
+void t.test("the RE2 engine matches the same strings as JavaScript's RegExp for their common syntax", t => {
   const atom = fc.constantFrom(
     'a',
     'b',

@@ -2,7 +2,7 @@ import t from 'tap'
 import { AutoEncryptIdentity } from '../../../src/lib/tls/index.js'
 import { testCa } from '../../support/test-ca.js'
 
-void t.test('an auto_encrypt request that fails for one server address does not fail those for others', async t => {
+void t.test('an auto_encrypt certificate request that fails on one server can still succeed on another', async t => {
   const issuer = testCa()
   const requested: string[] = []
   const identity = new AutoEncryptIdentity(

@@ -26,7 +26,7 @@ const vectors = [
 
 const sha256 = (pem: string): string => createHash('sha256').update(new X509Certificate(pem).raw).digest('hex')
 
-t.test('an encryption key and its join key (for client agents) yield the documented test CAs', t => {
+t.test('the CAs derived from a gossip key, or from its client-only join key, match the documented vectors', t => {
   for (const { key, id, servers, members, join } of vectors) {
     const full = readEncryptionKey(key)
     t.match(full, { id, joinKey: join, text: key })
@@ -37,12 +37,12 @@ t.test('an encryption key and its join key (for client agents) yield the documen
     t.equal(joining.servers.certificate, full.servers.certificate)
     t.equal(joining.members.certificate, full.members.certificate)
     t.equal(joining.joinKey, join)
-    t.equal(joining.servers.issuer, undefined, 'it signs for no server')
+    t.equal(joining.servers.issuer, undefined, 'a join key cannot sign server certificates')
   }
   t.end()
 })
 
-t.test("an invalid encryption key is rejected, and so is a client's join key with one wrong character", t => {
+t.test('a malformed gossip key is rejected, and so is a client-only join key with one wrong character', t => {
   t.throws(() => readEncryptionKey('no base64 at all'), { message: 'illegal base64 data at input byte 2' })
   t.throws(() => readEncryptionKey('AAAA'), { message: 'key size must be 16, 24 or 32 bytes' })
   const { join } = vectors[0]
@@ -54,7 +54,7 @@ t.test("an invalid encryption key is rejected, and so is a client's join key wit
   t.end()
 })
 
-void t.test('OpenSSL verifies server and client certificates only against their own CA', async t => {
+void t.test('OpenSSL verifies server and client agent certificates only against the CA for their role', async t => {
   const { servers, members } = readEncryptionKey(vectors[0].key)
   const { servers: known } = readEncryptionKey(vectors[0].join)
   if (servers.issuer === undefined) throw new Error('a full key signs for servers')

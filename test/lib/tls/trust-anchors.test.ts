@@ -32,7 +32,7 @@ issue('sibling', 'root')
 issue('leaf', 'issuing', false)
 issue('other', 'sibling', false)
 
-void t.test('an intermediate CA is a trust anchor, and its siblings are not trusted', async t => {
+void t.test('an intermediate CA in ca_file is trusted, but other CAs under the same root are not', async t => {
   const files = { ca_file: file('issuing.pem'), cert_file: file('leaf.pem'), key_file: file('leaf.key') }
   const settings = { ports: { https: 0 }, ...files }
   const agent = await startAgent(t, { dev: true, conf: { 'https.json': settings } })
@@ -72,7 +72,7 @@ void t.test('a PEM bundle is loaded completely, or rejected if a certificate in 
     }
 })
 
-void t.test('config validation loads the TLS files and reports invalid ones', async t => {
+void t.test('config validation reports missing, damaged or mismatched TLS certificate and key files', async t => {
   fs.writeFileSync(file('cut.pem'), read('root.pem') + read('issuing.pem').slice(0, 200))
   const findings = (settings: object): readonly string[] =>
     validateText('a.json', JSON.stringify(settings), 'json').diagnostics.map(one => `${one.severity} ${one.key}`)

@@ -32,7 +32,7 @@ for (const [what, pair] of [
   ['certificate', weak],
   ['intermediate certificate', { ...good, cert: good.cert + weak.cert }],
 ] as const)
-  void t.test(`a weak ${what} is rejected when it is loaded, validated or renewed`, async t => {
+  void t.test(`a 512-bit RSA ${what} is rejected when it is loaded, validated or reloaded`, async t => {
     const folder = temporaryDirectory(t)
     const reloader = new CertificateReloader(write(folder, good))
     const files = write(folder, pair)
@@ -47,7 +47,7 @@ for (const [what, pair] of [
     )
   })
 
-void t.test('a weak certificate still loads with TLS 1.0, which lowers the security level', async t => {
+void t.test('a 512-bit RSA certificate still loads if the minimum TLS version is set to 1.0', async t => {
   const files = { ...write(temporaryDirectory(t), weak), tlsMinVersion: tlsVersions.tls10 }
   t.equal(new CertificateReloader(files).options.cert, weak.cert)
   const settings = settingsWith()

@@ -16,7 +16,7 @@ t.test('ACL denials are counted and retained for an hour, up to the newest 200 p
   t.strictSame(logged, ['a1 x /v1/kv/x'])
   clock.now = 1000
   tracker.addWithoutLogging('a1', readPermission('x'))
-  t.equal(logged.length, 1, 'what is logged elsewhere is not told again')
+  t.equal(logged.length, 1, 'addWithoutLogging logs nothing')
   t.match([...tracker.recent()], [['a1', [{ permission: { name: 'x' }, count: 2, last: 1000 }]]])
   t.notMatch(JSON.stringify([...tracker.recent()]), 'never-told')
 
@@ -25,7 +25,7 @@ t.test('ACL denials are counted and retained for an hour, up to the newest 200 p
   const flood = tracker.recent().get('flood') ?? []
   t.equal(flood.length, 200)
   t.equal(flood.at(-1)?.permission.name, 'k999')
-  t.ok(tracker.recent().has('a1'), 'one token takes nothing from another')
+  t.ok(tracker.recent().has('a1'), "one token's denials do not evict another's")
 
   clock.now = 3_601_001
   t.strictSame([...tracker.recent()], [])

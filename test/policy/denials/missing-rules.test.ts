@@ -27,7 +27,7 @@ const examples: readonly {
     rules: ['service "web" { policy = "write" }', 'operator = "read"'],
   },
   {
-    name: 'a suggested rule is omitted if a prefix rule covers it',
+    name: 'a suggested ACL rule is omitted if a suggested prefix rule covers it',
     missing: [
       permission('key', 'read', 'app/a'),
       permission('key', 'write', 'app/', true),
@@ -37,7 +37,7 @@ const examples: readonly {
     rules: ['key_prefix "app/" { policy = "write" }', 'key "other" { policy = "read" }'],
   },
   {
-    name: 'no rule is suggested for a permission that the token already has',
+    name: 'no ACL rule is suggested for a permission that the token already has',
     has: 'key_prefix "" { policy = "read" }',
     missing: [permission('key', 'read', 'a'), permission('key', 'write', 'a')],
     rules: ['key "a" { policy = "write" }'],
@@ -49,7 +49,7 @@ const examples: readonly {
     rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
   },
   {
-    name: 'a missing permission with an empty name yields a rule for all names',
+    name: 'the ACL rule suggested for a missing permission with an empty name covers all names',
     missing: [permission('session', 'write', '')],
     rules: ['session_prefix "" { policy = "write" }'],
   },
@@ -60,7 +60,7 @@ for (const { name, has = '', missing, rules } of examples)
     t.strictSame(missingRules(missing, own(has), 'deny').rules, rules)
   })
 
-t.test('a permission that a deny rule blocks is reported with that rule and its policy', async t => {
+t.test('a permission that an ACL deny rule blocks is reported with that rule and its policy', async t => {
   const { rules, denied } = missingRules(
     [permission('key', 'read', 'a'), permission('key', 'read', 'b')],
     own('key "a" { policy = "deny" }'),

@@ -27,7 +27,7 @@ t.test('a service identity grants registering the service and discovering others
   ])
   assert.ok(permissions.allows('service', 'write', 'web'))
   assert.ok(permissions.allows('service', 'write', 'web-sidecar-proxy'))
-  assert.ok(!permissions.allows('service', 'read', 'db'), 'the stronger word about all services holds')
+  assert.ok(!permissions.allows('service', 'read', 'db'), "deny overrides the identity's read rule")
   assert.ok(permissions.allows('node', 'read', 'n1'))
   assert.ok(!permissions.allows('node', 'read', 'db1'))
 })
@@ -39,7 +39,7 @@ t.test('a node identity grants registering the node and discovering services', a
   assert.ok(!permissions.allows('node', 'read', 'n2'))
 })
 
-t.test('invalid identities and templated policies are rejected with the reason', async () => {
+t.test('invalid ACL service or node identities and templated policies are rejected with the reason', async () => {
   const cases = [
     [
       serviceIdentityError({ service: 'Web', datacenters: [] }, 'token', false),
@@ -96,7 +96,7 @@ t.test('service and node identities are deduplicated and retain their order', as
   assert.deepEqual(mergeTemplatedPolicies([use('b'), use('a')]), [use('b', 'a')])
 })
 
-t.test('every policy template renders valid rules', async () => {
+t.test('every built-in ACL templated policy renders valid rules', async () => {
   for (const { name, isNamed } of policyTemplates.values()) {
     const text = templateRules({ template: name, name: isNamed ? 'web' : '', datacenters: [] })
     assert.ok(readRules(text).length > 0, name)
