@@ -120,12 +120,12 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),
 }
 
-t.test('every code block in the docs is valid and has a language with a validator', async t => {
+t.test('every code block in the docs passes the validator for its language', async t => {
   for (const { name, text } of documents)
     for (const block of allFencedBlocks(text)) {
       const where = `${name}:${block.line}`
       const validate = validators[block.language]
-      if (validate === undefined) t.fail(`${where}: nobody looks at blocks of ${block.language}: give it a judge here`)
+      if (validate === undefined) t.fail(`${where}: the language ${block.language} has no validator: add one here`)
       else t.strictSame(await validate(block, where), [], where)
     }
 })

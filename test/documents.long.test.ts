@@ -3,5 +3,7 @@ import t from 'tap'
 import { tutorials } from './support/documents.js'
 import { runTutorial } from './support/shell-document.js'
 
-t.test('the cluster tutorial works as documented', t => runTutorial(t, tutorials.cluster))
-t.test('the load balancer tutorial works as documented', t => runTutorial(t, tutorials.loadBalancer))
+t.test("the cluster tutorial's commands succeed and print the output shown", t => runTutorial(t, tutorials.cluster))
+t.test("the load balancer tutorial's commands succeed and print the output shown", t =>
+  runTutorial(t, tutorials.loadBalancer),
+)

@@ -6,9 +6,9 @@ import { documents, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
 for (const tutorial of [tutorials.firstService, tutorials.acls])
-  t.test(`the tutorial "${tutorial[1]}" works as documented`, t => runTutorial(t, tutorial))
+  t.test(`the commands of the tutorial "${tutorial[1]}" print the output shown`, t => runTutorial(t, tutorial))
 
-/** muster stands in for Consul, and a snapshot of Consul 1.10 for the one that it would save. */
+/** A `consul` command that runs muster, except that `snapshot save` copies a snapshot of Consul 1.10. */
 const consul = `
 consul() {
   case "$1 $2" in
@@ -20,11 +20,11 @@ consul() {
 }
 ${consulToMigrate}`
 
-t.test('the migration from Consul and its rollback work as documented', t =>
+t.test('the documented commands to migrate from Consul and to roll back print the output shown', t =>
   runTutorial(t, tutorials.migration, consul),
 )
 
-/** What the other pages speak of: an agent on the files of the example, and a file with a mistake. */
+/** The setup that the other pages assume: an agent that runs on conf.example, and a config file with an error. */
 const example = `
 cp -r ${path.resolve('conf.example')} example && mkdir conf
 echo '{

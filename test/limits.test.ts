@@ -205,7 +205,7 @@ const rows = read('docs/reference/limits.md')
     return { name, value, key: key.replaceAll('`', ''), error }
   })
 
-void t.test('every value in the limits reference matches its constant or config default', async t => {
+void t.test('every value in docs/reference/limits.md matches a source constant or a config default', async t => {
   for (const { name, value, key } of rows) {
     const source = sources[name]
     t.equal(quantity(value), source === undefined ? defaultOf(key) : constant(source), name)
@@ -217,7 +217,7 @@ void t.test('every value in the limits reference matches its constant or config 
   )
 })
 
-void t.test('every error message quoted in the limits reference exists in the source', async t => {
+void t.test('every error message quoted in docs/reference/limits.md exists in the source', async t => {
   const code = fs
     .readdirSync('src', { recursive: true, encoding: 'utf8' })
     .filter(file => file.endsWith('.ts'))

@@ -50,7 +50,7 @@ async function startPrometheus(t: Test, agent: AgentProcess): Promise<string> {
   return `http://${address}`
 }
 
-t.test('every alert fires when it should, and has a runbook', async t => {
+t.test('every Prometheus alert rule passes its promtool test and has a runbook', async t => {
   for (const args of [
     ['check', 'rules', 'monitoring/alerts.yml'],
     ['test', 'rules', 'monitoring/alerts.test.yml'],
@@ -72,7 +72,7 @@ t.test('Prometheus scrapes an agent that exports the metrics used by the dashboa
   ): Promise<{ readonly status: string; readonly data: { readonly result: unknown[] } }> =>
     (await (await fetch(`${prometheus}/api/v1/query?query=${encodeURIComponent(query)}`)).json()) as never
   await until(
-    'it has scraped',
+    'Prometheus has scraped',
     async () => (await runQuery('up{job="muster"} == 1').catch(() => undefined))?.data.result.length === 1,
   )
   for (const query of promQueries()) t.equal((await runQuery(query)).status, 'success', query)

@@ -109,7 +109,7 @@ const withoutExample = [
   'PUT /v1/agent/leave',
 ]
 
-t.test('every endpoint in the HTTP reference has an example, except for a known list', async t => {
+t.test('every endpoint in the HTTP reference has an example, unless it is explicitly exempt', async t => {
   const sections = files
     .filter(name => name.startsWith('http/'))
     .flatMap(name => fs.readFileSync(path.join(folder, name), 'utf8').split(/^## /m).slice(1))

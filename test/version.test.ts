@@ -6,9 +6,9 @@ t.test('the version in src/version.ts matches package.json', async t => {
   t.equal(version, (JSON.parse(fs.readFileSync('package.json', 'utf8')) as { version: string }).version)
 })
 
-t.test("a member's build tag starts with a Consul version, and buildOf extracts the version to display", async t => {
+t.test("a member's build tag is a Consul version plus muster's version, which is the part displayed", async t => {
   t.equal(buildTag('0.1.0'), '1.10.0:0.1.0')
   t.equal(buildOf(buildTag('0.1.0')), '0.1.0')
-  t.equal(buildOf('1.10.0:27de64da'), '1.10.0', 'one of Consul')
+  t.equal(buildOf('1.10.0:27de64da'), '1.10.0', 'the build tag of a real Consul')
   t.equal(buildOf(''), '')
 })

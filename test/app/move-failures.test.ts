@@ -3,7 +3,7 @@ import { MoveFailures } from '../../src/app/roles/move-failures.js'
 
 const error = new Error('the disk is full')
 
-void t.test('a failing LMDB-to-etcd migration counts as persistent after three attempts or 15 seconds', async t => {
+void t.test('an LMDB-to-etcd migration error counts as persistent after three attempts or 15 seconds', async t => {
   let now = 100_000
   const failures = new MoveFailures({ monotonic: () => now })
   const fail = (): boolean => {
@@ -31,5 +31,5 @@ void t.test('the delay before retrying a failed migration to etcd doubles, up to
     return (now - from) / 60_000
   })
   t.strictSame(minutes, [1, 2, 4, 8, 16, 32, 60, 60])
-  t.equal(failures.last?.isReverted, true, 'it is reported until a move succeeds')
+  t.equal(failures.last?.isReverted, true, 'the failure is retained until a migration succeeds')
 })

@@ -20,7 +20,7 @@ async function writeStore(dataDir: string, keys: readonly string[]): Promise<voi
 const inspect = (dataDir: string, log = new RecordingLog()) =>
   PreviousStore.inspect({ settings: { ...settingsWith(), dataDir }, nodeId: 'id', clock, log })
 
-void t.test('a leftover single-server store that has data causes a warning until its directory is removed', async t => {
+void t.test('a cluster server warns of data left in its old single-server store, until it is deleted', async t => {
   const dataDir = temporaryDirectory(t)
   const log = new RecordingLog()
   t.equal(await inspect(dataDir), undefined)
@@ -38,14 +38,14 @@ void t.test('a leftover single-server store that has data causes a warning until
   t.equal(previous?.unused, undefined)
 })
 
-void t.test('a leftover single-server store that cannot be read is assumed to have data', async t => {
+void t.test('an unreadable LMDB store, left from running as a single server, is assumed to contain data', async t => {
   const dataDir = temporaryDirectory(t)
   await writeStore(dataDir, [])
   fs.truncateSync(path.join(dataDir, 'store/data.mdb'))
   t.equal((await inspect(dataDir))?.summary.records, 1)
 })
 
-void t.test('after its import, a store directory is renamed without overwriting an older store.imported', async t => {
+void t.test('an LMDB directory imported into etcd is renamed without overwriting an older store.imported', async t => {
   const dataDir = temporaryDirectory(t)
   for (const key of ['first', 'second']) {
     await writeStore(dataDir, [key])

@@ -6,7 +6,7 @@ import type { RoleDeps } from '../../src/app/roles/role.js'
 import { sharedPeers } from '../../src/app/roles/shared-store.js'
 import { testRpcServer } from '../support/rpc-server.js'
 
-void t.test('a server offers to hold the lease for quorum-free reads unless performance.read_lease is off', async t => {
+void t.test('performance.read_lease decides whether a server competes for the lease for quorum-free reads', async t => {
   const catalog = { members: { servers: () => [] } } as unknown as Catalog
   for (const [performance, offers] of [
     [{}, true],

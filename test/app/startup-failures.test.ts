@@ -21,7 +21,7 @@ void t.test('an unusable data directory fails startup with the cause and a hint,
     t.equal(code, 1)
     t.match(err, `==> cannot use the data directory ${dataDir}: `)
     t.match(err, why)
-    t.match(err, /-data-dir/, 'the way out')
+    t.match(err, /-data-dir/, 'the hint names the flag')
     t.notMatch(err, /^ +at /m)
   }
 })
@@ -45,7 +45,7 @@ void t.test('a second agent on the same data directory fails to start and change
       return fs.existsSync(file) ? `${fs.statSync(file).ino} ${fs.readFileSync(file, 'utf8')}` : name
     })
   await agent.api('/v1/agent/reload', { method: 'PUT' })
-  await until('the good text is kept', () => state()[0]?.includes('web.json'))
+  await until('the last valid config is saved', () => state()[0]?.includes('web.json'))
   const before = state()
   const conf = t.testdir({ 'other.json': '{"service": {"name": "other"}}', 'broken.json': '{' })
   const rejected = await muster(['agent', ...quick, `-data-dir=${agent.dataDir}`, `-config-dir=${conf}`])
@@ -61,7 +61,7 @@ void t.test('a second agent on the same data directory fails to start and change
   t.equal((await agent.api('/v1/agent/services')).status, 200)
 })
 
-void t.test('the PID file of a running agent blocks startup; a stale or invalid one is overwritten', async t => {
+void t.test('the PID file of a running agent blocks startup; a stale or invalid PID file is replaced', async t => {
   const pidFile = path.join(t.testdir({}), 'pid')
   const agent = await startAgent(t, { dev: true, flags: [`-pid-file=${pidFile}`] })
   t.equal(fs.readFileSync(pidFile, 'utf8'), `${agent.child.pid ?? 0}\n`)
@@ -73,11 +73,11 @@ void t.test('the PID file of a running agent blocks startup; a stale or invalid 
   )
   t.equal(fs.readFileSync(pidFile, 'utf8'), `${agent.child.pid ?? 0}\n`)
   await agent.stop()
-  t.notOk(fs.existsSync(pidFile), 'removed at the end')
+  t.notOk(fs.existsSync(pidFile), 'the file is removed on exit')
   for (const left of [`${process.pid}\n`, '4194305\n', 'nonsense', '']) {
     fs.writeFileSync(pidFile, left)
     const next = await startAgent(t, { dev: true, flags: [`-pid-file=${pidFile}`] })
-    t.equal(fs.readFileSync(pidFile, 'utf8'), `${next.child.pid ?? 0}\n`, `over ${JSON.stringify(left)}`)
+    t.equal(fs.readFileSync(pidFile, 'utf8'), `${next.child.pid ?? 0}\n`, `replaces ${JSON.stringify(left)}`)
     await next.stop()
   }
 })

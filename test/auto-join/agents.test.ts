@@ -11,7 +11,7 @@ import { scriptEntry } from './lookups.js'
 const leak = /Zq9/
 
 void t.test(
-  'a client agent reports a failing auto-join lookup, joins once it works, and never shows its credentials',
+  'a client agent reports a failing auto-join lookup, joins once it succeeds, and never shows its credentials',
   async t => {
     const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
     mock.api = () => [403, '<Message>Zq9Zq9A may not describe instances</Message>']

@@ -71,7 +71,7 @@ void t.test('the AWS emulator moto accepts the request signature, and auto-join 
   await t.rejects(runLookup(t, wrong, mock.env), { message: /status 40[13]: ./ })
 })
 
-void t.test('servers bootstrap through EC2 tags, and all agents find them again at new addresses', async t => {
+void t.test('servers form a cluster by EC2 tag auto-join, and agents find them again at new addresses', async t => {
   const [mock, cluster] = [await startCloudMock(t), newCluster(t)]
   const moto = await startMoto(t, mock)
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: 'root', default: 'root' } }
@@ -90,7 +90,7 @@ void t.test('servers bootstrap through EC2 tags, and all agents find them again 
   const everyone = { s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' } as const
   await cluster.waitForMembers(everyone)
   for (const server of cluster.servers)
-    await until('all vote', async () => (await server.get<string[]>('/v1/status/peers')).length === 3)
+    await until('all servers are voters', async () => (await server.get<string[]>('/v1/status/peers')).length === 3)
   await running.put('/v1/kv/a', 'b')
 
   await Promise.all([restarted, ...cluster.servers].map(agent => agent.crash()))
@@ -165,7 +165,7 @@ void t.test('agents in pods find each other through the Kubernetes API, also aft
   t.notMatch(client.output, '127.0.0.9')
 })
 
-void t.test('a server joins the WAN through SRV records', async t => {
+void t.test('a server finds and joins another datacenter through DNS SRV records in retry_join_wan', async t => {
   const [cluster, resolvConf] = [newCluster(t), path.join(temporaryDirectory(t), 'resolv.conf')]
   const conf = { 'a.json': { ports: { dns: 53 }, service: { name: 'wan', port: 8302 } } }
   const first = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()
@@ -173,7 +173,7 @@ void t.test('a server joins the WAN through SRV records', async t => {
   const flags = ['-datacenter=dc2', '-retry-join-wan=provider=srv service=wan domain=service.consul']
   const host = await hostWithMount(`mount --bind ${resolvConf} /etc/resolv.conf`)
   await (await cluster.add({ name: 's2', role: 'server', expect: 1, host, flags })).start()
-  t.ok(await until('they federate', async () => (await first.get<string[]>('/v1/catalog/datacenters')).includes('dc2')))
+  t.ok(await until('dc2 is listed', async () => (await first.get<string[]>('/v1/catalog/datacenters')).includes('dc2')))
 })
 
 void t.test('a client agent gets its auto_encrypt certificate even if auto-join also finds non-servers', async t => {
@@ -198,7 +198,7 @@ void t.test('a client agent gets its auto_encrypt certificate even if auto-join 
   await t.resolves(cluster.waitForMembers({ s1: 'alive', c1: 'alive' }))
 })
 
-void t.test('an auto-join lookup times out on a silent metadata service and on a hanging program', async t => {
+void t.test('an auto-join lookup times out if the cloud metadata service or the exec= program hangs', async t => {
   const mock = await startCloudMock(t)
   mock.api = () => 'hang'
   const entry = `provider=aws tag_key=a tag_value=b endpoint=${mock.url}`

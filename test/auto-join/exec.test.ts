@@ -64,7 +64,7 @@ void t.test('repeated auto-join lookups back off with jitter, and the delay rese
   const times: number[] = []
   const join = (): Promise<number> => Promise.resolve(times.push(clock.monotonic()))
   autoJoin.rejoin(join)
-  t.equal(clock.pending, 0, 'not before the first join')
+  t.equal(clock.pending, 0, 'no lookup is scheduled before the first join')
   const expectLookupAfter = async (start: () => unknown): Promise<void> => {
     const before = times.length
     for (start(); clock.pending === 0; start()) await clock.advance(250)

@@ -37,7 +37,7 @@ const files = (key: string, entry: string): readonly (readonly ['json' | 'hcl', 
   ['hcl', `${key} = [<<EOT\n${entry}\nEOT\n]`],
 ]
 
-void t.test('no diagnostic, excerpt or displayed file shows an auto-join secret, even of an invalid entry', async t => {
+void t.test('config errors and displayed config files hide auto-join secrets, even in a malformed entry', async t => {
   const entries = secretParts.flatMap(part => [
     `provider=aws ${part}`,
     `provider=azure ${part} region=a`,
@@ -61,7 +61,7 @@ void t.test('masking an auto-join secret leaves the other key=value pairs and se
   )
 })
 
-void t.test('the log of a join request does not show the auto-join string that it was given', async t => {
+void t.test('an auto-join string in the URL of a /v1/agent/join request is masked for logging', async t => {
   const path = `/v1/agent/join/${encodeURIComponent('provider=aws secret_access_key=Zq9Kp4')}?wan=1`
   t.equal(withoutRequestSecrets(path), '/v1/agent/join/provider%3D<hidden>')
   t.equal(withoutRequestSecrets('/v1/agent/join/10.0.0.1?wan=1'), '/v1/agent/join/10.0.0.1?wan=1')

@@ -29,7 +29,7 @@ void t.test('retry_join accepts valid auto-join entries together with plain addr
     t.equal(isLookup(entry), false, entry)
 })
 
-void t.test('an invalid auto-join entry is an error with a hint', async t => {
+void t.test('config validation rejects an invalid auto-join entry and explains what is wrong with it', async t => {
   for (const [entry, expected] of [
     ['provider=azure tag_name=a', /provider "azure" is not supported.*aws, gce, k8s, srv.*exec=/],
     ['provider=constructor', /is not supported.*exec=/],

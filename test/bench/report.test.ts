@@ -5,7 +5,7 @@ import { withHeadlines } from '../../bench/report/page.js'
 import { sizingSection } from '../../bench/report/sizing.js'
 import { cellsOf } from '../../bench/support/row.js'
 
-t.test('the benchmark ratio is the median of the per-round ratios, not the quotient of the medians', async t => {
+t.test('a benchmark comparison reports the median of the per-round ratios, not the ratio of the medians', async t => {
   t.hasStrict(
     cellsOf({ label: 'a', unit: '/s', ours: 12_345, peer: { value: 10_000, ratios: [3, 0.5, 1.5] }, bare: 24_690 }),
     {

@@ -5,14 +5,14 @@ import { pythonConsul } from './cases/python-consul.js'
 import { recipes } from './cases/recipes.js'
 import { inCluster } from './target.js'
 
-void t.test('third-party clients work against the agents of a cluster', async t => {
+void t.test('third-party Consul clients can use the HTTP API of a follower server and of a client agent', async t => {
   const { follower, client } = await inCluster(newCluster(t))
   for (const [name, open] of [
     ['a follower', follower],
     ['a client agent', client],
   ] as const) {
-    await t.test(`${name}: the npm package consul works`, t => npmConsul(t, open))
-    await t.test(`${name}: python3-consul works`, t => pythonConsul(t, open))
-    await t.test(`${name}: leader election and semaphore recipes work`, t => recipes(t, open))
+    await t.test(`the npm package consul can use the API of ${name}`, t => npmConsul(t, open))
+    await t.test(`python3-consul can use the KV, catalog and session APIs of ${name}`, t => pythonConsul(t, open))
+    await t.test(`session-based locks and semaphores limit their holders through ${name}`, t => recipes(t, open))
   }
 })

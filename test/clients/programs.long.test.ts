@@ -23,7 +23,7 @@ interface Program {
 
 const offline = { CHECKPOINT_DISABLE: '1' }
 
-/** Starts a program in a folder of its own; the test's end kills it. */
+/** Starts a program in a temporary directory. The teardown kills it. */
 function start(
   t: Test,
   program: string,
@@ -32,7 +32,7 @@ function start(
   env: Readonly<Record<string, string>> = {},
 ): Program {
   const directory = temporaryDirectory(t)
-  // YAML and HCL take JSON.
+  // JSON is valid as YAML and as HCL.
   for (const [name, content] of Object.entries(files))
     fs.writeFileSync(path.join(directory, name), JSON.stringify(content))
   const child = spawn(program, args, {
@@ -68,7 +68,7 @@ const traefik = await folderWith('traefik', ['traefik'])
 async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
   const [one, other] = [await startWebServer(t), await startWebServer(t)]
   other.body = 'other'
-  // It hears of names and tags that change, and looks at all else then.
+  // Traefik watches only service names and tags, so the port is in a tag too.
   const web = (port: number) => ({
     service: { name: 'web', address: '127.0.0.1', port, tags: ['traefik.enable=true', `at-${port}`] },
   })
@@ -90,11 +90,11 @@ async function traefikCase(t: Test, agent: ClusterAgent): Promise<void> {
     (await run('curl', ['-s', '--noproxy', '*', '-H', `Host: ${name}`, `http://${host}`])).out
   await until('a declared service is reached', async () => (await fetchVia('web.test')) === 'ok')
   agent.write('web.json', web(other.port))
-  await until('it has moved', async () => (await fetchVia('web.test')) === 'other')
+  await until('Traefik uses the new port', async () => (await fetchVia('web.test')) === 'other')
   await put(agent, 'traefik/http/routers/r/rule', 'Host(`kv.test`)')
   await put(agent, 'traefik/http/routers/r/service', 's')
   await put(agent, 'traefik/http/services/s/loadbalancer/servers/0/url', `http://127.0.0.1:${one.port}`)
-  await until('a route of the key-value store leads there', async () => (await fetchVia('kv.test')) === 'ok')
+  await until('Traefik uses the route from the KV store', async () => (await fetchVia('kv.test')) === 'ok')
 }
 
 const vault = await folderWith('vault', ['vault'])
@@ -120,7 +120,7 @@ async function vaultCase(t: Test, agent: ClusterAgent): Promise<void> {
   const command = (url: string, ...args: string[]): Promise<RunResult> =>
     run(`${vault}/vault`, args, { env: { ...offline, VAULT_ADDR: url, VAULT_TOKEN: token } })
   const init = ['operator', 'init', '-key-shares=1', '-key-threshold=1', '-format=json']
-  const { out } = await until('it is initialised', async () => {
+  const { out } = await until('Vault is initialized', async () => {
     const outcome = await command(first.url, ...init)
     return outcome.code === 0 && outcome
   })
@@ -128,8 +128,8 @@ async function vaultCase(t: Test, agent: ClusterAgent): Promise<void> {
   token = made.root_token
   const active = async (url: string): Promise<boolean> => (await command(url, 'status')).out.includes('active')
   await command(first.url, 'operator', 'unseal', made.unseal_keys_b64[0] ?? '')
-  await until('the first is active', () => active(first.url))
-  await until('the second is there', async () => {
+  await until('the first Vault is active', () => active(first.url))
+  await until('the second Vault is unsealed', async () => {
     return (await command(second.url, 'operator', 'unseal', made.unseal_keys_b64[0] ?? '')).code === 0
   })
   t.match(await command(first.url, 'secrets', 'enable', '-path=kv', 'kv'), { code: 0 })
@@ -146,12 +146,12 @@ async function vaultCase(t: Test, agent: ClusterAgent): Promise<void> {
   t.match(await command(first.url, 'lease', 'revoke', '-sync', '-prefix', 'consul/creds'), { code: 0 })
   await t.rejects(self(), /403 ACL not found/)
   await first.kill()
-  await until('the second is active', () => active(second.url))
+  await until('the second Vault is active', () => active(second.url))
   t.match(await command(second.url, 'kv', 'get', '-field=b', 'kv/a'), { out: /^c/ })
 }
 
 const nomad = await folderWith('nomad', ['nomad'])
-/** Nomad asks the clouds whether it runs in one, and does not start where `AWS_CA_BUNDLE` is set. */
+/** Nomad's cloud fingerprinters query metadata services, and fail its start if `AWS_CA_BUNDLE` is set. */
 const nomadOptions = {
   'fingerprint.denylist': 'env_aws,env_gce,env_azure,env_digitalocean',
   'driver.allowlist': 'raw_exec',
@@ -229,7 +229,7 @@ async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promis
   t.match((await command('node', 'status', '-self', '-verbose')).out, new RegExp(`consul.version += ${reported}`))
   const setup = await command('setup', 'consul', '-y', `-jwks-url=http://${host}:4646/.well-known/jwks.json`)
   t.equal(setup.code, 0, setup.out + setup.err)
-  // It waits until the deployment is healthy, as the checks say.
+  // The command waits until the job's checks pass.
   const job = await command('job', 'run', 'job.hcl')
   t.match(job, { code: 0, out: /successful/ }, job.out + job.err)
   const logins = () => call<readonly object[]>(agent, '/v1/acl/tokens?authmethod=nomad-workloads')
@@ -241,10 +241,10 @@ async function nomadCase(t: Test, agent: ClusterAgent, reported: string): Promis
   )
   const { Address = '', Port = 0 } = instance?.Service ?? {}
   t.equal(await (await fetch(`http://${Address}:${Port}`)).text(), 'hello 5432')
-  t.notMatch(agentOfNomad.output(), /Consul does NOT support/, 'it takes the agent for a Consul of today')
+  t.notMatch(agentOfNomad.output(), /Consul does NOT support/, 'Nomad detects a current Consul')
   t.match(await command('job', 'stop', '-purge', 'hello'), { code: 0 })
-  await until('its service is gone', async () => !(await names(agent)).includes('hello'))
-  await until('it has cleaned up', async () => {
+  await until("the job's service is gone", async () => !(await names(agent)).includes('hello'))
+  await until('Nomad has removed its mounts and tokens', async () => {
     await command('system', 'gc')
     return !fs.readFileSync('/proc/mounts', 'utf8').includes(data) && (await logins()).length === 0
   })
@@ -324,23 +324,25 @@ async function prometheusCase(t: Test, agent: ClusterAgent): Promise<void> {
   t.ok(await until('the target is gone', async () => !(await hasTarget())))
 }
 
-const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'it takes Nomad, and root'
+const skipNomad = (nomad === undefined || process.getuid?.() !== 0) && 'requires Nomad and root'
 
 for (const version of consulVersionNames)
-  void t.test(`third-party tools work via a secured cluster's client agent, consul_version ${version}`, async t => {
+  void t.test(`programs built for Consul can use a client agent with ACLs, consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
-    await t.test('Traefik routes by tags and KV entries, and applies changes', { skip: traefik === undefined }, t =>
+    await t.test('Traefik builds its routes from service tags and KV entries', { skip: traefik === undefined }, t =>
       traefikCase(t, agent),
     )
     await t.test(
-      'Vault stores its secrets, elects its active node, and issues tokens',
+      'Vault uses muster to store secrets, elect its active node and issue ACL tokens',
       { skip: vault === undefined },
       t => vaultCase(t, agent),
     )
-    await t.test('RabbitMQ nodes discover each other and form a cluster', { skip: rabbitmq === undefined }, t =>
+    await t.test('RabbitMQ nodes form a cluster by Consul peer discovery', { skip: rabbitmq === undefined }, t =>
       rabbitmqCase(t, agent),
     )
-    await t.test('Prometheus discovers its targets', { skip: prometheus === undefined }, t => prometheusCase(t, agent))
+    await t.test('Prometheus discovers scrape targets in the catalog', { skip: prometheus === undefined }, t =>
+      prometheusCase(t, agent),
+    )
     await t.test('Nomad runs a job with workload identities, checks and a template', { skip: skipNomad }, t =>
       nomadCase(t, agent, consulVersions[version].reported),
     )

@@ -11,7 +11,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { address, call, management, securedClient } from './secured-client.js'
 
-// Tools that compare what they were told to create with what the API returns. They contact nothing but the agent.
+// Tools that compare their declared resources with what the API returns. They contact nothing but the agent.
 
 const fixture = (name: string): string => path.resolve('test/clients/fixtures', name)
 const key = signingKey('ES256').pem
@@ -32,12 +32,12 @@ async function ansibleCase(t: Test, agent: ClusterAgent, consul: ConsulVersion):
     const { code, out, err } = await run(`${ansible}/ansible-playbook`, args, { env, timeout })
     t.strictSame([code, Number(/ changed=(\d+)/.exec(out)?.[1])], [0, changed], title, { output: out + err })
   }
-  await play('the first run creates', 1, 'present', 8)
+  await play('the first run creates the objects', 1, 'present', 8)
   await play('the second run changes nothing', 1, 'present', 0)
   await play('other values update every object', 2, 'present', 8)
   await play('the run after that changes nothing', 2, 'present', 0)
   t.match(await call(agent, '/v1/agent/checks'), { beat: { Notes: 'edition 2', ServiceTags: ['edition-2'] } })
-  await play('the last run deletes', 2, 'absent', 6)
+  await play('the last run deletes the objects', 2, 'absent', 6)
 }
 
 /** Where the provider's package installs it, in the layout of a mirror. */
@@ -85,10 +85,10 @@ async function terraformCase(t: Test, program: string, agent: ClusterAgent, cons
 }
 
 for (const version of consulVersionNames)
-  void t.test(`provisioning tools work through a client agent with ACLs, consul_version ${version}`, async t => {
+  void t.test(`Terraform, OpenTofu and Ansible manage resources idempotently, consul_version ${version}`, async t => {
     const agent = await securedClient(t, version)
     for (const [name, program] of Object.entries(programs))
-      await t.test(`${name} applies, plans no change, updates and destroys`, { skip: program === undefined }, t =>
+      await t.test(`${name} manages Consul resources without plan drift`, { skip: program === undefined }, t =>
         terraformCase(t, program ?? '', agent, consulVersions[version]),
       )
     await t.test("a second run of Ansible's Consul modules changes nothing", { skip: ansible === undefined }, t =>

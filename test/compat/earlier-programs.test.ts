@@ -22,7 +22,7 @@ const currentPlan = {
 }
 
 t.test(
-  'a muster plan report from any release is given both the deprecated and the current field names, in that order',
+  'a muster plan report from any release is converted to JSON with both lower-case and capitalized field names',
   async t => {
     const both = { ...legacyPlan, ...currentPlan }
     for (const report of [legacyPlan, currentPlan, both])
@@ -63,7 +63,7 @@ t.test('an invalid config value that release 0.1.0 ignored is an error only if i
   }
 })
 
-t.test('performance.readers is accepted with a warning', async t => {
+t.test('config validation accepts the obsolete key performance.readers with a warning', async t => {
   const { diagnostics } = validateText('a.json', '{performance: {readers: 2}}', 'json')
   t.strictSame(
     diagnostics.map(({ severity, key }) => [severity, key]),

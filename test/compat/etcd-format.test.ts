@@ -18,13 +18,13 @@ t.test(
     const key = Buffer.from('m/\0format')
     const errors: MusterError[] = []
     const { store } = opened(t, [endpoint], { onIncompatible: error => errors.push(error) })
-    t.strictSame((await store.load()).entries, [], 'the marker is no entry')
+    t.strictSame((await store.load()).entries, [], 'the format key is not loaded as an entry')
     t.equal((await channel.call(methods.range, { key }, { timeout: 30_000 })).kvs[0]?.value.toString(), formatMarker)
 
     const requestPut = { key, value: Buffer.from('{"format":99,"muster":"7.0.0"}') }
     await channel.call(methods.txn, { compare: [], success: [{ requestPut }] }, { timeout: 30_000 })
     const message = /^the catalog in etcd has format 99, written by muster 7\.0\.0/
-    t.match(await until('the running store notices', () => errors[0]), { code: 'DATA_FORMAT', message })
+    t.match(await until('the running store fails', () => errors[0]), { code: 'DATA_FORMAT', message })
     await t.rejects(opened(t, [endpoint]).store.load(), { code: 'DATA_FORMAT', message })
   },
 )

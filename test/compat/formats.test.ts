@@ -23,7 +23,7 @@ async function unpacked(t: Test, release: Release, name: 'server' | 'client'): P
 const expectedOf = (release: Release) =>
   JSON.parse(fs.readFileSync(path.join(fixtureOf(release), 'expected.json'), 'utf8')) as Record<string, unknown>
 
-t.test('every data format up to the current one has a release in the compatibility list', async t => {
+t.test('the releases used in the upgrade tests cover every version of the on-disk data format', async t => {
   const formats = Array.from({ length: dataFormat }, (_, at) => at + 1)
   t.strictSame([...new Set(releases.map(({ format }) => format))], formats)
 })
@@ -32,12 +32,12 @@ for (const release of releases) {
   const expected = expectedOf(release)
 
   t.test(
-    `${nameOf(release)}: a server loads all data from this release's data directory, also after a restart`,
+    `a server loads all data from a data directory written by release ${nameOf(release)}, also after a restart`,
     async t => {
       const server = await unpacked(t, release, 'server')
       for (const start of ['first', 'second']) {
         await server.start(program)
-        t.ok(await untilContains('the catalog is whole', expected.catalog, () => readCatalog(server)), start)
+        t.ok(await untilContains('the catalog is intact', expected.catalog, () => readCatalog(server)), start)
         t.strictSame(losses(expected.server, await readAgent(server)), [], start)
         t.strictSame(await server.ports('web.service.consul'), [80], 'the last good content of a broken file')
         await server.stop('SIGKILL')
@@ -45,13 +45,13 @@ for (const release of releases) {
     },
   )
 
-  t.test(`${nameOf(release)}: an agent that became a client by joining is still one after an upgrade`, async t => {
+  t.test(`an agent of ${nameOf(release)} that became a client by joining stays a client after an upgrade`, async t => {
     const client = await unpacked(t, release, 'client')
     await client.start(program, '/v1/agent/services')
-    t.ok(await untilContains('its entries are whole', expected.client, () => readAgent(client)))
+    t.ok(await untilContains('the local entries are intact', expected.client, () => readAgent(client)))
   })
 
-  t.test(`${nameOf(release)}: a snapshot of this release restores all data`, async t => {
+  t.test(`a server restores all data from a snapshot saved by release ${nameOf(release)}`, async t => {
     const server = await unpacked(t, release, 'server')
     for (const name of ['data', 'conf/web.json']) fs.rmSync(path.join(server.directory, name), { recursive: true })
     await server.start(program)
@@ -61,7 +61,7 @@ for (const release of releases) {
     const withoutIndexes: unknown = JSON.parse(JSON.stringify(expected.catalog), (key, value: unknown) =>
       /^(Create|Modify)Index$/.test(key) ? undefined : value,
     )
-    t.ok(await untilContains('the catalog is whole', withoutIndexes, () => readCatalog(server)))
+    t.ok(await untilContains('the catalog is intact', withoutIndexes, () => readCatalog(server)))
   })
 }
 

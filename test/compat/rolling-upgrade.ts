@@ -33,7 +33,7 @@ async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseA
   return agents
 }
 
-/** A service with keys that 0.1.0 lacks. Its checks ask the agent's own HTTP port. */
+/** A service with keys that 0.1.0 lacks. Its checks target the agent's own HTTP port. */
 const withNewKeys = ({ host }: ReleaseAgent) => ({
   name: 'modern',
   ports: [
@@ -59,7 +59,7 @@ async function writeConcurrently(t: Test, agent: ReleaseAgent): Promise<void> {
 }
 
 export function testRollingUpgrade(release: Release): void {
-  void t.test(`a cluster of ${nameOf(release)} is upgraded one agent at a time`, { timeout: 900_000 }, async t => {
+  void t.test(`a rolling upgrade from ${nameOf(release)} retains all data`, { timeout: 900_000 }, async t => {
     const old = await buildRelease(release)
     const agents = await cluster(t, release)
     const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]
@@ -84,12 +84,12 @@ export function testRollingUpgrade(release: Release): void {
         ports.push(port)
         const expected = ports.slice(-agents.indexOf(agent) - 1)
         for (const reader of agents) {
-          await until(`the DNS of ${reader.name} follows`, async () =>
+          await until(`the DNS of ${reader.name} is current`, async () =>
             isDeepStrictEqual(await reader.ports(`${Service.Service}.service.consul`), expected),
           )
           const instances = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}`)
           t.equal(instances.length, expected.length, `${reader.name} reads what ${agent.name} wrote`)
-          await until(`the cached reads of ${reader.name} follow`, async () => {
+          await until(`the cached reads of ${reader.name} are current`, async () => {
             const cached = await reader.json<unknown[]>('GET', `/v1/health/service/${Service.Service}?cached`)
             return cached.length === expected.length
           })
@@ -102,14 +102,14 @@ export function testRollingUpgrade(release: Release): void {
           isDeepStrictEqual(await reader.ports('primary.modern.service.consul'), [80]),
         )
       for (const agent of [early, late]) await writeConcurrently(t, agent)
-      await untilContains('local entries are whole', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
+      await untilContains('local entries are intact', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
       for (const [cli, command] of [old, program].flatMap(cli =>
         ['reload', 'plan', 'services'].map(one => [cli, one] as const),
       ))
         t.hasStrict(
           await s2.command(cli, [command]),
           { code: 0 },
-          `${command} of ${cli === old ? nameOf(release) : 'today'}`,
+          `${command} of ${cli === old ? nameOf(release) : 'this build'}`,
         )
     }
     await until('the catalog has the named port', async () =>

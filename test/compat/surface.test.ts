@@ -11,7 +11,7 @@ import { aclSettings, managementToken } from './sample-data.js'
 
 const file = 'test/compat/surface.txt'
 
-/** The lines that no longer line implies: `config ports.dns integer` says that `config ports.dns` exists. */
+/** Drops the lines that a more specific line implies, as `config ports.dns integer` implies `config ports.dns`. */
 function mostSpecific(lines: ReadonlySet<string>): readonly string[] {
   const implied = new Set([...lines].flatMap(line => /^(.*)(?: \w+|\.[^.]*|\[\])$/.exec(line)?.[1] ?? []))
   return [...lines].filter(line => !/^(json|config) /.test(line) || !implied.has(line))

@@ -44,7 +44,7 @@ async function legacyServer(t: Test) {
 }
 
 t.test(
-  'a client agent of release 0.1.0 is sent its whole cached catalog view, with all fields, after each change',
+  'a server sends a 0.1.0 client agent all instances of a watched service after each change, not a delta',
   async t => {
     const { address, rpc, add } = await legacyServer(t)
     const messages: WholeView[] = []
@@ -71,7 +71,7 @@ t.test(
 )
 
 t.test(
-  'a client agent caches catalog views from a 0.1.0 server, and fails fast on view kinds that the server lacks',
+  'a client agent caches services and nodes from a 0.1.0 server, and skips query types that the server lacks',
   async t => {
     const { address, rpc, add } = await legacyServer(t)
     const views = openViews({

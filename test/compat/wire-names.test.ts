@@ -18,7 +18,7 @@ function roundTrip<Value>(
   value: NoInfer<Value>,
   wire: object,
 ): void {
-  void t.test(`${subject} has the field names of earlier releases`, t => {
+  void t.test(`${subject} is serialized with the field names of earlier releases`, t => {
     t.equal(JSON.stringify(encode(value)), JSON.stringify(wire))
     t.strictSame(read(wire), value)
     t.end()
@@ -37,27 +37,27 @@ const self = {
 }
 const hello = { self, datacenter: 'dc1', expect: 3 }
 roundTrip(
-  'a handshake response',
+  "a server's handshake response",
   encodeHelloResponse,
   readHelloResponse,
   { ...hello, hasCatalog: true, servers: [] },
   { ...hello, carries: true, servers: [] },
 )
 roundTrip(
-  'a request for a bootstrap vote',
+  'a request for a vote on which server bootstraps the cluster',
   votes.encodeVoteRequest,
   votes.readVoteRequest,
   { from: 'a', hasCatalog: true, token: 't', etcd: '3.5.0' },
   { from: 'a', carries: true, token: 't', etcd: '3.5.0' },
 )
 roundTrip(
-  'a response with a bootstrap vote',
+  'a vote on which server bootstraps the cluster',
   votes.encodeVoteResponse,
   body => ({ granted: votes.readVoteGranted(body) }),
   { granted: true },
   { promised: true },
 )
-roundTrip('a bootstrap vote confirmation', votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
+roundTrip("a bootstrap vote's confirmation", votes.encodeVoteValidity, votes.readVoteValidity, true, { meant: true })
 roundTrip(
   "a server's Raft encryption status",
   encodeServerSecurity,
@@ -115,7 +115,7 @@ void t.test('the catalog updates streamed to client agents have the field names 
   t.end()
 })
 
-void t.test('servers.json has the field names of earlier releases', t => {
+void t.test('a server writes its bootstrap state to servers.json with the field names of earlier releases', t => {
   const files = directoryFiles(t.testdir())
   const vote = { to: 'a', token: 't' }
   const data = { bootstrap: { vote, decided: true }, known: [], joining: true } as const

@@ -7,7 +7,7 @@ import { until } from '../support/until.js'
 
 const root = 'c0ffee00-0000-4000-8000-000000000001'
 
-void t.test('acl agent-tokens prints a working config file, even if the node name is no valid identity', async t => {
+void t.test('muster acl agent-tokens prints a config with valid tokens, even for a node name with dots', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
   const node = 'Web-1.example.com'
   const agent = await startAgent(t, {
@@ -25,18 +25,18 @@ void t.test('acl agent-tokens prints a working config file, even if the node nam
   await until('the node and its service are synced', async () => (await run('reload')).code === 0)
   t.equal((await run('ready')).err, '', 'nothing is denied')
   t.equal(await print(), file, 'a second run prints the same tokens')
-  t.not((await run('acl', 'agent-tokens', '-node=web-1.example.com')).out, file, 'another node gets its own')
+  t.not((await run('acl', 'agent-tokens', '-node=web-1.example.com')).out, file, 'other nodes get other tokens')
 
   const replaced = await print('-replace')
   t.strictSame([await statusOf(file), await statusOf(replaced)], [403, 200])
   t.match(await run('acl', 'agent-tokens'), { code: 0 })
   fs.writeFileSync(path.join(agent.conf, 'tokens.json'), replaced)
-  await until('the log says that the file has no effect', () =>
+  await until('the log warns that the file is overridden', () =>
     agent.output().includes('overrides the configured token'),
   )
   t.matchStrict(await run('acl', 'agent-tokens', '-node='), { code: 1, out: '', err: /-node is empty/ })
 
-  await t.test('acl token create writes the secret to a file instead of showing it', async t => {
+  await t.test('acl token create -token-sink-file writes the secret to a file instead of printing it', async t => {
     const sink = path.join(agent.directory, 'app.token')
     const create = (file: string) => run('acl', 'token', 'create', '-service-identity=app', `-token-sink-file=${file}`)
     t.match(await create(sink), { code: 0, out: /SecretID: +<hidden>/ })
@@ -44,6 +44,6 @@ void t.test('acl agent-tokens prints a working config file, even if the node nam
     t.match(await muster(['acl', 'token', 'read', '-self', `-token-file=${sink}`], { agent }), { code: 0, out: /app/ })
     const before = (await run('acl', 'token', 'list')).out
     t.match(await create(`${sink}/below`), { code: 1, err: /^Cannot write .*below/ })
-    t.equal((await run('acl', 'token', 'list')).out, before, 'no token is left whose secret is lost')
+    t.equal((await run('acl', 'token', 'list')).out, before, 'a failed write leaves no token behind')
   })
 })

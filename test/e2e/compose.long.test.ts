@@ -19,10 +19,10 @@ interface Compose {
   readonly services: { readonly web: { readonly labels: Record<string, string>; readonly ports: readonly string[] } }
 }
 
-t.test("HAProxy's backends track the containers of the manual's Compose file", async t => {
+t.test('with the Compose example in the docs, HAProxy routes requests only to healthy, running containers', async t => {
   const { labels, ports } = (defaultLoadersSync['.yaml']('compose.yaml', example('yaml')) as Compose).services.web
   const [engine, programs, address] = [await startEngine(t), temporaryDirectory(t), `${await loopbackAddress()}:8080`]
-  // Stands in for `docker compose kill -s SIGNAL haproxy`.
+  // A stub for `docker compose kill -s SIGNAL haproxy`.
   fs.writeFileSync(path.join(programs, 'docker'), '#!/bin/sh\nkill -s "$4" "$(cat haproxy.pid)"\n', { mode: 0o755 })
   const agent = await startAgent(t, {
     dev: true,

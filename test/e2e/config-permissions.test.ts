@@ -77,7 +77,7 @@ void t.test("the agent's config endpoints hide files and entries that the token 
     const { text } = await request(limited, target, method)
     t.notMatch(text, hiddenWords, target)
     t.match(text, /error hidden-by-acl: \d+ diagnostics concern/, target)
-    if (/plan|json/.test(target)) t.match(text, /"ID":\s*"web"/, 'readable changes stay')
+    if (/plan|json/.test(target)) t.match(text, /"ID":\s*"web"/, 'readable changes are still shown')
     t.match((await request(root, target, method)).text, hiddenWords, target)
   }
   t.strictSame(

@@ -8,7 +8,7 @@ import { startWebServer } from '../support/web-server.js'
 
 const [root, sourceToken] = ['10000000-0000-4000-8000-000000000001', '10000000-0000-4000-8000-000000000002']
 
-t.test('a Docker container is registered with sources.docker.token, and appears in DNS and the CLI', async t => {
+t.test('a Docker container appears in DNS only if the ACL token in sources.docker.token may register it', async t => {
   const [engine, web] = [await startEngine(t), await startWebServer(t)]
   const labels = { 'muster.name': 'web', 'muster.check.http': '/', 'muster.check.interval': '1s' }
   engine.start('web-1', { labels, ports: { '80/tcp': [web.port] }, health: 'healthy' })
@@ -26,7 +26,7 @@ t.test('a Docker container is registered with sources.docker.token, and appears 
   t.match(
     await api('/v1/agent/sync'),
     /"Origin":"docker:web-1".*set it as sources.docker.token/,
-    "not the files' token",
+    'the token for config files does not apply to containers',
   )
 
   await api('/v1/acl/policy', {
@@ -44,7 +44,7 @@ t.test('a Docker container is registered with sources.docker.token, and appears 
   for (const path of ['/v1/agent/self', '/v1/agent/config']) t.notMatch(await api(path), sourceToken)
 
   await engine.close()
-  await until('the metric says so', async () => /^consul_sources_docker_up 0$/m.test(await api('/metrics')))
+  await until('the engine metric is 0', async () => /^consul_sources_docker_up 0$/m.test(await api('/metrics')))
   t.match(await run('doctor'), /bad +docker: the engine at .* is unreachable since .*, leaving 2 services as last seen/)
   t.not(await srvRecords('web'), '')
   await engine.listen()

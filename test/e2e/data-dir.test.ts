@@ -69,7 +69,7 @@ t.test('an agent with a damaged data directory fails to start and reports the da
     ])
     t.equal(code, 1)
     t.match(err, message)
-    t.notMatch(err, /^ +at /m, 'no stack')
+    t.notMatch(err, /^ +at /m, 'no stack trace')
   }
   fs.rmSync(dataDir, { recursive: true })
   fs.cpSync(intact, dataDir, { recursive: true })
@@ -98,13 +98,13 @@ t.test('an agent with a damaged data directory fails to start and reports the da
   t.strictSame(
     others.filter(file => !fs.existsSync(file)),
     [],
-    'what is not ours stays',
+    'unrelated files are not removed',
   )
-  await until('it is said', () => /skipped an unreadable persisted entry.*a pipe/.test(again.output()))
+  await until('the skip is logged', () => /skipped an unreadable persisted entry.*a pipe/.test(again.output()))
   await again.stop()
   fs.rmSync(at('store'), { recursive: true })
   const empty = await agent.restart()
-  await until('it is said', () => /\[WARN\].*has no store: the catalog starts empty/.test(empty.output()))
+  await until('the warning is logged', () => /\[WARN\].*has no store: the catalog starts empty/.test(empty.output()))
 })
 
 t.test('writes are rejected while the data directory is missing, and succeed again once it is back', async t => {
@@ -118,14 +118,14 @@ t.test('writes are rejected while the data directory is missing, and succeed aga
     /is rejecting writes: its data\.mdb was removed or moved away, so writes would be lost/,
   )
   t.equal((await put(agent, '/v1/agent/service/register', { Name: 'web' })).status, 500)
-  t.equal((await agent.api('/v1/kv/before')).status, 200, 'it is read as before')
-  await until('it is said', () => /\[ERROR\].*is rejecting writes/.test(agent.output()))
+  t.equal((await agent.api('/v1/kv/before')).status, 200, 'reads still succeed')
+  await until('the error is logged', () => /\[ERROR\].*is rejecting writes/.test(agent.output()))
   fs.renameSync(`${agent.dataDir}.away`, agent.dataDir)
   t.equal((await put(agent, '/v1/kv/after', 'x')).status, 200)
-  await until('what was registered is saved after all', () =>
+  await until('the earlier registration is persisted', () =>
     fs.readFileSync(path.join(agent.dataDir, 'registered/journal'), 'utf8').includes('service web'),
   )
-  await until('that is said, too', () => agent.output().includes('the store accepts writes again'))
+  await until('the recovery is logged', () => agent.output().includes('the store accepts writes again'))
 })
 
 t.test(
@@ -147,10 +147,10 @@ t.test(
     t.match(await (await again.api('/v1/agent/metrics?format=prometheus')).text(), /_agent_unsaved_entries 1\b/)
     t.ok(
       ((await (await again.api('/v1/agent/services')).json()) as Record<string, unknown>).web,
-      'it is registered meanwhile',
+      'the service is registered in memory',
     )
     fs.rmSync(path.join(services, 'filling.tmp'))
-    await until('it is saved', () => again.output().includes('all registrations are persisted again'))
+    await until('the service is persisted', () => again.output().includes('all registrations are persisted again'))
     await again.stop('SIGKILL')
     const last = await again.restart()
     t.ok(((await (await last.api('/v1/agent/services')).json()) as Record<string, unknown>).web)

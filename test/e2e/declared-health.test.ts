@@ -27,7 +27,7 @@ async function resolves(t: Test, agent: AgentProcess, name: string, expected: st
 const put = (agent: AgentProcess, url: string, body?: unknown): Promise<Response> =>
   agent.api(url, { method: 'PUT', body: JSON.stringify(body) })
 
-t.test('the manual\'s examples of named ports, priority and a check\'s "expect" work as documented', async t => {
+t.test('the documented examples of named ports, priority and HTTP check "expect" control DNS answers', async t => {
   let status = 'UP'
   const server = createServer((_request, response) => {
     response.writeHead(401, { 'content-type': 'application/json' })
@@ -73,7 +73,7 @@ t.test('tags_from_checks moves primary.db.service.consul to the new primary afte
   })
   const get = async (url: string): Promise<unknown> => (await agent.api(url)).json()
   await resolves(t, agent, 'primary.db.service', '192.0.2.1')
-  t.equal((await lookup(agent, 'db.service')).split(',').length, 2, 'the failing check of a tag is not about health')
+  t.equal((await lookup(agent, 'db.service')).split(',').length, 2, 'a failing tag check does not affect health')
   t.strictSame(Object.keys((await get('/v1/agent/checks')) as object), ['service:db-1', 'service:db-2'])
 
   // Counting requests instead of seconds: by its second request, a check has reported the first.
@@ -86,7 +86,7 @@ t.test('tags_from_checks moves primary.db.service.consul to the new primary afte
   const changed = file(2, second.port).replace('5432', '5433')
   writeConf(path.join(agent.conf, 'db-2.json5'), changed)
   await muster(['reload'], { agent })
-  t.match(await lookup(agent, 'primary.db.service', 'SRV'), /^1 1 5433 /, 'a reload keeps the tag')
+  t.match(await lookup(agent, 'primary.db.service', 'SRV'), /^1 1 5433 /, 'a reload retains the tag')
 
   const cli = path.join(agent.directory, 'cache.json5')
   writeConf(cli, changed.replace('name: "db", id: "db-2"', 'name: "cache"'))

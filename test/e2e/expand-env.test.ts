@@ -11,7 +11,7 @@ import { until } from '../support/until.js'
 
 const flag = '-config-expand-env'
 
-t.test("the manual's -config-expand-env example works, and its secret is neither shown nor persisted", async t => {
+t.test('-config-expand-env expands variables and secret files, and never shows or persists the secrets', async t => {
   const secret = path.join(temporaryDirectory(t), 'secret')
   const reference = `\${file:${secret}}`
   fs.writeFileSync(secret, 'sesame-one\n')

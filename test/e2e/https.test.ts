@@ -19,7 +19,7 @@ interface Client {
 }
 const Consul = createRequire(import.meta.url)('consul') as new (options: object) => Client
 
-void t.test('the HTTPS API works with certificates from muster tls, and can require client certificates', async t => {
+void t.test('the agent serves HTTPS with certificates from muster tls, and can require client certs', async t => {
   const folder = temporaryDirectory(t)
   const read = (name: string): string => fs.readFileSync(path.join(folder, name), 'utf8')
   for (const line of ['tls ca create', 'tls cert create -server', 'tls cert create -cli'])
@@ -51,7 +51,7 @@ void t.test('the HTTPS API works with certificates from muster tls, and can requ
   t.strictSame(await scrape(t, port, { plain: { ca_file } }), { plain: 'up' })
 
   writeConf(path.join(agent.conf, 'https.json'), { ...settings, verify_incoming_https: true })
-  await until('clients are asked for certificates', () =>
+  await until('client certificates are required', () =>
     connect({ ca })
       .kv.get('greeting')
       .then(
@@ -81,11 +81,11 @@ void t.test('the HTTPS API works with certificates from muster tls, and can requ
   const rejected = await agent.api('/v1/agent/reload', { method: 'PUT' })
   t.equal(rejected.status, 500)
   t.match(await rejected.text(), /https\.json:\d+:\d+ error .*private key does not match public key/)
-  t.match(await connect({ ca, ...pair }).kv.get('greeting'), { Value: 'hello' }, 'the last good one goes on')
+  t.match(await connect({ ca, ...pair }).kv.get('greeting'), { Value: 'hello' }, 'the old key stays in use')
   fs.writeFileSync(keyFile, key)
   t.equal((await agent.api('/v1/agent/reload', { method: 'PUT' })).status, 200)
 
   await agent.stop()
   fs.writeFileSync(keyFile, pair.key)
-  await t.rejects(agent.restart(), /private key does not match public key/, 'a start with nothing good to go on with')
+  await t.rejects(agent.restart(), /private key does not match public key/, 'a restart has no valid key to use')
 })

@@ -54,7 +54,7 @@ async function withMesh(t: Test, agent: AgentProcess): Promise<string> {
 }
 
 for (const engine of ['lmdb', 'etcd'] as const)
-  void t.test(`muster import copies data to a cluster on ${engine}, and back to the source`, async t => {
+  void t.test(`muster import copies keys, ACLs and nodes to a server that uses ${engine}, and back again`, async t => {
     const store = engine === 'lmdb' ? {} : { store: { etcd: { endpoints: [(await startEtcd(t)).endpoint] } } }
     const [source, target] = await Promise.all([
       ready(t, startAgent(t, { conf: withAccess(consulToken), flags: ['-node=old-1'] })),
@@ -88,7 +88,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.match(await muster(args, own), { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n)+$/ })
 
     const robot = { ...own, env: { CONSUL_HTTP_TOKEN: 'e4920668-cfb6-6136-ee63-4307b6bfb840' } }
-    t.match(await muster(['kv', 'get', 'app/flag'], robot), { code: 0, out: 'on\n' }, 'tokens keep their rights')
+    t.match(await muster(['kv', 'get', 'app/flag'], robot), { code: 0, out: 'on\n' }, 'tokens remain valid')
     const pair = async (agent: AgentProcess, secret: string, key: string): Promise<unknown> => {
       const [{ Value, Flags }] = (await (
         await agent.api(`/v1/kv/${key}`, { headers: { 'X-Consul-Token': secret } })
@@ -108,7 +108,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     t.equal((await muster(['kv', 'get', 'app/config/db'], asConsul)).out, 'host=db2\n')
   })
 
-void t.test('muster import accepts a management secret both clusters have, and a repeated rule attribute', async t => {
+void t.test('muster import tolerates a management token that already exists, and a duplicate ACL rule', async t => {
   const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
   const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
   const empty = [

@@ -47,7 +47,7 @@ t.test("child processes inherit none of the agent's file descriptors", async t =
     )
     t.ok(
       found.some(({ number, target }) => number === 1 && target === file(`${name}.tmp`)),
-      'the listing is one',
+      'the listing includes stdout',
     )
     // Besides stdio, `ls` has the listed directory open. Some OpenSSL builds leak /dev/urandom.
     const more = found.filter(
@@ -87,6 +87,6 @@ t.test('hideFromChildren replaces a descriptor with /dev/null in child processes
   t.equal(await seen(), '/dev/null')
   show()
   show()
-  t.equal(await seen(), '', 'Node closes it by itself')
+  t.equal(await seen(), '', 'Node closes the descriptor on exec')
   other()
 })

@@ -18,7 +18,7 @@ const put = (agent: AgentProcess, token: string, url: string, body: unknown): Pr
   agent.api(url, { method: 'PUT', headers: { 'X-Consul-Token': token }, body: JSON.stringify(body) })
 
 for (const engine of ['lmdb', 'etcd'] as const)
-  void t.test(`an agent on ${engine} mirrors a cluster read-only, and retains the data after mirroring`, async t => {
+  void t.test(`a server on ${engine} mirrors another cluster read-only; the data outlives the mirroring`, async t => {
     const consul = await startAgent(t, { conf: { 'agent.json': settings(consulToken) }, flags: ['-node=old-1'] })
     t.match(await muster(['ready', '-wait=60s'], { agent: consul }), { code: 0 })
     const ext = { Node: 'ext', Address: '192.0.2.1', Service: { Service: 'db', Port: 5432 } }
@@ -31,7 +31,7 @@ for (const engine of ['lmdb', 'etcd'] as const)
     const mirror = { mirror: { address: `http://127.0.0.1:${consul.http}`, token: consulToken } }
     const agent = await startAgent(t, { conf: { 'agent.json': settings(musterToken, { ...store, ...mirror }) } })
     const own = { agent, env: { CONSUL_HTTP_TOKEN: musterToken } }
-    await until('the key is here', async () => (await muster(['kv', 'get', 'app/a'], own)).out === 'one\n')
+    await until('the key is mirrored', async () => (await muster(['kv', 'get', 'app/a'], own)).out === 'one\n')
     const found = async (name: string): Promise<number> =>
       (await digAt('127.0.0.1', agent.dns, `${name}.service.consul`, 'SRV')).answer.length
     await until('DNS has both services', async () => (await found('web')) === 1 && (await found('db')) === 1)

@@ -99,8 +99,8 @@ void t.test('a snapshot of a real Consul can be inspected and restored', { skip 
   t.match(await run(['snapshot', 'inspect', file]), { code: 0, out: / KVS +3 [^]*\n muster does not restore:/ })
   t.match(await run(['snapshot', 'restore', file]), { code: 0 })
   const asConsul = { env: { CONSUL_HTTP_TOKEN: consulToken } }
-  t.match(await run(['kv', 'get', 'app/flag'], asConsul), { out: 'on\n' }, 'its tokens count now')
-  t.match(await run(['kv', 'get', 'app/flag']), { code: 1 }, 'and none else does')
+  t.match(await run(['kv', 'get', 'app/flag'], asConsul), { out: 'on\n' }, "Consul's tokens are valid")
+  t.match(await run(['kv', 'get', 'app/flag']), { code: 1 }, 'the previous tokens are invalid')
   const shown = async (path: string): Promise<unknown> =>
     (await agent.api(path, { headers: { 'X-Consul-Token': consulToken } })).json()
   for (const [path, field] of [
@@ -114,7 +114,7 @@ void t.test('a snapshot of a real Consul can be inspected and restored', { skip 
     t.strictSame(names(await shown(path), field), names(await consul.api('GET', path), field), path)
 })
 
-void t.test('an agent mirroring a real Consul tracks changes, a restart and revoked permissions', { skip }, async t => {
+void t.test('mirroring a real Consul resumes after a Consul restart and after lost permissions', { skip }, async t => {
   const consul = await filledConsul(t)
   const { api } = consul
   const policy = (Rules: string, ID?: string): Promise<{ readonly ID: string }> =>
@@ -127,26 +127,26 @@ void t.test('an agent mirroring a real Consul tracks changes, a restart and revo
   const [agent, run] = await ownAgent(t, { mirror: { address: consul.address, token } })
   const keys = async (): Promise<string> => (await run(['kv', 'get', '-keys', '-separator='])).out
   const services = async (): Promise<string> => (await run(['catalog', 'services'])).out
-  await until('all is copied', async () => (await keys()) === 'app/big\napp/flag\nodd /ä%\n')
+  await until('keys are copied', async () => (await keys()) === 'app/big\napp/flag\nodd /ä%\n')
   await until('services are copied', async () => (await services()) === 'consul\ndb\nweb\n')
 
   await api('PUT', '/v1/kv/new', 'x')
   await api('PUT', '/v1/agent/service/deregister/web')
-  await until('changes follow', async () => (await keys()).includes('new') && !(await services()).includes('web'))
+  await until('changes arrive', async () => (await keys()).includes('new') && !(await services()).includes('web'))
 
   await consul.kill()
-  await until('the loss is told', () => agent.output().includes('failed to mirror Consul; retrying'))
+  await until('the outage is logged', () => agent.output().includes('failed to mirror Consul; retrying'))
   t.match(await keys(), /new/)
   await consul.start()
   await api('PUT', '/v1/kv/newer', 'x')
-  await until('it is followed again', async () => (await keys()).includes('newer'))
+  await until('mirroring resumes', async () => (await keys()).includes('newer'))
 
   await policy(rules('node'), ID)
   await api('DELETE', '/v1/kv/new')
   await api('PUT', '/v1/catalog/register', { Node: 'next', Address: '192.0.2.8' })
   const hidden = /cannot read all mirrored entries.*/g
   await until(
-    'both are told',
+    'both denied reads are logged',
     () =>
       new Set(
         agent
@@ -155,11 +155,11 @@ void t.test('an agent mirroring a real Consul tracks changes, a restart and revo
           ?.map(line => /part=\S+/.exec(line)?.[0]),
       ).size === 2,
   )
-  await until('what is gone goes', async () => (await keys()) === 'app/big\napp/flag\nnewer\nodd /ä%\n')
+  await until('the deleted key is gone', async () => (await keys()) === 'app/big\napp/flag\nnewer\nodd /ä%\n')
   t.equal(await services(), 'consul\ndb\n')
   await policy(all, ID)
   await api('PUT', '/v1/kv/last', 'x')
-  await until('it is followed again', async () => (await keys()) === 'app/big\napp/flag\nlast\nnewer\nodd /ä%\n')
+  await until('mirroring resumes', async () => (await keys()) === 'app/big\napp/flag\nlast\nnewer\nodd /ä%\n')
 })
 
 void t.test("Consul's ACL-protected data is not imported or mirrored into an agent without ACLs", { skip }, async t => {
@@ -167,14 +167,14 @@ void t.test("Consul's ACL-protected data is not imported or mirrored into an age
   await consul.api('PUT', '/v1/acl/policy', { Name: 'dns', Rules: 'node_prefix "" { policy = "read" }' })
   await consul.api('PUT', `/v1/acl/token/${anonymousAccessor}`, { Policies: [{ Name: 'dns' }] })
   const [agent, run] = await ownAgent(t, { acl: {}, mirror: { address: consul.address, token: consulToken } })
-  await until('the mirror refuses', () => /not mirroring Consul.* to read keys, services, but/.test(agent.output()))
+  await until('mirroring is denied', () => /not mirroring Consul.* to read keys, services, but/.test(agent.output()))
   const args = ['import', `-from=${consul.address}`, `-from-token=${consulToken}`]
   t.match(await run(args), { code: 1, err: /keys \(app\/big.*services \(db\), prepared queries \(near-db\)/ })
   t.match(await run(['kv', 'get', 'app/flag']), { code: 1 })
   t.match(await run([...args, '-allow-unprotected']), { code: 0, out: /keys: 3 added/ })
 })
 
-void t.test("the client package's service watches, KV and locks work against a real Consul", { skip }, async t => {
+void t.test("muster's client library can watch services and use KV and locks on a real Consul", { skip }, async t => {
   const consul = await filledConsul(t)
   const client = new Client({ address: consul.address, token: consulToken })
   const web = client.service('web')
@@ -187,10 +187,10 @@ void t.test("the client package's service watches, KV and locks work against a r
   t.equal(pick(web.instances)?.id, 'web')
   const next = instances.next()
   await consul.kill()
-  await until('the loss is heard', () => events.join() === 'stale')
+  await until('the watch is stale', () => events.join() === 'stale')
   t.equal(web.instances.length, 1)
   await consul.start()
-  await until('the return is heard', () => events.join() === 'stale,fresh')
+  await until('the watch is fresh again', () => events.join() === 'stale,fresh')
   await consul.api('PUT', '/v1/agent/service/register', { ID: 'web2', Name: 'web', Port: 81 })
   t.equal(((await next).value as readonly unknown[]).length, 2)
   t.match(await client.service('db', { tag: 'primary' })[Symbol.asyncIterator]().next(), {
@@ -212,10 +212,10 @@ void t.test("the client package's service watches, KV and locks work against a r
   const second = await waiting
   const [{ Session }] = await consul.api<[{ readonly Session: string }]>('GET', '/v1/kv/jobs/nightly')
   await consul.api('PUT', `/v1/session/destroy/${Session}`)
-  await until('the loss is known', () => second.signal.aborted)
+  await until('the lock is reported lost', () => second.signal.aborted)
 })
 
-void t.test('the documented migration and its rollback work against a real Consul', { skip }, async t => {
+void t.test('the documented commands migrate a real Consul cluster to muster and roll it back', { skip }, async t => {
   const page = fs.readFileSync('docs/coming-from-consul.md', 'utf8')
   // The records that a restore skips vary by Consul version.
   const own = page.replace(/( \| tail) -4\n[^]*?(?=```)/, '$1 -1\n   ... records ...: internal Consul bookkeeping\n')

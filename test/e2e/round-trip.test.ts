@@ -179,7 +179,7 @@ for (const version of consulVersionNames)
     }
   })
 
-void t.test('re-registering an edited API response retains the check definitions that the response omits', async t => {
+void t.test('a service or check that is read, edited and registered again retains its check definitions', async t => {
   const web = await startWebServer(t)
   const check = { http: `http://127.0.0.1:${web.port}`, interval: '100ms', timeout: '20s' }
   const file = path.join(temporaryDirectory(t), 'secret')

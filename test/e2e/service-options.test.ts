@@ -18,7 +18,7 @@ const hcl = `service {
   ports = [{ name = "http", port = 80, default = true }, { name = "metrics", port = 90 }]
 }`
 
-t.test('ports, locality and priority survive a snapshot and a restart, however a service is registered', async t => {
+t.test('named ports, locality and priority of a service survive a snapshot restore and a restart', async t => {
   const flags = ['-auto-reload-config=false']
   let agent = await startAgent(t, { conf: { 'agent.json': { node_name: 'n1', locality }, 'web.hcl': hcl }, flags })
   const get = async (url: string): Promise<unknown> => (await agent.api(url)).json()
@@ -55,7 +55,7 @@ t.test('ports, locality and priority survive a snapshot and a restart, however a
   }
   t.hasStrict(await get('/v1/agent/services'), { web: options, api: options })
 
-  await t.test('filter expressions match on ports, priority and peer name', async t => {
+  await t.test('?filter expressions select service instances by ports, priority and peer name', async t => {
     const cases = [
       ['health/service/web', 'Service.Ports.Name == metrics and Service.Priority == 2', 1],
       ['health/service/web', 'Service.Ports.Port == 91', 0],

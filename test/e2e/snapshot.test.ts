@@ -134,7 +134,7 @@ for (const [from, to] of [
     t.equal(restored.code, 0, restored.err)
     t.strictSame(await contents(target), saved)
     t.equal(await instances(target, 'gone'), 0)
-    await until('what the agent runs is back', async () => (await instances(target, `own-${to}`)) === 1)
+    await until('the local service is back', async () => (await instances(target, `own-${to}`)) === 1)
     t.equal(
       await (
         await put(target, '/v1/kv/lock?acquire=00000000-0000-4000-8000-000000000000', 'x')
@@ -156,7 +156,7 @@ for (const [from, to] of [
     t.match(await muster(['snapshot', 'save', `${file}.later`], { agent: target }), { code: 0 })
     t.match(await muster(['snapshot', 'restore', `${file}.later`], { agent: source }), { code: 0 })
     t.strictSame(await contents(source), later)
-    await until('what the first agent runs is back', async () => (await instances(source, `own-${from}`)) === 1)
+    await until('the local service is back', async () => (await instances(source, `own-${from}`)) === 1)
 
     // After a restore, a failing check still invalidates its session.
     await put(source, '/v1/catalog/register', {

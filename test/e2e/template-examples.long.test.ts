@@ -74,7 +74,7 @@ t.test('HAProxy, nginx and Prometheus accept the example templates, even with ma
     await agent.api(`/v1/kv/${name}`, { method: 'PUT', body: 'no such thing' })
   await t.resolves(
     until(
-      'both checks reject the new file',
+      'HAProxy and nginx reject the new files',
       async () => (await muster(['template', 'status'], { agent })).out.match(/the check exited with 1/g)?.length === 2,
     ),
   )

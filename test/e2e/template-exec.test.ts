@@ -27,11 +27,11 @@ function setUp(t: Test, key: string) {
   return { file, logs, args: ['template', '-template', `${file('in')}:${file('out')}`] }
 }
 
-t.test('the template -exec child starts after the first render, and gets reload, kill and other signals', async t => {
+t.test('muster template starts its -exec child after the first render, and signals it on changes and exit', async t => {
   const { file, logs, args } = setUp(t, 'signals')
   const exec = ['-exec', `${file('app')} argument`, '-exec-reload-signal=SIGHUP', '-exec-kill-signal=SIGQUIT']
   const { child, exited, out } = startCommand(t, agent, ...args, ...exec, '-exec-splay=50ms')
-  await until('it waits for the key', () => out().includes('waiting for data'))
+  await until('the template waits for the key', () => out().includes('waiting for data'))
   await put('signals', '1')
   await logs('start 1')
   await put('signals', '2')
@@ -43,7 +43,7 @@ t.test('the template -exec child starts after the first render, and gets reload,
   await logs('start 1', 'reload 2', 'usr1 2', 'stop 2')
 })
 
-t.test('the template -exec child restarts if it has no reload signal, and is killed if it does not stop', async t => {
+t.test('without a reload signal, muster template restarts its -exec child, killing it after a timeout', async t => {
   const { file, logs, args } = setUp(t, 'restart')
   await put('restart', '1')
   const exec = ['-exec', file('app'), '-exec-kill-signal=SIGWINCH', '-exec-kill-timeout=100ms']
@@ -68,7 +68,7 @@ t.test('muster template exits with the exit code of its -exec child', async t =>
     t.equal((await musterProcess([...args, ...more], { agent })).code, code)
 })
 
-t.test('systemd is notified once every template is rendered', async t => {
+t.test('muster template notifies systemd of readiness once its template is rendered', async t => {
   const { file, args } = setUp(t, 'ready')
   await put('ready', '1')
   fs.writeFileSync(file('systemd-notify'), `#!/bin/sh\necho $1 $(cat ${file('out')}) > $NOTIFY_SOCKET`, { mode: 0o755 })

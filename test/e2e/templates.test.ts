@@ -69,7 +69,7 @@ t.test("muster plan and template status show a template's data only to tokens th
   t.match((await as(operator, 'reload')).out, /4 added/)
   await holds('db', 'hunter2\n')
   t.equal(fs.statSync(file('db')).mode & 0o777, 0o600)
-  const status = await until('all have settled', async () => {
+  const status = await until('all templates have settled', async () => {
     const outcome = await as(root, 'template', 'status')
     return !outcome.out.includes('loading') && outcome.out.includes('exited with 1') && outcome
   })
@@ -208,7 +208,7 @@ t.test('muster template -once renders, runs the command and reports failures in 
   })
 })
 
-t.test("muster template accepts consul-template's signal and retry settings", async t => {
+t.test("muster template reloads and exits on the signals set in consul-template's settings", async t => {
   const config = file('signals.hcl')
   const declare = (contents: string): void => {
     const settings = 'reload_signal = "SIGUSR2" exec { command = "" } consul { retry { max_backoff = "0s" } }'
@@ -240,7 +240,7 @@ t.test('after a restart, an agent renders a template whose source file is gone f
   t.match((await muster(['template', 'status'], { agent: restarted })).out, /failed[^]*cannot read the source/)
 })
 
-t.test("muster template watches more services than the agent's connection limit", async t => {
+t.test("muster template can watch 250 services without exceeding the agent's connection limit", async t => {
   const names = Array.from({ length: 250 }, (_, i) => `web${i}`)
   for (let at = 0; at < names.length; at += 25)
     await Promise.all(names.slice(at, at + 25).map(name => register(name, name)))

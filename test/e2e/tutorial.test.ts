@@ -26,10 +26,10 @@ t.test('DNS reflects a service file as it is added, edited, broken, fixed and re
   t.match(agent.output(), /Server: true/)
   t.match(agent.output(), /Client Addr: \[127\.0\.0\.1\]/)
   t.match(agent.output(), /Cluster Addr: 127\.0\.0\.1/)
-  t.equal((await dig(agent, 'web3.service.consul', 'SRV')).status, 'NXDOMAIN', 'nobody knows web3 yet')
+  t.equal((await dig(agent, 'web3.service.consul', 'SRV')).status, 'NXDOMAIN', 'web3 is not registered yet')
 
   writeConf(file, declaration(8080))
-  const srv = await until('web3 is answered', async () => {
+  const srv = await until('web3 is in DNS', async () => {
     const { answer } = await dig(agent, 'web3.service.consul', 'SRV')
     return answer.length > 0 && answer
   })
@@ -43,7 +43,7 @@ t.test('DNS reflects a service file as it is added, edited, broken, fixed and re
     async () => (await dig(agent, 'web3.service.consul', 'SRV')).status === 'NXDOMAIN',
   )
   await web.open()
-  await until('it is back', async () => (await dig(agent, 'web3.service.consul', 'SRV')).answer.length === 1)
+  await until('web3 is back in DNS', async () => (await dig(agent, 'web3.service.consul', 'SRV')).answer.length === 1)
 
   writeConf(file, declaration(9090))
   await until('the edit is live', async () =>
@@ -56,13 +56,13 @@ t.test('DNS reflects a service file as it is added, edited, broken, fixed and re
     return report.Files.some(one => one.Path.endsWith('web3.json') && one.State === 'last-good') && report
   })
   t.ok(config)
-  t.equal((await dig(agent, 'web3.service.consul', 'SRV')).answer.length, 1, 'a broken file takes nothing away')
+  t.equal((await dig(agent, 'web3.service.consul', 'SRV')).answer.length, 1, 'a broken file removes nothing')
   const failedReload = await muster(['reload'], { agent })
   t.equal(failedReload.code, 1)
   t.match(failedReload.err, /web3\.json:1:\d+/)
 
   writeConf(file, declaration(9191))
-  await until('the mended file is live', async () =>
+  await until('the fixed file is live', async () =>
     (await dig(agent, 'web3.service.consul', 'SRV')).answer[0]?.includes(' 9191 '),
   )
   const reloaded = await muster(['reload'], { agent })
@@ -70,8 +70,8 @@ t.test('DNS reflects a service file as it is added, edited, broken, fixed and re
 
   fs.rmSync(file)
   await until(
-    'a removed file is a removed service',
+    'the service of the removed file is gone',
     async () => (await dig(agent, 'web3.service.consul', 'SRV')).status === 'NXDOMAIN',
   )
-  t.equal((await agent.stop('SIGTERM')) === null, false, 'it ends by itself')
+  t.equal((await agent.stop('SIGTERM')) === null, false, 'the agent exits with a code')
 })

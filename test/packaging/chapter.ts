@@ -6,7 +6,7 @@ import type { FleetMachine } from './machine.js'
 /** The machines that the first line of a block names, such as `# On each server`. */
 async function machinesOf({ text, where }: LocatedBlock, fleet: readonly FleetMachine[]): Promise<FleetMachine[]> {
   const [, name, condition, unit] = /^# On (each server|every machine|\w+)(?: (with|without) (\S+))?\n/.exec(text) ?? []
-  if (name === undefined) throw new Error(`${where} does not say where it runs`)
+  if (name === undefined) throw new Error(`${where} does not specify its machines`)
   const named: FleetMachine[] = []
   for (const machine of fleet) {
     const isNamed = ['every machine', machine.name, machine.name.replace(/^server\d$/, 'each server')].includes(name)
@@ -48,7 +48,7 @@ export async function runOnMachines(
             throw new Error(`${where}:\n${printed}\n${await machine.get('journalctl -n 40 -u muster -u "muster-*"')}`)
           return true
         }
-        await (prints === undefined ? attempt() : until(`${where} prints what it shows`, attempt, 120_000))
+        await (prints === undefined ? attempt() : until(`${where} prints the output shown`, attempt, 120_000))
       }
       t.pass(where)
     }

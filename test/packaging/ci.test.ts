@@ -140,11 +140,11 @@ t.test('the GitHub action does not run a download whose checksum is wrong or mis
     fs.writeFileSync(sums, wrong)
     const { code, out } = await runAction(workspace, { paths: 'conf' })
     t.strictSame([code, out], [1, ''])
-    t.strictSame(fs.readdirSync(path.join(workspace.copy, 'release')), [], 'nothing of it stays')
+    t.strictSame(fs.readdirSync(path.join(workspace.copy, 'release')), [], 'the download is deleted')
   }
 })
 
-t.test('the pre-commit hook validates the files passed to it', async t => {
+t.test("muster's pre-commit hook validates the config files passed to it", async t => {
   const { folder, copy, server } = createWorkspace(t)
   const [hook, ...more] = yaml('.pre-commit-hooks.yaml') as readonly Hook[]
   if (hook === undefined || more.length > 0) throw new Error('there is one hook')

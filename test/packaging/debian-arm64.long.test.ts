@@ -53,7 +53,7 @@ t.test('the arm64 Debian package installs, runs and can be purged', { skip: with
       output += text.toString()
     })
   try {
-    await until('it runs on its own store', () => output.includes('muster agent running!'), 120_000)
+    await until('the agent is running', () => output.includes('muster agent running!'), 120_000)
   } catch (error) {
     throw new Error(output, { cause: error })
   } finally {

@@ -12,7 +12,7 @@ const architecture = process.arch === 'x64' ? 'amd64' : process.arch
 async function tour(t: Test, machine: Machine): Promise<void> {
   await machine.get('muster ready -wait=60s')
   machine.write('/etc/muster/web3.json5', '{ service: { name: "web3", port: 8080, tags: ["rails"] } }')
-  await until('the service is answered', async () =>
+  await until('the service is in DNS', async () =>
     (await machine.get('dig +short @127.0.0.1 -p 8600 web3.service.consul SRV')).startsWith('1 1 8080 '),
   )
   t.match(await machine.get('muster services'), /web3 .*web3\.json5:1/)
@@ -41,7 +41,7 @@ async function unreadableFiles(t: Test, machine: Machine): Promise<void> {
   await until('systemd shows the problem', async () => (await property(machine, 'StatusText')).includes('config-error'))
   await machine.get('rm /etc/muster/security.json5 /etc/muster/listen.json5 && chmod 640 /etc/muster/00-agent.json5')
   await machine.get('muster reload')
-  await until('systemd shows none', async () => (await property(machine, 'StatusText')) === 'No problems')
+  await until('systemd shows no problem', async () => (await property(machine, 'StatusText')) === 'No problems')
 }
 
 async function commands(t: Test, machine: Machine): Promise<void> {
@@ -97,7 +97,7 @@ async function failingStart(t: Test, machine: Machine): Promise<void> {
   await machine.get('rm /etc/muster/pid.json5 && systemctl reset-failed muster && systemctl start muster')
 }
 
-t.test('the Debian package installs a working systemd service', async t => {
+t.test('the Debian package installs a systemd service that runs the agent as the user muster', async t => {
   const machine = await bootMachine(t)
   const deb = '/root/muster.deb'
   machine.copy(packageFile(`_${architecture}.deb`), deb)
@@ -119,7 +119,7 @@ t.test('the Debian package installs a working systemd service', async t => {
     await machine.get('muster ready -wait=60s')
     t.equal(await machine.get('muster kv get greeting'), 'hello')
     t.match(await machine.get('muster members'), /^mine /m)
-    t.notMatch(await machine.get('ls /etc/muster'), /consul-version/, 'an upgrade does not')
+    t.notMatch(await machine.get('ls /etc/muster'), /consul-version/, 'an upgrade selects no Consul version')
     t.equal(
       await machine.get('stat -c %U:%G:%a /etc/muster /etc/muster/00-agent.json5'),
       'root:muster:2750\nroot:muster:640',
@@ -130,7 +130,9 @@ t.test('the Debian package installs a working systemd service', async t => {
     unreadableFiles(t, machine),
   )
 
-  await t.test('script checks and muster template work under systemd', t => commands(t, machine))
+  await t.test('under systemd, script checks can open /dev/stderr and muster template signals readiness', t =>
+    commands(t, machine),
+  )
 
   await t.test(
     'the systemd unit reads /etc/default/muster, and can write to the example paths in the config reference',
@@ -146,9 +148,9 @@ t.test('the Debian package installs a working systemd service', async t => {
     async t => {
       machine.write('/etc/muster/docker.json5', '{ client_addr: "127.0.0.1 172.17.0.1" }')
       await machine.get('systemctl restart muster && muster ready -wait=60s')
-      await until('systemd shows it', async () => (await property(machine, 'StatusText')).includes('not-listening'))
+      await until('the status warns', async () => (await property(machine, 'StatusText')).includes('not-listening'))
       await machine.get('ip link add docker0 type bridge && ip address add 172.17.0.1/16 dev docker0')
-      t.ok(await until('DNS answers there', () => machine.get('dig +short @172.17.0.1 -p 8600 web3.service.consul')))
+      t.ok(await until('DNS listens there', () => machine.get('dig +short @172.17.0.1 -p 8600 web3.service.consul')))
       await machine.get('ip link delete docker0 && rm /etc/muster/docker.json5')
     },
   )
@@ -156,7 +158,7 @@ t.test('the Debian package installs a working systemd service', async t => {
   await t.test('the systemd unit allows port 53, restarts a hung agent and treats a stop as success', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')
     await machine.get('systemctl restart muster && muster ready -wait=60s')
-    t.not(await machine.get('dig +short @127.0.0.1 web3.service.consul'), '', 'it may listen on port 53')
+    t.not(await machine.get('dig +short @127.0.0.1 web3.service.consul'), '', 'the agent listens on port 53')
     machine.write('/etc/muster/web4.json5', '{ service: { name: "web4", port: 8080 } }')
     await machine.get('systemctl reload muster')
 
@@ -171,7 +173,7 @@ t.test('the Debian package installs a working systemd service', async t => {
     await machine.get('rm -r /var/lib/muster/* && systemctl start muster')
     t.equal(await machine.get('systemctl is-active muster'), 'active', 'the first of three servers counts as started')
     await machine.get('muster leave')
-    await until('it has left', async () => (await property(machine, 'ActiveState')) === 'inactive')
+    await until('the agent has left', async () => (await property(machine, 'ActiveState')) === 'inactive')
   })
 
   await t.test('removing the package stops the agent, and purging it leaves only the data directory', async t => {
@@ -189,7 +191,7 @@ t.test('the Debian package installs a working systemd service', async t => {
 })
 
 for (const commit of ['690de368', 'b2e9330c'])
-  t.test(`an unattended upgrade from ${commit} preserves edited settings without a prompt`, async t => {
+  t.test(`upgrading the Debian package from commit ${commit} preserves edited settings without a prompt`, async t => {
     const machine = await bootMachine(t)
     machine.copy(await debianPackageOf(commit), '/root/older.deb')
     machine.copy(packageFile(`_${architecture}.deb`), '/root/muster.deb')

@@ -74,7 +74,7 @@ t.test("the container image's entry point reaps orphaned processes", async t => 
 })
 
 t.test(
-  "the Kubernetes manifest's preStop hooks stop agents in restart mode, so they do not leave the cluster",
+  "the Kubernetes manifest's preStop hooks stop agents for a restart, so that they do not leave the cluster",
   async t => {
     const server = startAgent(t, image, ['-server', '-bootstrap-expect=1', '-node=server', '-bind=127.0.0.1'])
     const members = async (): Promise<string> => (await server.exec('muster', 'members')).out
@@ -91,7 +91,7 @@ t.test(
     const flags = args.map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
     const startPod = () => startContainer(t, image, [...image.Entrypoint, ...flags], { network, mounts })
 
-    await t.test('the preStop hook retains the services of a client agent until its next pod runs', async t => {
+    await t.test("a client agent's services stay in DNS after the Kubernetes preStop hook stops it", async t => {
       const pod = startPod()
       await until('the service is in DNS', lookup)
       await pod.exec(...preStop)
@@ -100,7 +100,7 @@ t.test(
       t.equal(await pod.exitCode(), 1)
     })
 
-    await t.test('the preStop hook stops an agent that is still loading, and retains its services', async t => {
+    await t.test('the preStop hook stops an agent that is still starting, and its services stay in DNS', async t => {
       const pod = startPod()
       await pod.exec(...preStop)
       t.match(String(await pod.exitCode()), /^(1|140)$/, 'SIGUSR2 kills an agent that has no handler yet')
@@ -108,12 +108,12 @@ t.test(
     })
 
     await t.test('after the preStop hook, a node leaves if no new pod starts within the grace period', async t => {
-      await until('the grace is over', async () => !/^client .* alive /m.test(await members()))
+      await until('the grace period is over', async () => !/^client .* alive /m.test(await members()))
       t.match(await members(), /^client .* left /m)
       t.equal(await lookup(), '')
     })
 
-    await t.test('the Kubernetes preStop hook stops a server in restart mode', async t => {
+    await t.test('the Kubernetes preStop hook makes a server stop for a restart instead of leaving', async t => {
       const [container] = controllerOf('StatefulSet').spec.template.spec.containers
       await server.exec(...(container.lifecycle?.preStop.exec.command ?? []))
       t.equal(await server.exitCode(), 1)
@@ -183,6 +183,6 @@ t.test('the arm64 image runs an agent under QEMU', { skip: withoutArm64('-linux-
   fs.chmodSync(path.join(arm64.root, 'usr/bin/qemu'), 0o755)
   const muster = ['/usr/bin/qemu', '/usr/lib/muster/node', '/usr/lib/muster/dist/muster.js']
   const { output } = startContainer(t, arm64, [...muster, ...arm64.Cmd])
-  await until('it runs on its own store', () => output().includes('muster agent running!'))
+  await until('the agent is running', () => output().includes('muster agent running!'))
   t.match(output(), /Store: LMDB in \/var\/lib\/muster/)
 })

@@ -17,7 +17,7 @@ const image = await unpackImage(t, packageFile(`-linux-${process.arch}-image.tar
 const servers = ['muster-server-0', 'muster-server-1', 'muster-server-2'] as const
 const client = 'worker.example'
 
-/** A pod as the controller would make it, with something else for the claims that it would make too. */
+/** Returns the pod that the controller would create, with empty directories for its volume claims. */
 function podOf({ metadata: { namespace }, spec: { template, volumeClaimTemplates = [] } }: Controller): object {
   const claimed = volumeClaimTemplates.map(({ metadata: { name } }) => ({ name, emptyDir: {} }))
   return {
@@ -99,7 +99,7 @@ const declareService = JSON.stringify({ data: { 'web.json': '{"service":{"name":
 const filesOf = async ({ volumes }: Pod): Promise<string> =>
   (await run('grep', ['-rah', '', ...Object.values(volumes)])).out
 
-t.test('the Kubernetes manifest installs a working cluster with ACLs', async t => {
+t.test('the Kubernetes manifest installs three servers and a client agent with ACLs enabled', async t => {
   const { api, attempt, kubectl, createSecrets } = await startApi(t)
   const secret = (name: string, file: string) =>
     kubectl(`get secret ${name} --output=jsonpath={.data.${file.replace('.', '\\.')}}`).then(atob)
@@ -108,7 +108,7 @@ t.test('the Kubernetes manifest installs a working cluster with ACLs', async t =
   const key = (await secret('muster-key', 'key.json5')).split("'")[1] ?? ''
   const management = (await secret('muster-server-tokens', 'management.token')).trim()
 
-  await t.test('the Kubernetes setup creates the secrets once, and prints none', async t => {
+  await t.test('create-secrets.sh creates the Kubernetes secrets only once, and prints no secret value', async t => {
     const before = await kubectl('get secrets --output=jsonpath={..data}')
     await createSecrets()
     t.equal(await kubectl('get secrets --output=jsonpath={..data}'), before)
@@ -131,7 +131,7 @@ t.test('the Kubernetes manifest installs a working cluster with ACLs', async t =
 
   await t.test('every agent pod serves DNS, and requests without a token are denied', async t => {
     for (const name of [...servers, client])
-      await until(`${name} resolves it`, async () => (await lookup(name, 'web.service.consul')).includes('10.0.0.4'))
+      await until(`${name} serves DNS`, async () => (await lookup(name, 'web.service.consul')).includes('10.0.0.4'))
     t.match(await muster(client, 'kv put color red'), /Permission denied/)
     t.match(await muster(servers[0], 'kv put color red'), /Success/)
     t.equal((await muster(servers[0], 'members')).match(/ alive /g)?.length, 4)
@@ -148,12 +148,12 @@ t.test('the Kubernetes manifest installs a working cluster with ACLs', async t =
 
   await t.test('a server pod that has lost its volume rejoins and gets the data', async t => {
     await replace(servers[2], { retainsData: false })
-    await until('it has the data', async () => (await muster(servers[2], 'kv get -stale color')) === 'red\n')
+    await until('the pod has the data', async () => (await muster(servers[2], 'kv get -stale color')) === 'red\n')
     t.pass()
   })
 })
 
-t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', async t => {
+t.test('an upgrade from the Kubernetes manifest of 0.2.0 enables ACLs without an outage', async t => {
   const { api, kubectl, createSecrets } = await startApi(t)
   const newKey = async () => (await run(path.join(image.root, 'usr/bin/muster'), ['keygen'])).out.trim()
   const [key, nextKey] = [await newKey(), await newKey()]
@@ -178,11 +178,11 @@ t.test('an upgrade from the manifest of 0.2.0 enables ACLs without an outage', a
     await sync()
     for (const name of names) {
       await replace(name)
-      // Stands for minReadySeconds.
+      // Simulates minReadySeconds.
       const state = `operator autopilot state ${tokenFlag}`
       await until('all servers are healthy', async () => /^Failure Tolerance: +1$/m.test(await muster(client, state)))
       if (name === client)
-        await until('it has synced', async () => (await muster(client, 'ready')).includes('is ready'))
+        await until('the client has synced', async () => (await muster(client, 'ready')).includes('is ready'))
       await assertServing(`${step} ${name}`)
     }
   }

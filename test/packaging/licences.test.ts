@@ -53,7 +53,7 @@ t.test('the third-party license file lists every bundled package with its licens
   t.notMatch(text, 'Read me')
 })
 
-t.test('a package without a license or a usable license text cannot be bundled', async t => {
+t.test('the build fails if a bundled npm package lacks a license or a usable license text', async t => {
   const rejected = [
     [{ silent: { files: { LICENSE: 'Terms' } } }, /silent\/package\.json names no licence/],
     [{ textless: { license: 'Apache-2.0' } }, /textless ships no text of its licence \(Apache-2\.0\)/],

@@ -145,6 +145,6 @@ export async function mountOverlay(t: Test, base: string): Promise<string> {
   for (const name of ['root', 'changes', 'work']) fs.mkdirSync(path.join(folder, name))
   const layers = `lowerdir=${base},upperdir=${folder}/changes,workdir=${folder}/work`
   await must('mount', ['-t', 'overlay', 'overlay', '-o', layers, root])
-  t.teardown(() => until('nobody uses the system any more', async () => (await run('umount', [root])).code === 0))
+  t.teardown(() => until('the overlay is unmounted', async () => (await run('umount', [root])).code === 0))
   return root
 }

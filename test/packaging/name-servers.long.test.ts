@@ -21,7 +21,7 @@ t.test('name servers forward to the agent with the configuration in packaging/dn
   machine.copy('dist', '/opt/muster')
   machine.copy(process.execPath, '/opt/node')
   await machine.get('systemd-run --unit=agent /opt/node /opt/muster/muster.js agent -dev -bind=127.0.0.1')
-  // systemd-resolved answers nothing on a machine without any network.
+  // systemd-resolved resolves nothing on a machine without any network.
   await machine.get(`ip link add one type veth peer name other && ip address add 10.9.9.9/24 dev one
     ip link set one up && ip link set other up`)
   const lookupAt = async (at: string): Promise<string> =>

@@ -54,7 +54,7 @@ export interface FakeBuild {
   readonly license?: boolean
 }
 
-/** A directory that looks like a build of Node.js for the other architecture. */
+/** Creates a directory that resembles a build of Node.js for the other architecture. */
 export function fakeNodeBuild(
   t: Test,
   { libraries = ['libc.so.6'], text = 'node.js/v22.1.0', license = true }: FakeBuild = {},

@@ -53,7 +53,7 @@ async function copyOfTree(t: Test): Promise<string> {
   return clone
 }
 
-t.test('npm pack builds a working package that installs the tested dependency versions', async t => {
+t.test('the tarball from npm pack installs a runnable muster with the dependency versions of the lockfile', async t => {
   const [clone, elsewhere] = [await copyOfTree(t), temporaryDirectory(t)]
   // Reuse our build tools. Without them, the build would run npm ci.
   fs.symlinkSync(path.resolve('node_modules'), path.join(clone, 'node_modules'))
@@ -64,7 +64,7 @@ t.test('npm pack builds a working package that installs the tested dependency ve
   t.equal(packed.name, 'muster-sd')
   const files = packed.files.map(file => file.path)
   for (const file of ['dist/muster.js', 'npm-shrinkwrap.json']) t.ok(files.includes(file), file)
-  t.notOk(fs.existsSync(path.join(clone, 'npm-shrinkwrap.json')), 'the repository keeps one lock')
+  t.notOk(fs.existsSync(path.join(clone, 'npm-shrinkwrap.json')), 'the shrinkwrap file is removed again')
 
   fs.writeFileSync(path.join(elsewhere, 'package.json'), '{"private":true}')
   await npm(elsewhere, 'install', '--no-audit', '--no-fund', path.join(clone, packed.filename))

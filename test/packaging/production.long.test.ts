@@ -9,7 +9,7 @@ import { packageFile } from './packages.js'
 const deb = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 const section = (...headings: string[]) => headings.flatMap(heading => tutorialBlocks(['docs/production.md', heading]))
 
-/** What the chapter assumes of a machine. server2 is of the kind that has systemd-resolved. */
+/** Sets up what docs/production.md assumes of a machine. Only server2 gets systemd-resolved. */
 async function prepare(machine: FleetMachine): Promise<FleetMachine> {
   machine.copy(deb, '/root/muster_0_any.deb')
   machine.write('/etc/resolv.conf', 'nameserver 10.0.0.99\n')
@@ -24,7 +24,7 @@ const probe = `while sleep 0.2; do
   curl -sf -m 10 -o /dev/null -H 'Host: shop' http://10.0.0.4/ || echo "$(date +%T) HAProxy"
 done >> /root/failures`
 
-t.test('the steps in the documentation chapter "Deploy to production" work on fresh machines', async t => {
+t.test('the commands in docs/production.md install, upgrade and restore a cluster on fresh machines', async t => {
   const fleet = await Promise.all((await bootMachines(t, ['server1', 'server2', 'server3', 'client1'])).map(prepare))
   const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)
@@ -69,7 +69,7 @@ t.test('the steps in the documentation chapter "Deploy to production" work on fr
   t.match(await client.get('curl -s 127.0.0.1:8500/v1/kv/greeting'), 'Permission denied')
   t.equal((await admin('muster info')).match(/encrypted = true/g)?.length, 3)
   t.equal(await client.get('command -v etcd || true'), '', 'a client machine has no etcd')
-  t.equal(await at(1).get('pgrep --count etcd'), '1', 'a server runs only its own')
+  t.equal(await at(1).get('pgrep --count etcd'), '1', 'a server runs exactly one etcd')
   for (const secret of ['management.token', 'encryption.key']) {
     const search = `grep -rlF -e '${await admin(`cat /root/muster/${secret}`)}' /etc /root /var/lib/muster /var/log`
     t.equal((await client.sh(search)).out, '', `${secret} never reaches a client machine`)
@@ -77,7 +77,7 @@ t.test('the steps in the documentation chapter "Deploy to production" work on fr
   const secrets = () => admin('cat /root/muster/encryption.key /root/muster/management.token')
   const original = await secrets()
   await runOnMachines(t, section('Start the cluster').slice(0, 1), fleet)
-  t.equal(await secrets(), original, 'repeating the first step keeps the secrets')
+  t.equal(await secrets(), original, 'repeating the first step retains the secrets')
   const alerts = () => client.get('curl -s 127.0.0.1:9090/api/v1/rules')
   t.match(await alerts(), '"type":"alerting"', 'Prometheus has the rules')
 
@@ -110,9 +110,9 @@ t.test('the steps in the documentation chapter "Deploy to production" work on fr
   await t.test("a client agent with another node's tokens reports the problem in muster ready and doctor", async t => {
     const tokens = await client.get('cat /etc/muster/tokens.json')
     client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
-    await until('it is not ready', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))
+    await until('readiness fails', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))
     t.match(await client.sh('muster ready -level=serving'), { code: 0 })
-    await until('doctor reports it', async () =>
+    await until('doctor reports no-servers', async () =>
       /muster.service reports .*no-servers/.test((await client.sh('muster doctor')).out),
     )
     client.write('/etc/muster/tokens.json', tokens)
@@ -120,7 +120,7 @@ t.test('the steps in the documentation chapter "Deploy to production" work on fr
   })
 
   client.write('/etc/muster/blog.json5', '{ service: { name: "blog", port: 8080, tags: ["lb"] } }')
-  await until('HAProxy follows the new cluster', async () =>
+  await until('HAProxy routes to a service of the restored cluster', async () =>
     (await client.get('curl -s -H "Host: blog" http://10.0.0.4/')).includes('hello from shop'),
   )
 })

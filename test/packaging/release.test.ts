@@ -90,7 +90,7 @@ t.test('the release script sets the version, updates the changelog, commits, tag
   )
 
   const file = 'release/sample-sd-0.2.0.tgz'
-  t.equal(text('release/date').trim(), await git('log', '-1', '--format=%ct'), 'dated as the commit is')
+  t.equal(text('release/date').trim(), await git('log', '-1', '--format=%ct'), 'the build date is the commit date')
   t.equal(text('release/flags').trim(), `--node=${supportedNode}`)
   const { out: packed } = await run('tar', ['-xOzf', file, 'package/package.json'], { cwd: directory })
   t.match(packed, /"version": "0\.2\.0"/)
@@ -133,7 +133,7 @@ t.test('the release script rejects a bad version or repository state and changes
     `--node=${retiredNode}`,
   )
   await assertRejected(/failed with exit code 1/, '0.2.0')
-  t.equal(await git('status', '--porcelain'), '', 'the lint is run first, and this package has none')
+  t.equal(await git('status', '--porcelain'), '', 'a failed lint leaves the tree unchanged')
 
   await git('switch', '--quiet', '--create', 'aside')
   await assertRejected(/made on main, and this is aside/, '0.2.0', '--tested')
@@ -156,7 +156,7 @@ t.test('the release script rejects a bad version or repository state and changes
   fs.writeFileSync(path.join(directory, 'src/version.ts'), '')
   await git('commit', '--quiet', '--all', '--message', 'Remove the version')
   await assertRejected(/has no line/, '0.2.0', '--tested')
-  t.equal(await git('status', '--porcelain'), '', 'files that were written already are as they were')
+  t.equal(await git('status', '--porcelain'), '', 'files that were already written are restored')
   t.equal(await git('tag', '--list'), '')
 })
 

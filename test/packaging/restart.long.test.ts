@@ -98,14 +98,14 @@ async function assertNoGap(t: Test, machine: Machine, session: string, script: s
   return log
 }
 
-t.test('a packaged client agent handles restarts, stops, upgrades and downgrades', async t => {
+t.test('a client agent under systemd stays a member across restarts and upgrades, but leaves on stop', async t => {
   const machine = await bootWithPreviousRelease(t, clientSettings)
   await startServer(machine)
   const session = await startApplication(machine)
   const status = (): Promise<string> => machine.get(`muster members -http-addr=${server}:8500 | grep ^client`)
 
   await t.test(
-    "a client agent's services stay in DNS during an upgrade from a release without restart by SIGUSR2",
+    "a client agent's services stay in DNS during an upgrade from a release that has no SIGUSR2 handler",
     async t => {
       await assertNoGap(t, machine, session, install('current'))
     },
@@ -116,7 +116,7 @@ t.test('a packaged client agent handles restarts, stops, upgrades and downgrades
     'systemctl restart muster && systemctl restart muster',
     install('current'),
   ])
-    await t.test(`a client agent's services stay in DNS during ${script}`, async t => {
+    await t.test(`a client agent's services stay in DNS during "${script}"`, async t => {
       t.match(await assertNoGap(t, machine, session, script), /stopping for a restart/)
     })
 
@@ -148,13 +148,13 @@ t.test('the Ansible role upgrades and reconfigures a client agent while its serv
   t.match(log, /stopping for a restart/)
 })
 
-t.test('the Debian package upgrades a server from a release that does not support restart by SIGUSR2', async t => {
+t.test('the Debian package upgrades a server from a release that has no SIGUSR2 restart handler', async t => {
   const settings = { data_dir: '/var/lib/muster', bind_addr: '127.0.0.1', server: true, bootstrap_expect: 1 }
   const machine = await bootWithPreviousRelease(t, settings)
   await machine.get('muster ready -wait=60s && muster kv put greeting hello')
 
   await t.test(
-    'a package upgrade uses SIGTERM to gracefully stop a server that does not support restart by SIGUSR2',
+    'a package upgrade uses SIGTERM to gracefully stop a server whose release has no SIGUSR2 restart handler',
     async t => {
       const log = await restartWith(machine, install('current'))
       t.match(log, /signal=SIGTERM[^]*agent: stopped/)
@@ -162,7 +162,7 @@ t.test('the Debian package upgrades a server from a release that does not suppor
     },
   )
 
-  await t.test('an upgrade does not make a server with leave_on_terminate leave', async t => {
+  await t.test('a server with leave_on_terminate does not leave the cluster during a package upgrade', async t => {
     machine.write('/etc/muster/leave.hcl', 'leave_on_terminate = true')
     await restartWith(machine, install('previous'))
     t.notMatch(await restartWith(machine, install('current')), /leaving/)

@@ -9,7 +9,7 @@ import { packageFile } from './packages.js'
 const declarationOf = (name: string): string =>
   /^template \{$[^]*?^\}$/m.exec(fs.readFileSync(`conf.example/templates/${name}.ctmpl`, 'utf8'))?.[0] ?? ''
 
-t.test('muster-template@ units render files and reload system services', async t => {
+t.test('the muster-template@ systemd units render templates and reload system services', async t => {
   const machine = (await bootMachines(t, ['lb']))[0] ?? assert.fail()
   const prints = (script: string, expected: RegExp) =>
     until(`${script} prints ${expected.source}`, async () => {
@@ -23,7 +23,7 @@ t.test('muster-template@ units render files and reload system services', async t
   await machine.get('apt-get install -y /root/muster.deb nginx haproxy dnsmasq && muster ready -wait=60s')
   await machine.get('systemd-run python3 -m http.server -d /srv 8080 && muster kv put haproxy/bind :81')
 
-  await t.test("a template that the agent's sandbox blocks gets an error that suggests muster-template@", async t => {
+  await t.test("doctor suggests the muster-template@ unit if systemd's sandbox blocks a template", async t => {
     const templates = [
       { contents: 'a', destination: '/etc/haproxy/haproxy.cfg' },
       { contents: 'b', destination: '/var/lib/muster/b', command: 'systemctl reload haproxy' },
@@ -34,7 +34,7 @@ t.test('muster-template@ units render files and reload system services', async t
     await machine.get('rm /etc/muster/templates.json')
   })
 
-  await t.test('the example templates work as their header comments describe', async t => {
+  await t.test('the example templates configure HAProxy, nginx, dnsmasq and Prometheus for a new service', async t => {
     for (const name of ['haproxy', 'nginx', 'hosts', 'prometheus']) {
       machine.write(`/etc/muster-template/${name}.hcl`, declarationOf(name))
       await machine.get(`cp /usr/share/muster/templates/${name}.ctmpl /etc/muster-template`)
@@ -47,7 +47,7 @@ t.test('muster-template@ units render files and reload system services', async t
     t.match(await machine.sh('muster doctor'), { code: 0 })
   })
 
-  await t.test('systemctl and doctor show a failed template, and the target service continues to run', async t => {
+  await t.test('systemctl and doctor show a failed template, and HAProxy continues to serve', async t => {
     await machine.get('muster kv put haproxy/bind nonsense')
     t.ok(await prints('systemctl status muster-template@haproxy', /Status: "Problems: template-failed/))
     t.match(await machine.sh('muster doctor'), {
@@ -63,7 +63,7 @@ t.test('muster-template@ units render files and reload system services', async t
     t.match(await machine.sh('muster doctor'), { code: 1, out: 'muster-template@typo.service is not running' })
   })
 
-  await t.test('removing the package stops the template units and retains their files', async t => {
+  await t.test('removing the package stops the muster-template@ units and retains the rendered files', async t => {
     await machine.get('apt-get remove -y muster')
     t.equal((await machine.sh('pgrep -f lib/muster/nod[e]')).out, '')
     t.match(await machine.get('cat /etc/haproxy/haproxy.cfg'), 'backend service_shop')

@@ -39,7 +39,7 @@ function ownNode(): NodeBuild | string {
 const build = ownNode()
 const skip = typeof build === 'string' && build
 
-t.test('the installation tree runs muster on its bundled Node.js, also through a symlink', { skip }, async t => {
+t.test('the packaged muster launcher uses the bundled Node.js, also through a symlink', { skip }, async t => {
   if (typeof build === 'string') return
   const folder = temporaryDirectory(t)
   const tree = path.join(folder, 'tree')

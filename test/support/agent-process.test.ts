@@ -3,7 +3,7 @@ import { createServer } from 'node:net'
 import t from 'tap'
 import { startAgent } from './agent-process.js'
 
-t.test('the test harness restarts an agent on new ports if its old ones were taken meanwhile', async t => {
+t.test('the test harness restarts an agent on new ports if its previous ports are now in use', async t => {
   const agent = await startAgent(t, { dev: true })
   await agent.stop('SIGKILL')
   for (const port of [agent.http, agent.dns]) {

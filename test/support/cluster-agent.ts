@@ -17,7 +17,7 @@ export interface ClusterAgentOptions {
   readonly directory: string
   /** Overrides the data directory. */
   readonly dataDir?: string | undefined
-  /** The third role passes no `-server` flag, so the agent's role is unconfigured. */
+  /** `lone` passes no `-server` flag, so the agent's role is unconfigured. */
   readonly role: 'server' | 'client' | 'lone'
   /** `bootstrap_expect` of a server. */
   readonly expect?: number
@@ -119,7 +119,7 @@ export class ClusterAgent {
     this.#child = child
     const exited = (): boolean => !this.running
     await until(`${this.name} listens`, async () => exited() || (await isListening(this.address, 8500)))
-    await until(`${this.name} answers`, async () => {
+    await until(`${this.name} responds`, async () => {
       if (exited()) return true
       return await fetch(`${this.url}/v1/agent/self`, { signal: AbortSignal.timeout(2000) }).then(
         () => true,

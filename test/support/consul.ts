@@ -77,7 +77,7 @@ export async function startConsul(t: Test): Promise<Consul> {
     start: async () => {
       child = spawn(consulProgram ?? '', ['agent', `-config-file=${file}`], { stdio: 'ignore' })
       await until(
-        'Consul keeps its own node',
+        'Consul has registered itself',
         async () => (await api<unknown[]>('GET', '/v1/catalog/nodes')).length > 0,
       )
     },

@@ -124,8 +124,8 @@ async function launch(
     output: () => output,
     ready: async () => {
       const hasExited = (): boolean => child.exitCode !== null || child.signalCode !== null
-      await until(`etcd ${name} answers`, async () => hasExited() || (await healthy(path.join(directory, 'client:0'))))
-      if (hasExited()) throw new Error(`etcd ${name} has ended:\n${output}`)
+      await until(`etcd ${name} responds`, async () => hasExited() || (await healthy(path.join(directory, 'client:0'))))
+      if (hasExited()) throw new Error(`etcd ${name} has exited:\n${output}`)
     },
     stop: signal => stopProcess(child, signal ?? 'SIGTERM'),
     restart: () => launch(directory, options, running),

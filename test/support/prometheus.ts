@@ -55,7 +55,7 @@ export async function scrape<Job extends string>(
   })
   try {
     const address = await until('Prometheus listens', () => /msg="Listening on" address=(\S+)/.exec(stderr)?.[1])
-    return await until('it has scraped', async () => {
+    return await until('Prometheus has scraped', async () => {
       const { data } = (await (await fetch(`http://${address}/api/v1/targets`)).json()) as Targets
       const outcomes = data.activeTargets.map(({ labels, health, lastError }): [string, string] => [
         labels.job,

@@ -49,7 +49,7 @@ void t.test('a carriage return in a TAP comment does not hide a test failure', a
   t.match(result, { passed: 0, failed: 1 })
 })
 
-void t.test('a test file fails if it runs no tests or crashes after they passed', async t => {
+void t.test('the test runner fails a test file that runs no tests, or that crashes after its tests pass', async t => {
   t.match(await resultOf(t, ''), { errors: [/ran no tests/] })
   const crash = `await t.test('passes', async t => { t.pass() }); process.kill(process.pid, 'SIGKILL')`
   t.match((await resultOf(t, crash))?.errors.join(), /signal SIGKILL/)

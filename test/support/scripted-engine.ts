@@ -75,7 +75,7 @@ interface ScriptedContainer {
   isRunning: boolean
 }
 
-/** Serves the Engine API on a unix socket. The test changes its containers, and it sends the events. */
+/** Serves the Docker Engine API on a unix socket. The test changes its containers, and it sends the events. */
 export class ScriptedEngine {
   readonly host: string
   /** By ID, which is the first name. */

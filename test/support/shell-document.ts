@@ -116,7 +116,7 @@ export async function runBlocks(t: Test, { blocks, before }: BlockRun): Promise<
   const exited = new Promise<never>((_, reject) => {
     shell.once('error', reject)
     shell.once('exit', code => {
-      reject(new Error(`the shell has ended with ${code}`))
+      reject(new Error(`the shell exited with ${code}`))
     })
   })
   exited.catch(() => undefined)
@@ -144,7 +144,7 @@ export async function runBlocks(t: Test, { blocks, before }: BlockRun): Promise<
 set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
   if (before !== '') {
     const { failed, printed } = await execute(before)
-    t.equal(failed, '', `what the blocks find is there: ${printed}`)
+    t.equal(failed, '', `the setup commands succeed: ${printed}`)
   }
   for (const { where, ...block } of blocks) {
     for (const { command, prints } of stepsOf(block)) {
@@ -160,7 +160,7 @@ set -E; trap 'failed="$failed $BASH_COMMAND"' ERR`)
         printed = (await execute(command)).printed
         return false
       }
-      await until(`${where} prints what it shows`, matches, 30_000).catch(() => undefined)
+      await until(`${where} prints the output shown`, matches, 30_000).catch(() => undefined)
       t.match(printed.trimEnd(), outputPattern(prints), `${where} $ ${command}`)
     }
   }

@@ -24,7 +24,7 @@ function start(
 const fileIn = (dataDir: string): string => path.join(dataDir, 'acl-tokens.json')
 const read = (dataDir: string): unknown => JSON.parse(fs.readFileSync(fileIn(dataDir), 'utf8'))
 
-void t.test('unset agent ACL tokens, except agent_recovery, use the default; changes notify listeners', async t => {
+void t.test("an agent's unset ACL tokens fall back to its default token, and changes notify listeners", async t => {
   const { tokens } = start('', 'none', { default: 'd' })
   const all = ({ agent, configFileServiceRegistration, dns, agentRecovery }: AgentTokens) => [
     agent,
@@ -38,12 +38,12 @@ void t.test('unset agent ACL tokens, except agent_recovery, use the default; cha
   await tokens.set('agent', 'a', false)
   await tokens.set('agent', 'a', false)
   await tokens.set('default', '', false)
-  t.strictSame(all(tokens), ['a', '', '', ''], 'a cleared one does not come back from the settings')
-  t.equal(notifications, 2, 'the same token again is no news')
+  t.strictSame(all(tokens), ['a', '', '', ''], 'a cleared token does not revert to the configured value')
+  t.equal(notifications, 2, 'setting the same token again notifies no listener')
   const reloaded = (replication: string) =>
     settingsWith({ acl: { ...plain, tokens: { ...plain.tokens, default: 'd', replication } } })
   for (const secret of ['r', 'r']) tokens.update(reloaded(secret))
-  t.strictSame([tokens.replication, notifications], ['r', 3], 'a reload that changes one is')
+  t.strictSame([tokens.replication, notifications], ['r', 3], 'only a reload that changes a token notifies')
   let finish = (): void => undefined
   const slow = tokens.onSet(
     () =>
@@ -54,7 +54,7 @@ void t.test('unset agent ACL tokens, except agent_recovery, use the default; cha
   let isSet = false
   const setting = tokens.set('dns', 'n', false).then(() => (isSet = true))
   await new Promise(setImmediate)
-  t.notOk(isSet, 'it waits for whoever still uses the one before')
+  t.notOk(isSet, 'set() waits for its listeners')
   finish()
   await setting
   slow.close()
@@ -64,7 +64,7 @@ void t.test('unset agent ACL tokens, except agent_recovery, use the default; cha
   t.equal(notifications, 4)
 })
 
-void t.test('agent tokens set through the API survive a restart and override the configured ones', async t => {
+void t.test('agent ACL tokens set at runtime survive a restart and override the configured tokens', async t => {
   const dataDir = t.testdir()
   const first = start(dataDir, 'all').tokens
   for (const kind of ['default', 'agent', 'agentRecovery', 'replication', 'dns'] as const)
@@ -86,15 +86,15 @@ void t.test('agent tokens set through the API survive a restart and override the
       ['warn', 'acl.tokens.agent_master'],
       ['warn', 'acl.tokens.agent'],
     ],
-    'a warning for each that differs',
+    'one warning for each overridden token',
   )
   t.notMatch(JSON.stringify(second.log.lines), /written|-secret/)
 
   await second.tokens.set('agent', '', false)
-  t.equal(start(dataDir, 'all', { agent: 'written' }).tokens.agent, 'written', 'a cleared one is taken out')
+  t.equal(start(dataDir, 'all', { agent: 'written' }).tokens.agent, 'written', 'clearing unpersists a token')
 })
 
-void t.test('the token persistence setting decides which agent tokens are written to disk', async t => {
+void t.test("the token persistence setting decides which of an agent's ACL tokens are written to disk", async t => {
   const setTokens = async (t: Test, persistence: Acl['tokenPersistence']) => {
     const dataDir = t.testdir()
     const { tokens } = start(dataDir, persistence)
@@ -108,7 +108,7 @@ void t.test('the token persistence setting decides which agent tokens are writte
   await t.test('with token persistence on, every agent token is persisted', async t => {
     t.strictSame(await setTokens(t, 'all'), { persisted: [true, true, true], file: { default: 'd1', agent: 'a2' } })
   })
-  await t.test('by default, an agent token is persisted only on request or if it replaces a persisted one', async t => {
+  await t.test('by default, an agent token is saved only on request, or if it replaces a saved token', async t => {
     t.strictSame(await setTokens(t, 'on-request'), { persisted: [false, true, true], file: { agent: 'a2' } })
   })
   await t.test('with token persistence off, no agent token is persisted', async t => {
@@ -117,7 +117,7 @@ void t.test('the token persistence setting decides which agent tokens are writte
 })
 
 void t.test(
-  "a newer Consul's acl-tokens.json is read; an invalid one fails startup without leaking its content",
+  "a newer Consul's acl-tokens.json is read; an invalid file fails startup without leaking its content",
   async t => {
     const later = t.testdir({ 'acl-tokens.json': '{"agent_recovery": "r", "config_file_service_registration": "c"}' })
     const { tokens } = start(later, 'all')
@@ -126,12 +126,12 @@ void t.test(
       try {
         fs.writeFileSync(fileIn(later), content)
         start(later, 'all')
-        t.fail(`taken: ${content}`)
+        t.fail(`accepted: ${content}`)
       } catch (error) {
         t.match(error, { code: 'AGENT_TOKENS_FILE', message: fileIn(later), hint: 'fix the file' })
         t.notMatch(String(error), 'opensesame')
       }
-    t.equal(start(later, 'none').tokens.agent, '', 'where none are kept the file is not read')
+    t.equal(start(later, 'none').tokens.agent, '', 'with persistence off, the file is not read')
   },
 )
 

@@ -22,10 +22,10 @@ t.test('a changed secret_file of an ACL token declared in the config takes effec
   })
   const status = async (secret: string): Promise<number> =>
     (await agent.api('/v1/kv/jobs/1', { method: 'PUT', body: 'x', headers: { 'X-Consul-Token': secret } })).status
-  await until('the token is there', async () => (await status(previous)) === 200)
+  await until('the token is accepted', async () => (await status(previous)) === 200)
   fs.writeFileSync(file, next)
   t.match(await muster(['reload', `-token=${management}`], { agent }), { code: 0 })
   // Without a reload the file is read once a minute.
-  await until('the new secret counts', async () => (await status(next)) === 200, 30_000)
+  await until('the new secret is accepted', async () => (await status(next)) === 200, 30_000)
   t.equal(await status(previous), 403)
 })

@@ -39,22 +39,22 @@ async function secondary(enableTokenReplication: boolean) {
   }
 }
 
-void t.test('without token replication, a secondary datacenter resolves tokens through the primary', async t => {
+void t.test('without token replication, a secondary datacenter resolves ACL tokens through the primary', async t => {
   const { permissions, primary, clock, catalog } = await secondary(false)
   const stale = await addToken(catalog)
-  t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' }, 'nobody has asked yet')
+  t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' }, 'not resolved yet')
   await clock.advance(0)
-  t.equal(permissions.ofSync(stale.secret).token?.accessor, 'a', 'a copy from former times does not count')
+  t.equal(permissions.ofSync(stale.secret).token?.accessor, 'a', 'a stale local copy is ignored')
   t.strictSame(primary.requests, [`/v1/internal/acl/rights?for=dc2 x-consul-token ${stale.secret}`])
   await clock.advance(60_000)
   primary.response = undefined
   t.ok(
     permissions.ofSync(stale.secret).authorizer.allows('key', 'write', 'x'),
-    'who cannot wait has what was known last',
+    'a synchronous caller gets the cached permissions',
   )
   t.ok(
     (await permissions.of(stale.secret)).authorizer.allows('key', 'write', 'x'),
-    'and so have others while it is away',
+    'the cached permissions apply while the primary is unreachable',
   )
   await clock.advance(60_000)
   primary.response = { status: 403, index: '', body: 'ACL not found\n' }
@@ -62,7 +62,7 @@ void t.test('without token replication, a secondary datacenter resolves tokens t
   t.throws(() => permissions.ofSync(stale.secret), { code: 'ACL_NOT_FOUND' })
 })
 
-void t.test('with token replication, a secondary queries the primary only until tokens are replicated', async t => {
+void t.test('a secondary datacenter resolves ACL tokens in the primary only until they are replicated', async t => {
   const { permissions, primary, catalog } = await secondary(true)
   t.equal((await permissions.of('new')).token?.accessor, 'a')
   const local = await addToken(catalog, { local: true })

@@ -46,10 +46,10 @@ t.test('a server warns if ACL objects declared in its config files do not appear
       }),
     )
   await clock.advance(20_000)
-  t.strictSame(log.lines, [], 'another server has the same files')
+  t.strictSame(log.lines, [], 'another server has applied the same policy')
   rewrite(policy('ops', 1), policy('more', 5))
   await clock.advance(9000)
-  t.strictSame(log.lines, [], 'it is given time')
+  t.strictSame(log.lines, [], 'no warning during the grace period')
   t.equal(problems.summary(), '')
   await clock.advance(60_000)
   t.match(log.lines, [{ level: 'warn', fields: { at: 'conf/acl.hcl:5', count: 1 } }])

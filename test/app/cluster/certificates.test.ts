@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-void t.test('TLS certificate files that stay invalid are reported once, and again when they are fixed', async t => {
+void t.test('a deleted TLS key file is reported once, and the agent uses the loaded key until it is back', async t => {
   const folder = temporaryDirectory(t)
   const ca = testCa()
   const files = writePem(folder, ca.sign('a.test'))
@@ -31,7 +31,7 @@ void t.test('TLS certificate files that stay invalid are reported once, and agai
   const renewed = ca.sign('a.test')
   writePem(folder, { cert: renewed.cert })
   await clock.advance(1000)
-  t.equal(reports, 0, 'its key may be on its way')
+  t.equal(reports, 0, 'no report while the new key may still be written')
   writePem(folder, { key: renewed.key })
   await clock.advance(3000)
   t.equal(reports, 0)
@@ -52,9 +52,9 @@ void t.test('TLS certificate files that stay invalid are reported once, and agai
         at,
       },
     ],
-    'both listeners have it, and it is said once',
+    'one error, although two listeners use the file',
   )
-  t.equal(certificates.https.options.key, renewed.key, 'the last good one goes on')
+  t.equal(certificates.https.options.key, renewed.key, 'the last valid key stays in use')
   writePem(folder, { key: renewed.key })
   await clock.advance(1000)
   t.equal(reports, 2)
@@ -67,7 +67,7 @@ void t.test('TLS certificate files that stay invalid are reported once, and agai
   t.equal(clock.pending, 0)
   fs.rmSync(files.cert)
   new AgentCertificates({ tls }, { clock, metrics, onChange: changed })
-  t.equal(clock.pending, 0, 'without files there is nothing to look at')
+  t.equal(clock.pending, 0, 'no polling without certificate files')
   t.throws(() => new AgentCertificates(settings, { clock, metrics, onChange: changed }), { code: 'TLS_CERT_FILE' })
 })
 

@@ -45,5 +45,5 @@ t.test('the "encrypt" setting initializes the keyring file, which takes preceden
     t.throws(() => open(one), { code: 'KEYRING_FILE', message: file }, text)
   }
   fs.writeFileSync(file, `[${one}]`)
-  t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'no key is quoted')
+  t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'the error does not quote a key')
 })

@@ -54,22 +54,25 @@ const damages: Record<string, (file: string, dataDir: string) => void> = {
 
 for (const [what, damage] of Object.entries(damages))
   for (const hasStateDirectory of /key|parsed/.test(what) ? [true, false] : [true])
-    void t.test(`data_dir is found if its config ${what}${hasStateDirectory ? '' : ' (no state dir)'}`, async t => {
-      const directory = temporaryDirectory(t)
-      const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
-      fs.mkdirSync(path.dirname(file))
-      fs.writeFileSync(file, JSON.stringify({ data_dir: dataDir, log_level: 'WARN' }))
-      t.intercept(process, 'env', {
-        value: { ...process.env, STATE_DIRECTORY: hasStateDirectory ? path.join(directory, 'state') : file },
-      })
-      const flags = parseFlags(agentFlags, ['-config-dir', path.dirname(file), '-bind=127.0.0.1'])
-      const start = async () => {
-        const config = readStartConfig(flags, systemClock, new RecordingLog())
-        config.persistLastGood()
-        await config.persistence.close()
-        return [config.settings.dataDir, config.settings.log.level]
-      }
-      await start()
-      damage(file, dataDir)
-      t.strictSame([await start(), await start()], Array(2).fill([dataDir, 'warn']))
-    })
+    void t.test(
+      `a restart uses the last valid data_dir if the config file ${what}${hasStateDirectory ? '' : ' (no state dir)'}`,
+      async t => {
+        const directory = temporaryDirectory(t)
+        const [file, dataDir] = [path.join(directory, 'conf/agent.json'), path.join(directory, 'data')]
+        fs.mkdirSync(path.dirname(file))
+        fs.writeFileSync(file, JSON.stringify({ data_dir: dataDir, log_level: 'WARN' }))
+        t.intercept(process, 'env', {
+          value: { ...process.env, STATE_DIRECTORY: hasStateDirectory ? path.join(directory, 'state') : file },
+        })
+        const flags = parseFlags(agentFlags, ['-config-dir', path.dirname(file), '-bind=127.0.0.1'])
+        const start = async () => {
+          const config = readStartConfig(flags, systemClock, new RecordingLog())
+          config.persistLastGood()
+          await config.persistence.close()
+          return [config.settings.dataDir, config.settings.log.level]
+        }
+        await start()
+        damage(file, dataDir)
+        t.strictSame([await start(), await start()], Array(2).fill([dataDir, 'warn']))
+      },
+    )

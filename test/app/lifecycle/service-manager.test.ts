@@ -22,7 +22,7 @@ t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not 
     env: { PATH: `${folder}:${process.env.PATH ?? ''}`, NOTIFY_SOCKET: '/run/manager', WATCHDOG_USEC: '300000' },
   })
   const messages = (): string[] => fs.readFileSync(notified, 'utf8').trimEnd().split('\n')
-  await until('it shows life again and again', () => messages().length > 3)
+  await until('the agent has sent several notifications', () => messages().length > 3)
   t.strictSame(messages().slice(0, 3), ['/run/manager READY=1', '/run/manager WATCHDOG=1', '/run/manager WATCHDOG=1'])
   const output = await until('the check has run', async () => {
     const checks = (await (await agent.api('/v1/agent/checks')).json()) as Record<string, { Output: string }>
@@ -32,11 +32,11 @@ t.test('the agent sends READY and WATCHDOG to systemd, and script checks do not 
   t.notMatch(output, /NOTIFY_SOCKET|WATCHDOG/)
 })
 
-t.test('without systemd-notify, the agent logs the failure and continues to run', async t => {
+t.test('if systemd-notify is not installed, the agent still starts and logs that it cannot notify systemd', async t => {
   const folder = temporaryDirectory(t)
   // The one program that starting an agent here needs.
   fs.symlinkSync('/usr/bin/env', path.join(folder, 'env'))
   const agent = await startAgent(t, { env: { PATH: folder, NOTIFY_SOCKET: '/run/manager' } })
-  await until('the log says so', () => agent.output().includes('failed to notify the service manager'))
+  await until('the failure is logged', () => agent.output().includes('failed to notify the service manager'))
   t.match(agent.output(), /systemd-notify has to be installed/)
 })

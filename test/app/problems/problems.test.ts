@@ -53,7 +53,7 @@ void t.test('the API, doctor, web UI, metrics and systemd status list the same a
   t.match(doctor, { code: 1, out: /^bad +template: \S+lb\.cfg: .* \[template-failed\]$/m })
   t.match(await get(agent, '/metrics'), /^consul_problems\{code="template-failed",severity="error"\} 1$/m)
   const status = () => fs.readFileSync(notified, 'utf8').trimEnd().split('\n').at(-1)
-  await until('systemd shows them', () => status()?.includes('config-error, template-failed, restart-required'))
+  await until('systemd shows the problems', () => status()?.includes('config-error, template-failed, restart-required'))
   const page = await (await startBrowser(t)).newPage()
   page.setDefaultTimeout(120_000)
   await page.goto(`http://127.0.0.1:${agent.http}/ui/`)
@@ -62,7 +62,7 @@ void t.test('the API, doctor, web UI, metrics and systemd status list the same a
   for (const one of [blocker, file('settings.json'), file('web.json')]) fs.rmSync(one)
   await untilCodes(agent)
   t.notMatch(await get(agent, '/metrics'), /^consul_problems\{/m)
-  await until('systemd shows none', () => status() === 'STATUS=No problems')
+  await until('systemd shows no problems', () => status() === 'STATUS=No problems')
 })
 
 void t.test('/v1/agent/problems and /metrics show only the services that the token may read', async t => {
@@ -96,7 +96,7 @@ void t.test('/v1/agent/problems and /metrics show only the services that the tok
   t.match(await get(agent, '/metrics'), /^consul_catalog_service_healthy_instances\{service_name="vault"\} 0$/m)
 })
 
-void t.test('the agent reports why an external etcd is unusable, and that its CA is about to expire', async t => {
+void t.test('the agent reports an untrusted certificate of an external etcd, and a CA that expires soon', async t => {
   const etcd = tls.createServer(testCa('Other CA').sign('etcd')).listen(0, '127.0.0.1')
   t.teardown(() => etcd.close())
   await once(etcd, 'listening')

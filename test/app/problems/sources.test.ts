@@ -20,7 +20,7 @@ void t.test('docs/troubleshooting.md lists every problem code with its severity'
   t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
 })
 
-void t.test('stale cached views, catalog sync lag and etcd usage count as problems only above a threshold', async t => {
+void t.test('the agent lists problems such as a stale cache or a full etcd only when they apply', async t => {
   const clock = new FakeClock()
   const facts = {
     state: undefined,
@@ -65,7 +65,7 @@ void t.test('etcd counts as unreachable after two seconds of failures, until any
   const failures = new EtcdFailures(clock, log)
   failures.observe('a', 'ECONNREFUSED')
   await clock.advance(2000)
-  t.strictSame([failures.problems(), log.lines], [[], []], 'one failure says nothing about the time since')
+  t.strictSame([failures.problems(), log.lines], [[], []], 'a single failure is not reported')
   failures.observe('b', 'authentication failed, invalid user ID or password')
   t.match(failures.problems(), [{ subject: 'a' }, { subject: 'b', remedy: /store\.etcd\.user/ }])
   t.match(log.lines, [{ level: 'warn', fields: { endpoint: 'b' } }])

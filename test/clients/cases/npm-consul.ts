@@ -85,7 +85,7 @@ async function agentSelf(t: Test, open: Open): Promise<void> {
   t.match(await client.agent.checks(), { _node_maintenance: { Status: 'critical' } })
   await client.agent.maintenance({ enable: false })
   t.notOk('_node_maintenance' in (await entry(client.agent.checks())))
-  await t.rejects(client.agent.join('127.0.0.1:1'), 'nobody is there')
+  await t.rejects(client.agent.join('127.0.0.1:1'), 'nothing listens at that address')
   // The client's error message has only the status; the reason is in the response body.
   const rejection = await client.agent.forceLeave('nobody').then(
     () => undefined,
@@ -186,7 +186,7 @@ async function keys(t: Test, open: Open): Promise<void> {
   t.match(found, { Key: 'hello', Value: 'world', Flags: 0, LockIndex: 0 })
   t.strictSame(Buffer.from((await client.kv.get({ key: 'hello', raw: true })) as Uint8Array).toString(), 'world')
   t.notOk(await client.kv.get('none'))
-  t.notOk(await client.kv.set({ key: 'hello', value: 'again', flags: 42, cas: 1 }), 'the client shows false as nothing')
+  t.notOk(await client.kv.set({ key: 'hello', value: 'again', flags: 42, cas: 1 }), 'a CAS with a stale index fails')
   t.equal(await client.kv.set({ key: 'hello', value: 'again', flags: 42, cas: found.ModifyIndex }), true)
   t.match(await client.kv.get('hello'), { Value: 'again', Flags: 42 })
   t.equal(await client.kv.set('empty', null), true)
@@ -294,10 +294,10 @@ async function watches(t: Test, open: Open): Promise<void> {
   await client.kv.set('watched', 'two')
   await until('the second value is seen', () => seen.at(-1) === 'two')
   await stop()
-  await until('the watch noticed', () => errors.length > 0)
+  await until('the watch reports an error', () => errors.length > 0)
   await start()
   await client.kv.set('watched', 'three')
-  await until('it goes on', () => seen.at(-1) === 'three')
-  t.equal(new Set(seen).size, seen.length, 'nothing is told twice')
+  await until('the third value is seen', () => seen.at(-1) === 'three')
+  t.equal(new Set(seen).size, seen.length, 'no value is reported twice')
   t.ok(watch.isRunning())
 }

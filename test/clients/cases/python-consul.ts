@@ -19,6 +19,6 @@ export async function pythonConsul(t: Test, open: Open): Promise<void> {
     .filter(line => line !== '')
     .map(line => JSON.parse(line) as { what: string; ok: boolean; detail: string })
   for (const { what, ok, detail } of lines) t.ok(ok, `${what} ${detail}`)
-  t.ok(lines.length > 30, `${lines.length} things were tried`)
+  t.ok(lines.length > 30, `${lines.length} checks ran`)
   t.equal(code, 0, err)
 }

@@ -30,11 +30,11 @@ async function read(agent: Target, target: string): Promise<{ readonly keys: rea
 }
 
 const cases: Cases = {
-  'in leader election, one candidate leads at a time, and the next takes over when its session ends': leaderElection,
-  'a leader whose health check fails loses the lock': unhealthyLeader,
+  'in a KV leader election, one candidate leads at a time, until its session is destroyed': leaderElection,
+  'a session whose health check fails loses its lock on a key': unhealthyLeader,
   'a lock is unavailable for its lock delay after its session is destroyed': lockDelay,
-  'a semaphore never has more holders than slots, and a dead holder frees its slot': semaphore,
-  'Patroni-style failover deletes the member and leader keys with their session': failover,
+  'a KV semaphore never has more holders than slots, and a destroyed session frees its slot': semaphore,
+  "in a Patroni-style failover, the leader's keys are deleted with its session, and a replica takes over": failover,
 }
 
 /** Tests leader election and semaphores built from sessions, keys and blocking queries. */
@@ -65,7 +65,7 @@ async function leaderElection(t: Test, open: Open): Promise<void> {
     await endSession(agent, session)
   }
   await Promise.all(candidates.map(campaign))
-  t.strictSame([...terms].sort(), candidates, 'each had its turn')
+  t.strictSame([...terms].sort(), candidates, 'every candidate led once')
 }
 
 async function unhealthyLeader(t: Test, open: Open): Promise<void> {
@@ -81,7 +81,7 @@ async function unhealthyLeader(t: Test, open: Open): Promise<void> {
   await agent.api('/v1/agent/check/fail/alive', { method: 'PUT' })
   const { keys } = await waiting
   t.equal(keys[0]?.Session, undefined)
-  t.equal(text(keys[0]), 'me', 'who led last can still be read')
+  t.equal(text(keys[0]), 'me', 'the key retains its value')
 }
 
 async function lockDelay(t: Test, open: Open): Promise<void> {
@@ -90,7 +90,7 @@ async function lockDelay(t: Test, open: Open): Promise<void> {
   const next = await newSession(agent)
   t.equal(await put(agent, `lock?acquire=${session}`, 'a'), true)
   await endSession(agent, session)
-  t.equal(await put(agent, `lock?acquire=${next}`, 'b'), false, 'not at once')
+  t.equal(await put(agent, `lock?acquire=${next}`, 'b'), false, 'the lock delay applies')
   await until('the delay is over', () => put(agent, `lock?acquire=${next}`, 'b'))
 }
 
@@ -171,14 +171,14 @@ async function failover(t: Test, open: Open): Promise<void> {
   t.strictSame(
     [rejected.status, await rejected.text()],
     [500, "Invalid Session TTL '5000000000', must be between [10s=24h0m0s]"],
-    'by the text it knows that its TTL is too short',
+    'Patroni parses this message to detect a TTL that is too short',
   )
 
   const session = (name: string): Promise<string> =>
     newSession(agent, { Name: `main-${name}`, TTL: '15.0s', Behavior: 'delete', LockDelay: '0.001s' })
   const [a, b] = [await session('a'), await session('b')]
   t.equal(await put(agent, 'service/main/initialize?cas=0', ''), true)
-  t.equal(await put(agent, 'service/main/initialize?cas=0', ''), false, 'one member makes the database')
+  t.equal(await put(agent, 'service/main/initialize?cas=0', ''), false, 'only one member initializes')
   for (const [name, id] of [
     ['a', a],
     ['b', b],
@@ -207,9 +207,9 @@ async function failover(t: Test, open: Open): Promise<void> {
   const waiting = read(agent, `service/main/leader?index=${leader?.ModifyIndex ?? 0}&wait=10.0s`)
   await endSession(agent, a)
   const after = await waiting
-  t.strictSame(after.keys, [], 'who waits for the leader wakes, and there is none')
+  t.strictSame(after.keys, [], 'the blocking query returns without the leader key')
   t.ok(Number(after.index) > Number(index))
-  await until('another takes over', () => put(agent, `service/main/leader?acquire=${b}`, 'b'))
+  await until('member b takes over', () => put(agent, `service/main/leader?acquire=${b}`, 'b'))
   t.strictSame(
     (await read(agent, 'service/main/?recurse=1')).keys.map(key => key.Key.slice('service/main/'.length)),
     ['initialize', 'leader', 'members/b'],
