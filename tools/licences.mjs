@@ -42,5 +42,5 @@ function textOf(license, name, packages) {
   // The MIT license text names its copyright holder, so it cannot be borrowed from another package.
   if (other === undefined || license !== 'Apache-2.0')
     throw new Error(`${name} ships no text of its licence (${license}): it cannot be bundled`)
-  return `The text of this licence stands with ${other.name}.\n`
+  return `The text of this license is included under ${other.name}.\n`
 }

@@ -12,10 +12,10 @@ t.test(
       (await server.get<{ Name: string; Status: number }[]>('/v1/agent/members')).find(member => member.Name === name)
         ?.Status
     const quick = { 'a.json': { performance: { leave_drain_time: '0s' } } }
-    const joinedByApi = await (await cluster.add({ name: 'told', role: 'lone', conf: quick })).start()
+    const joinedByApi = await (await cluster.add({ name: 'told', role: 'unconfigured', conf: quick })).start()
     await joinedByApi.put(`/v1/agent/join/${server.address}`)
     const configured = await (
-      await cluster.add({ name: 'configured', role: 'lone', conf: quick, flags: [`-join=${server.address}`] })
+      await cluster.add({ name: 'configured', role: 'unconfigured', conf: quick, flags: [`-join=${server.address}`] })
     ).start()
     for (const agent of [joinedByApi, configured]) {
       await until('the agent is alive', async () => (await statusOf(agent.name)) === 1)
@@ -47,7 +47,7 @@ t.test(
 t.test('a leave request right after a join marks the agent as left on the server', async t => {
   const { cluster, server } = await startSingleServer(t)
   const agent = await (
-    await cluster.add({ name: 'brief', role: 'lone', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })
+    await cluster.add({ name: 'brief', role: 'unconfigured', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })
   ).start()
   await agent.put(`/v1/agent/join/${server.address}`)
   await agent.put('/v1/agent/leave')

@@ -1,17 +1,11 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import t, { type Test } from 'tap'
+import t from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { mountSmallDisk } from '../support/small-disk.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { rawValue } from './raw-value.js'
-
-/** Mounts a small disk for the test; undefined if that fails. */
-function smallDisk(t: Test, megabytes: number): string | undefined {
-  const directory = temporaryDirectory(t)
-  return mountSmallDisk(t, directory, `${megabytes}m`) ? directory : undefined
-}
 
 /** Writes to a file until the disk is full, even with concurrent writers. */
 function fill(file: string): void {
@@ -26,11 +20,8 @@ function fill(file: string): void {
 }
 
 t.test("writes continue while one server's disk is full, and that server recovers once there is space", async t => {
-  const disk = smallDisk(t, 400)
-  if (disk === undefined) {
-    t.comment('a disk of a fixed size cannot be mounted here')
-    return
-  }
+  const disk = temporaryDirectory(t)
+  mountSmallDisk(t, disk, '400m')
   const cluster = await startCluster(t, { servers: 3, prefix: '', dataDirs: [undefined, undefined, disk] })
   const [healthy, , full] = cluster.servers
   if (healthy === undefined || full === undefined) throw new Error('no servers')

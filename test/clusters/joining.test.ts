@@ -37,7 +37,7 @@ t.test('retry_join with a host name that has several addresses joins through the
 
 t.test('an agent is a member once its join request returns, and a live agent refutes a force-leave', async t => {
   const { cluster, server } = await startSingleServer(t)
-  for (const role of ['lone', 'client'] as const) {
+  for (const role of ['unconfigured', 'client'] as const) {
     const agent = await (await cluster.add({ name: role, role })).start()
     await agent.put(`/v1/agent/join/${server.address}`)
     const status = async (): Promise<number | undefined> =>
@@ -48,10 +48,10 @@ t.test('an agent is a member once its join request returns, and a live agent ref
     t.equal(await status(), 2)
     await until('the agent has refuted the force-leave', async () => (await status()) === 1)
   }
-  const taken = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
+  const taken = await (await cluster.add({ name: 'unconfigured', role: 'unconfigured' })).start()
   await t.rejects(
     taken.put(`/v1/agent/join/${server.address}`),
-    /lone/,
+    /unconfigured/,
     'a name in use is rejected before anything is changed',
   )
   t.match(await taken.get('/v1/agent/self'), { Config: { Server: true } })

@@ -45,7 +45,7 @@ t.test(
   'a single server can join a second server, but an agent not configured as a server admits no server',
   async t => {
     const cluster = newCluster(t)
-    const unconfigured = await (await cluster.add({ name: 'lone', role: 'lone' })).start()
+    const unconfigured = await (await cluster.add({ name: 'lone', role: 'unconfigured' })).start()
     const flags = [`-retry-join=${unconfigured.address}`, '-retry-interval=1s']
     const second = await (await cluster.add({ name: 'second', role: 'server', flags })).start()
     await untilLogged(second, 'server lone cannot accept another server: it is not configured as a server')

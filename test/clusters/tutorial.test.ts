@@ -28,7 +28,7 @@ t.test('muster join forms a cluster of two servers and a client agent, and each 
   )
 
   const three = await (
-    await cluster.add({ name: 'agent-three', role: 'lone', conf: { 'web3.json': web3(8003) } })
+    await cluster.add({ name: 'agent-three', role: 'unconfigured', conf: { 'web3.json': web3(8003) } })
   ).start()
   t.equal((await three.cli('join', two.address)).code, 0, 'through any member')
   await cluster.waitForMembers({ 'agent-one': 'alive', 'agent-two': 'alive', 'agent-three': 'alive' })

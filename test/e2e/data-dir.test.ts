@@ -136,7 +136,7 @@ t.test(
     await agent.stop()
     const services = path.join(agent.dataDir, 'registered')
     const spare = path.join(temporaryDirectory(t), 'filling')
-    t.ok(mountSmallDisk(t, services, '64k'))
+    mountSmallDisk(t, services, '64k')
     const again = await agent.restart()
     fs.writeFileSync(spare, Buffer.alloc(100_000))
     t.not(spawnSync('cp', [spare, path.join(services, 'filling.tmp')]).status, 0, 'the disk is full')
@@ -164,7 +164,7 @@ t.test(
   async t => {
     const agent = await startAgent(t)
     await agent.stop()
-    t.ok(mountSmallDisk(t, agent.dataDir, '6m'))
+    mountSmallDisk(t, agent.dataDir, '6m')
     const again = await agent.restart()
     const filling = path.join(agent.dataDir, 'filling')
     t.throws(() => {

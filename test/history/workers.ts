@@ -46,7 +46,7 @@ export async function runClient(
     const result = await send(agent, address, requestOf(key, input, workload.random() < 0.5 ? 'consistent' : ''))
     const returned = performance.now()
     const name = `${client}.${sequence}`
-    if (result.kind === 'answer') {
+    if (result.kind === 'response') {
       const output = outputOf(input, result)
       if (output !== undefined) {
         if ('read' in output && output.read !== undefined) seen.set(key, output.read.index)
@@ -56,7 +56,7 @@ export async function runClient(
     }
     countError(recording, result.text)
     // An operation that was rejected or never sent had no effect. Any other may have been applied.
-    if (result.kind !== 'nobody' && !rejectedPattern.test(result.text))
+    if (result.kind !== 'not-sent' && !rejectedPattern.test(result.text))
       recording.operations.push({ client: name, key, called, input })
     await new Promise(resolve => setTimeout(resolve, 20))
   }
@@ -75,8 +75,8 @@ export async function runStaleClient(
     const key = pick(workload.keys(), workload.random)
     const called = performance.now()
     const result = await send(agent, address, requestOf(key, { kind: 'get' }, 'stale'))
-    const output = result.kind === 'answer' ? outputOf({ kind: 'get' }, result) : undefined
-    if (result.kind === 'answer' && output !== undefined) {
+    const output = result.kind === 'response' ? outputOf({ kind: 'get' }, result) : undefined
+    if (result.kind === 'response' && output !== undefined) {
       recording.stale.push({
         client,
         server: address,
@@ -96,7 +96,7 @@ export async function runStaleClient(
 export async function readOnce(client: string, address: string, key: string): Promise<Operation | undefined> {
   const called = performance.now()
   const result = await send(undefined, address, requestOf(key, { kind: 'get' }, 'consistent'))
-  const output = result.kind === 'answer' ? outputOf({ kind: 'get' }, result) : undefined
+  const output = result.kind === 'response' ? outputOf({ kind: 'get' }, result) : undefined
   return output === undefined
     ? undefined
     : { client, key, called, returned: performance.now(), input: { kind: 'get' }, output }
@@ -151,9 +151,9 @@ function requestOf(key: string, input: Input, mode: string): KvRequest {
 }
 
 type RequestResult =
-  | { readonly kind: 'answer'; readonly status: number; readonly index: number; readonly text: string }
-  /** `nobody`: the connection was refused, so the operation had no effect. `lost`: its outcome is unknown. */
-  | { readonly kind: 'nobody' | 'lost'; readonly text: string }
+  | { readonly kind: 'response'; readonly status: number; readonly index: number; readonly text: string }
+  /** `not-sent`: the connection was refused, so the operation had no effect. `lost`: its outcome is unknown. */
+  | { readonly kind: 'not-sent' | 'lost'; readonly text: string }
 
 function send(
   agent: http.Agent | undefined,
@@ -170,7 +170,7 @@ function send(
         })
         response.once('end', () => {
           resolve({
-            kind: 'answer',
+            kind: 'response',
             status: response.statusCode ?? 0,
             index: Number(response.headers['x-consul-index'] ?? 0),
             text,
@@ -185,7 +185,7 @@ function send(
       request.destroy(new Error('request timed out'))
     })
     request.once('error', (error: NodeJS.ErrnoException) => {
-      resolve({ kind: error.code === 'ECONNREFUSED' ? 'nobody' : 'lost', text: error.code ?? error.message })
+      resolve({ kind: error.code === 'ECONNREFUSED' ? 'not-sent' : 'lost', text: error.code ?? error.message })
     })
     request.end(body)
   })

@@ -417,7 +417,7 @@ void t.test('before the catalog loads, a cluster server reports no leader and a 
   let loaded = false
   Object.defineProperty(forming.catalog, 'loaded', { get: () => loaded })
   const waiting = sendRequest(forming.port, '/v1/catalog/nodes')
-  await until('the request is sent', () => true)
+  await until('the request has arrived', () => forming.metrics.now('http.requests') === 1)
   loaded = true
   t.equal((await waiting).status, 200, 'the request is held until the catalog loads')
 })

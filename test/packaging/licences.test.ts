@@ -47,7 +47,7 @@ t.test('the third-party license file lists every bundled package with its licens
     /plain 1\.2\.3: MIT\n\nCopyright \(c\) One/,
     /@scope\/noted 1\.2\.3: Apache-2\.0\n\nThe terms\n\nThe notice/,
     /inner 1\.2\.3: ISC\n\nCopyright \(c\) Two/,
-    /textless 1\.2\.3: Apache-2\.0\n\nThe text of this licence stands with .*noted/,
+    /textless 1\.2\.3: Apache-2\.0\n\nThe text of this license is included under .*noted/,
   ])
     t.match(text, part)
   t.notMatch(text, 'Read me')

@@ -17,8 +17,8 @@ export interface ClusterAgentOptions {
   readonly directory: string
   /** Overrides the data directory. */
   readonly dataDir?: string | undefined
-  /** `lone` passes no `-server` flag, so the agent's role is unconfigured. */
-  readonly role: 'server' | 'client' | 'lone'
+  /** `unconfigured` passes no `-server` flag. */
+  readonly role: 'server' | 'client' | 'unconfigured'
   /** `bootstrap_expect` of a server. */
   readonly expect?: number
   readonly flags?: readonly string[]
@@ -91,7 +91,7 @@ export class ClusterAgent {
   /** Starts the agent and resolves once its HTTP API responds. Rejects with its output if it exits first. */
   async start(): Promise<this> {
     const role =
-      this.#options.role === 'lone'
+      this.#options.role === 'unconfigured'
         ? []
         : [
             `-server=${this.#options.role === 'server'}`,
