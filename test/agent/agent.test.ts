@@ -83,7 +83,7 @@ t.test('registrations, check results, maintenance mode and the node ID survive a
       }),
     ),
   )
-  t.equal(catalog.revision, revision, 'the same registration after a restart is no change')
+  t.equal(catalog.revision, revision, 'an identical registration after a restart writes nothing')
 })
 
 t.test('a config file permanently replaces an API registration with the same ID', async t => {
@@ -134,7 +134,7 @@ t.test('a -dev agent does not create a data directory', async t => {
   t.equal(fs.existsSync(at.dataDir), false)
 })
 
-t.test('the agent rejects API script checks by default, and requests for unknown services or checks', async t => {
+t.test('the agent rejects script checks sent over the API by default, and unknown service or check IDs', async t => {
   const at = agentDirs(t)
   const { agent } = await startNode(t, at)
   const script = check('s', { kind: { type: 'script', args: ['true'], interval: 1000, timeout: 1000 } })
@@ -180,7 +180,7 @@ t.test('a registration fails if it cannot be saved in the data directory, and a 
   const unsaved = { code: 'AGENT_NOT_SAVED', message: /would come back at a restart/ }
   for (const remove of [() => agent.setMaintenance('web', false, ''), () => agent.deregisterService('web')]) {
     await t.rejects(remove(), unsaved)
-    await t.rejects(remove(), unsaved, 'also when it is gone from memory already')
+    await t.rejects(remove(), unsaved, 'a retry fails too, although the entry is no longer in memory')
   }
 })
 
@@ -204,10 +204,10 @@ t.test('re-registering a service saves only the service and check definitions no
   t.strictSame(written(), [])
   const declared = agent.services().get('db')?.definition
   if (declared !== undefined) await agent.registerService(api(declared))
-  t.strictSame(written(), ['service db', 'check db-up'], 'what only a file had said')
+  t.strictSame(written(), ['service db', 'check db-up'], 'entries from a config file were not on disk yet')
 })
 
-t.test('concurrent registrations share a few catalog writes, and resolve only after them', async t => {
+t.test('concurrent service registrations are batched, and return only once they are in the catalog', async t => {
   const at = agentDirs(t)
   const { agent, catalog } = await startNode(t, at)
   const { revision } = catalog
@@ -230,18 +230,18 @@ t.test('an alias check mirrors the health of a local service or of another node'
   await until('the alias warns', () => agent.checks().get('follow')?.status === 'warning')
   t.equal(agent.checks().get('missing')?.status, 'critical')
   await agent.registerCheck(check('own-node', { ...alias('', 'n1'), serviceId: 'follower' }))
-  await until('the node is well', () => agent.checks().get('own-node')?.status === 'passing')
+  await until('the alias of the local node passes', () => agent.checks().get('own-node')?.status === 'passing')
   await agent.registerCheck(check('remote', { ...alias('db', 'n2'), serviceId: 'follower' }))
-  await until('the other node is missed', () => agent.checks().get('remote')?.output.includes('n2'))
+  await until('the alias reports the missing node', () => agent.checks().get('remote')?.output.includes('n2'))
   await pushNode(catalog, {
     node: { node: 'n2', id: '', address: '10.0.0.2', taggedAddresses: null, meta: null },
     put: { services: [{ ...service('db'), node: 'n2' }], checks: [] },
     remove: { services: [], checks: [] },
   })
-  await until('the other node is seen', () => agent.checks().get('remote')?.status === 'passing')
+  await until('the alias of the new node passes', () => agent.checks().get('remote')?.status === 'passing')
 })
 
-t.test('an alias check of a missing node does not match a node whose ID starts with that name', async t => {
+t.test('an alias check finds its target node by name, and not as a prefix of a node ID', async t => {
   const { agent, catalog } = await startNode(t, agentDirs(t))
   const nothing = { services: [], checks: [] }
   const add = (node: string, id: string) =>
@@ -252,10 +252,10 @@ t.test('an alias check of a missing node does not match a node whose ID starts w
     })
   await add('other', 'db1c57e9-ef3a-45c4-8de2-c74ff28df0f5')
   await agent.registerCheck(check('remote', { kind: { type: 'alias', service: '', node: 'db1' } }))
-  await until('it has looked', () => agent.checks().get('remote')?.output !== '')
+  await until('the alias check has run', () => agent.checks().get('remote')?.output !== '')
   t.equal(agent.checks().get('remote')?.status, 'critical')
   await add('db1', '')
-  await until('the node of that name is seen', () => agent.checks().get('remote')?.status === 'passing')
+  await until('the alias finds the node db1', () => agent.checks().get('remote')?.status === 'passing')
 })
 
 t.test('a service that is critical for too long is deregistered, and a reload restores it from its file', async t => {
@@ -280,7 +280,7 @@ t.test('a service that is critical for too long is deregistered, and a reload re
   t.ok(catalog.services.get('n1', 'web'))
 })
 
-t.test('leaving removes the node from the catalog, and a failed leave lets the agent continue', async t => {
+t.test('an agent that leaves removes its node from the catalog, and continues to run if the leave fails', async t => {
   const at = agentDirs(t, { 'web.json': { service: { name: 'web' } } })
   const { agent, catalog, membership, stopped } = await startNode(t, at)
   t.strictSame(agent.readiness(), { ready: true })
@@ -288,7 +288,7 @@ t.test('leaving removes the node from the catalog, and a failed leave lets the a
   membership.leave = () => Promise.reject(new Error('no leader'))
   await t.rejects(agent.leave(), { message: 'no leader' })
   t.equal(stopped.requested, false)
-  t.strictSame(agent.readiness(), { ready: true }, 'it goes on as before')
+  t.strictSame(agent.readiness(), { ready: true }, 'the agent is still ready')
   await agent.registerService(api(service('late')))
   t.ok(catalog.services.get('n1', 'late'))
   membership.leave = leave

@@ -8,7 +8,7 @@ import { check, service } from './definitions.js'
 const api: EntryOrigin = apiOrigin
 const file = (line: number): EntryOrigin => ({ source: fileKind, at: { file: 'web.json', line, column: 1 } })
 
-/** A local state and what it has announced since last asked. */
+/** Creates a local state. `announced` returns the notifications since its last call. */
 function observed(discardOutput = false) {
   const local = new LocalState({ discardOutput, now: () => 0 })
   const changes: LocalChange[] = []
@@ -18,7 +18,7 @@ function observed(discardOutput = false) {
   return { local, announced: () => changes.splice(0).map(({ kind, id, op }) => `${kind} ${id} ${op}`) }
 }
 
-t.test('an identical registration notifies no subscriber and retains check status and output', async t => {
+t.test('re-registering an unchanged service emits no change event and retains its check results', async t => {
   const { local, announced } = observed()
   const web = () => service('web', { port: 80, checks: [check('web-ttl')] })
   t.strictSame(
@@ -34,7 +34,7 @@ t.test('an identical registration notifies no subscriber and retains check statu
   t.match(local.checks().get('web-ttl'), { status: 'passing', output: 'fine' })
 })
 
-t.test('a changed registration retains the status and output of existing checks', async t => {
+t.test('re-registering a changed service retains the status and output of its existing checks', async t => {
   const { local, announced } = observed()
   local.putService(service('one', { tags: ['a'], checks: [check('service:one')] }), api, { replaceChecks: 'none' })
   local.putCheck(check('extra', { serviceId: 'one' }), api)
@@ -47,12 +47,12 @@ t.test('a changed registration retains the status and output of existing checks'
   t.strictSame(
     local.checks().get('extra')?.serviceTags,
     ['a'],
-    'a check registered on its own has the tags of its own last write',
+    'a separately registered check retains the tags that the service had at that time',
   )
   t.strictSame(announced(), ['service one put', 'check service:one put'])
 })
 
-t.test("replaceChecks selects which of a service's checks are removed when it is re-registered", async t => {
+t.test('the replaceChecks option selects which old checks are removed when a service is re-registered', async t => {
   const cases = [
     { replaceChecks: 'none', left: ['_service_maintenance:s', 'a', 'b', 'c', 'extra'] },
     { replaceChecks: 'own', left: ['_service_maintenance:s', 'b', 'c', 'extra'] },
@@ -75,7 +75,7 @@ t.test("replaceChecks selects which of a service's checks are removed when it is
   }
 })
 
-t.test('a check result notifies subscribers of a status or output change, and not if it is identical', async t => {
+t.test('a check result emits a change event only if the status or the output differs', async t => {
   const { local, announced } = observed()
   local.putCheck(check('c'), api)
   announced()
@@ -84,7 +84,7 @@ t.test('a check result notifies subscribers of a status or output change, and no
       status: 'critical',
       output: 'first',
       announces: ['check c status'],
-      why: 'the first result goes with its output',
+      why: 'the first result counts as a status change',
     },
     { status: 'critical', output: 'second', announces: ['check c output'] },
     { status: 'critical', output: 'second', announces: [] },
@@ -137,17 +137,17 @@ t.test('maintenance mode adds one critical check to the service or node', async 
     notes: 'Maintenance mode is enabled for this node, but no reason was provided. This is a default message.',
   })
   local.removeService('web')
-  t.strictSame([...local.checks().keys()], ['_node_maintenance'], 'the mark goes with its service')
+  t.strictSame([...local.checks().keys()], ['_node_maintenance'], 'a maintenance check is removed with its service')
 })
 
-t.test("moving a service's definition to another line of its config file notifies no subscriber", async t => {
+t.test("moving a service's definition to another line of its config file emits no change event", async t => {
   const { local, announced } = observed()
   local.putService(service('web', { checks: [check('c')] }), file(2), { replaceChecks: 'own' })
   announced()
   const [services, checks] = [local.services().changes, local.checks().changes]
   local.moveOrigin('service', 'web', file(9))
   t.strictSame(announced(), [])
-  t.ok(local.services().changes > services && local.checks().changes > checks, 'but what is shown is another')
+  t.ok(local.services().changes > services && local.checks().changes > checks, 'but the change counters advance')
   t.strictSame([local.services().get('web')?.origin, local.checks().get('c')?.origin], [file(9), file(9)])
 })
 
@@ -161,9 +161,9 @@ t.test('a check that moves to another service survives the removal of the first 
   t.strictSame(local.checksOfService('a'), [])
 })
 
-t.test('waitForService returns when the content hash changes, and false on timeout or abort', async t => {
+t.test('waiting for a local service returns true when its hash changes, and false on timeout or abort', async t => {
   const { local } = observed()
-  t.equal(await local.waitForService('absent', 'whatever', 1000), true, 'one that is not there differs')
+  t.equal(await local.waitForService('absent', 'whatever', 1000), true, 'a missing service counts as changed')
   local.putService(service('moving', { port: 1, meta: { a: '1', b: '2' } }), api, { replaceChecks: 'none' })
   const hash = local.services().get('moving')?.contentHash ?? ''
   t.match(hash, /^[0-9a-f]{16}$/)
@@ -175,7 +175,7 @@ t.test('waitForService returns when the content hash changes, and false on timeo
   t.equal(await aborted, false)
   const changed = local.waitForService('moving', hash, 60_000)
   local.putService(service('moving', { port: 1, meta: { b: '2', a: '1' } }), api, { replaceChecks: 'none' })
-  t.equal(local.services().get('moving')?.contentHash, hash, 'the order of keys does not count')
+  t.equal(local.services().get('moving')?.contentHash, hash, 'key order does not affect the hash')
   local.putService(service('moving', { port: 2 }), api, { replaceChecks: 'none' })
   t.equal(await changed, true)
   const gone = local.waitForService('moving', local.services().get('moving')?.contentHash ?? '', 60_000)
@@ -183,7 +183,7 @@ t.test('waitForService returns when the content hash changes, and false on timeo
   t.equal(await gone, true)
 })
 
-t.test('with tag override, tags adopted from the catalog survive an identical re-registration', async t => {
+t.test('with enable_tag_override, tags set in the catalog survive re-registering the unchanged service', async t => {
   const { local, announced } = observed()
   const open = () => service('open', { tags: ['mine'], enableTagOverride: true })
   local.putService(open(), api, { replaceChecks: 'none' })

@@ -9,18 +9,18 @@ const writable = { writable: true } as const
 const cutOff = { writable: false, serving: true, reason: 'no leader', hint: 'start them' } as const
 const blind = { writable: false, serving: false, reason: 'nobody answers', hint: 'start one' } as const
 
-t.test('the readiness levels started, serving and writable each report ready, or the reason why not', async t => {
+t.test('the agent reports whether it is started, serving and writable, with a reason if it is not', async t => {
   const cases: readonly [what: string, facts: ReadinessFacts, started: string, serving: string, writable: string][] = [
-    ['all is well', { agent: ready, singleServer: false, loaded: true, cluster: writable }, 'yes', 'yes', 'yes'],
+    ['healthy', { agent: ready, singleServer: false, loaded: true, cluster: writable }, 'yes', 'yes', 'yes'],
     [
-      'its files are being read',
+      'the agent is loading its config files',
       { agent: starting, singleServer: false, loaded: true, cluster: writable },
       'the agent is starting',
       'the agent is starting',
       'the agent is starting',
     ],
     [
-      'it leaves',
+      'the agent is leaving',
       { agent: { ready: false, reason: 'leaving' }, singleServer: false, loaded: true, cluster: writable },
       'leaving',
       'leaving',
@@ -34,28 +34,28 @@ t.test('the readiness levels started, serving and writable each report ready, or
       'nobody answers',
     ],
     [
-      'it is part of a cluster, whose catalog it loads',
+      'a clustered server is loading the catalog',
       { agent: syncing, singleServer: false, loaded: false, cluster: writable },
       'yes',
       'the catalog is being loaded',
       'the catalog is being loaded',
     ],
     [
-      'its own entries are on their way',
+      "the agent's own entries are not synced yet",
       { agent: syncing, singleServer: false, loaded: true, cluster: writable },
       'yes',
       'yes',
       'not in the catalog yet',
     ],
     [
-      'the same where nobody else has them',
+      "a single server's own entries are not synced yet",
       { agent: syncing, singleServer: true, loaded: true, cluster: writable },
       'yes',
       'not in the catalog yet',
       'not in the catalog yet',
     ],
     [
-      'the majority is gone',
+      'the cluster has lost its quorum',
       { agent: ready, singleServer: false, loaded: true, cluster: cutOff },
       'yes',
       'yes',
@@ -69,7 +69,7 @@ t.test('the readiness levels started, serving and writable each report ready, or
       'nobody answers',
     ],
     [
-      'its disk is full',
+      'the disk of a single server is full',
       { agent: ready, singleServer: true, loaded: true, cluster: cutOff },
       'yes',
       'yes',

@@ -5,7 +5,7 @@ import { EmptyArray } from '../support/empty.js'
 import { until } from '../support/until.js'
 import { agentDirs, startNode } from './node.js'
 
-// Real files, a real watch, and edits that writers and deployments make: what runs does not shrink by them.
+// Uses real files and a real watcher. The transient states that editors and deployments cause must remove no service.
 
 const web = (port: number): string => JSON.stringify({ service: { name: 'web', port } })
 
@@ -33,7 +33,7 @@ t.test('an emptied config file falls back to its last good content, also across 
   fs.writeFileSync(file, '  \n')
   await stop()
   const second = await startNode(t, at)
-  t.equal(second.agent.services().get('web')?.definition.port, 81, 'also over a restart')
+  t.equal(second.agent.services().get('web')?.definition.port, 81, 'also after a restart')
 })
 
 t.test('a service missing from a changed HCL file is removed only after a delay or an explicit reload', async t => {
@@ -42,7 +42,7 @@ t.test('a service missing from a changed HCL file is removed only after a delay 
   const { agent, log } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'a.hcl')
   fs.writeFileSync(file, block('a'))
-  await until('it is seen that something is missing', () => agent.lastReload.removalsWait.length === 1)
+  await until('the removal is pending', () => agent.lastReload.removalsWait.length === 1)
   t.strictSame(agent.lastReload.removalsWait, [file])
   t.strictSame([...agent.services().keys()].sort(), ['a', 'b'])
   t.match(log.lines.find(line => line.message.startsWith('entries removed from an HCL file'))?.fields, {
@@ -54,7 +54,7 @@ t.test('a service missing from a changed HCL file is removed only after a delay 
   t.strictSame(agent.lastReload.removalsWait, [])
   t.ok(agent.services().has('b'))
   fs.writeFileSync(file, block('a') + block('b'))
-  await until('what stays away is taken away', () => !agent.services().has('c'))
+  await until('the service is removed after the delay', () => !agent.services().has('c'))
   t.match(agent.lastReload, {
     cause: 'file',
     outcome: 'applied',
@@ -103,7 +103,7 @@ t.test('a service stays registered while the ..data link of a mounted ConfigMap 
   fs.symlinkSync('..data/web.json', path.join(at.conf, 'web.json'))
   const { agent } = await startNode(t, at, { watch: true })
   fs.rmSync(path.join(at.conf, '..data'))
-  await until('it is reported', () => agent.lastReload.outcome === 'partly')
+  await until('the missing link is reported', () => agent.lastReload.outcome === 'partly')
   t.equal(agent.services().get('web')?.definition.port, 1)
   version('..v2', 2)
   fs.symlinkSync('..v2', path.join(at.conf, '..data'))
@@ -115,14 +115,14 @@ t.test('services stay registered while the config directory is moved away or del
   const at = agentDirs(t, { 'web.json': web(1), 'b.json': { service: { name: 'b' } } })
   const { agent, log } = await startNode(t, at, { watch: true })
   fs.renameSync(at.conf, `${at.conf}-away`)
-  await until('it is reported', () => agent.lastReload.outcome === 'partly')
+  await until('the missing directory is reported', () => agent.lastReload.outcome === 'partly')
   t.match(agent.lastReload.diagnostics, [{ code: 'missing' }])
   t.strictSame([...agent.services().keys()].sort(), ['b', 'web'])
   t.match(log.lines.find(line => line.message === 'configuration error')?.fields, { code: 'missing' })
   fs.writeFileSync(path.join(`${at.conf}-away`, 'web.json'), web(2))
   fs.renameSync(`${at.conf}-away`, at.conf)
   await until(
-    'what came back is applied',
+    'the restored directory is applied',
     () => agent.lastReload.outcome === 'applied' && agent.services().get('web')?.definition.port === 2,
   )
   fs.rmSync(at.conf, { recursive: true })
@@ -130,5 +130,5 @@ t.test('services stay registered while the config directory is moved away or del
   t.strictSame([...agent.services().keys()].sort(), ['b', 'web'])
   fs.mkdirSync(at.conf)
   at.write('web.json', web(3))
-  await until('the files of the new one are applied', () => agent.services().get('web')?.definition.port === 3)
+  await until('the new directory is applied', () => agent.services().get('web')?.definition.port === 3)
 })

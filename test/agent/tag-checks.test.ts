@@ -7,10 +7,10 @@ const declare = (port: number) => ({
   service: { name: 'db', tags_from_checks: { primary: { http: `http://127.0.0.1:${port}/`, interval: '1h' } } },
 })
 
-t.test('with tags_from_checks, the agent is ready only once the first result is in the catalog', async t => {
+t.test('the agent is ready only once the tags that tags_from_checks derives are in the catalog', async t => {
   const { port } = await startWebServer(t)
   const { agent, catalog } = await startNode(t, agentDirs(t, { 'db.json': declare(port) }))
-  const tags = await until('it has settled', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
+  const tags = await until('the agent is ready', () => agent.settled().ready && catalog.services.get('n1', 'db')?.tags)
   t.strictSame(tags, ['primary'])
 })
 
@@ -23,7 +23,7 @@ for (const [stop, grace, isAnnounced, expected] of [
     const server = await startWebServer(t)
     const at = agentDirs(t, { 'db.json': declare(server.port), 'agent.json': { restart_grace: grace } })
     const first = await startNode(t, at)
-    await until('it has settled', () => first.agent.settled().ready)
+    await until('the agent is ready', () => first.agent.settled().ready)
     if (isAnnounced) first.agent.prepareRestart()
     await first.stop()
     // The first result is held back, as that of a slow check would be.
@@ -32,6 +32,6 @@ for (const [stop, grace, isAnnounced, expected] of [
       onRunner: ({ reports }) => Object.assign(reports, { report: () => undefined }),
     })
     t.strictSame(catalog.services.get('n1', 'db')?.tags, expected)
-    if (expected.length > 0) await until('it has settled', () => agent.settled().ready)
+    if (expected.length > 0) await until('the agent is ready', () => agent.settled().ready)
     else t.match(agent.settled(), { ready: false, reason: /tags_from_checks/ })
   })

@@ -82,12 +82,12 @@ void t.test("checks present the agent's client certificate and verify the config
   }
   for (const [kind, check] of Object.entries(runs)) {
     t.match(await check(asAgent('served.test')), { status: 'passing' }, kind)
-    t.match(await check(asAgent('other.test')), { status: 'critical' }, `${kind}, of another name`)
-    t.match(await check(plainTls), { status: 'critical' }, `${kind}, as anyone`)
+    t.match(await check(asAgent('other.test')), { status: 'critical' }, `${kind}, with the wrong server name`)
+    t.match(await check(plainTls), { status: 'critical' }, `${kind}, without the agent's CA and certificate`)
   }
 })
 
-/** A gRPC server that is healthy, to clients with a certificate of the authority. */
+/** A healthy gRPC server that requires a client certificate signed by `ca`. */
 async function grpcServer(t: Test, ca: string, { cert, key }: { cert: string; key: string }): Promise<string> {
   const server = new grpc.Server()
   const check = {

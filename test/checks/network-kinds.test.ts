@@ -119,7 +119,7 @@ void t.test('a UDP check passes on a reply or on silence, and is critical if the
     status: 'passing',
     output: `UDP connect 127.0.0.1:${replying.port}: Success`,
   })
-  t.match(await check(`127.0.0.1:${silent.port}`, 100), { status: 'passing' }, 'silence is no refusal')
+  t.match(await check(`127.0.0.1:${silent.port}`, 100), { status: 'passing' }, 'no reply counts as passing')
   const closed = await bound(false)
   await new Promise<void>(resolve => {
     closed.socket.close(resolve)

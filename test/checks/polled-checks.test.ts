@@ -12,10 +12,7 @@ interface Setup {
   random?: () => number
 }
 
-/**
- * Polled checks with a clock and a world of the test's own: each run takes the time it is told to, and its address is
- * noted.
- */
+/** Polled checks on a fake clock. Each fake run records its address and lasts as long as `took` specifies. */
 function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = {}) {
   const clock = new FakeClock()
   const started: { address: string; at: number }[] = []
@@ -87,15 +84,15 @@ void t.test('checks that are due at nearly the same time run together, without c
   const runs = (id: string): readonly number[] => started.filter(b => b.address === `${id}/`).map(b => b.at)
   for (let i = 0; i < 500; i++) {
     const [first = 0, second = 0, ...later] = runs(`c${i}`)
-    t.ok(Math.abs(second - first - 10_000) <= 60, 'the second turn is moved')
+    t.ok(Math.abs(second - first - 10_000) <= 60, 'the second run is shifted by at most 60 ms')
     t.strictSame(
       later.map((at, turn) => at - second - (turn + 1) * 10_000).filter(late => Math.abs(late) > 5),
       [],
-      'and the others stay where it is',
+      'later runs follow at the exact interval',
     )
   }
   const turns = new Set(started.filter(b => b.at > 20_000 && b.address !== 'short/').map(b => Math.round(b.at / 50)))
-  t.ok(turns.size <= 800, 'at the most ten wakes a second')
+  t.ok(turns.size <= 800, 'at most ten wake-ups per second')
   t.ok(runs('short').length > 1500, 'short intervals are not moved')
 })
 
@@ -115,7 +112,7 @@ void t.test('the first run of a check is staggered', t => {
     await clock.advance(1000)
     t.equal(started.length, 1)
   })
-  void t.test('a check with a restored status first runs within its interval, and within ten seconds', async t => {
+  void t.test('a check with a restored status first runs within its interval, or 10 s if that is shorter', async t => {
     const { clock, started, start } = setup({ random: () => 0.999 })
     start('short', 5000, true)
     start('long', 3_600_000, true)
@@ -141,7 +138,7 @@ void t.test('the first run of a check is staggered', t => {
     started.length = 0
     start('new', 60_000)
     await clock.advance(200)
-    t.equal(started.length, 1, 'and one that comes later does not wait for them')
+    t.equal(started.length, 1, 'a check that is added later runs within 200 ms')
   })
   void t.test('every new check first runs within its interval', async t => {
     const { clock, started, start } = setup({ random: () => 0.5 })
@@ -152,7 +149,7 @@ void t.test('the first run of a check is staggered', t => {
   t.end()
 })
 
-void t.test('concurrent check runs stay within the limit, and every queued check runs', async t => {
+void t.test('no more checks run at once than the concurrency limit, and every queued check runs', async t => {
   const { clock, started, start, most } = setup({ took: () => 100, concurrency: 3 })
   for (let i = 0; i < 10; i++) start(`c${i}`, 100_000)
   await clock.advance(1000)
@@ -189,7 +186,7 @@ void t.test('a check run that throws gives a critical result, and the check stay
   t.strictSame(reports, Array(2).fill({ status: 'critical', output: 'the check could not be run: no luck' }))
 })
 
-void t.test('a failure is reported only once failures_before_critical is reached', async t => {
+void t.test('a check is reported as critical only after failures_before_critical failures in a row', async t => {
   const clock = new FakeClock()
   const reports: string[] = []
   const statuses = ['passing', 'critical', 'critical', 'critical', 'passing'] as const
@@ -246,7 +243,7 @@ void t.test('hanging checks of a container do not delay other containers or othe
   await clock.advance(1000)
   t.strictSame([started.length, reports.map(({ id }) => id).sort()], [18, ['file', 'other']])
   await clock.advance(130_000)
-  t.equal(reports.length, 22, 'the waiting ones run later')
+  t.equal(reports.length, 22, 'the queued checks run later')
   await checks.close()
 })
 

@@ -10,7 +10,7 @@ import { context, plainTls } from './definition.js'
 const script = (args: readonly string[], timeout = 10_000, outputMaxSize = 4096): Promise<CheckResult> =>
   kinds.script.run({ type: 'script', args, interval: 10_000, timeout }, context(outputMaxSize))
 
-/** Whether a process is there and not merely waiting to be collected. */
+/** Whether a process exists and is not a zombie. */
 const alive = async (pid: number): Promise<boolean> => {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => '')
   return stat !== '' && !stat.includes(') Z ')
@@ -28,14 +28,14 @@ void t.test('a script check maps the exit code to a status and reports the outpu
   t.strictSame(
     await script(['printf', '%s|', '$HOME', '*']),
     { status: 'passing', output: '$HOME|*|' },
-    'no shell looks at the arguments',
+    'no shell expands the arguments',
   )
   process.env.MUSTER_CHECK_TEST = 'inherited'
   t.teardown(() => {
     delete process.env.MUSTER_CHECK_TEST
   })
   t.match(await script(['sh', '-c', 'echo $MUSTER_CHECK_TEST']), { output: 'inherited\n' })
-  t.matchStrict(await script(['cat']), { status: 'passing', output: '' }, 'nothing to read from')
+  t.matchStrict(await script(['cat']), { status: 'passing', output: '' }, 'stdin is empty')
 })
 
 void t.test('the output of a script check is truncated to its last bytes', async t => {
@@ -63,7 +63,7 @@ void t.test('a script check that cannot start turns critical at once, ignoring t
   t.match(await script([]), { status: 'critical', bypassThresholds: true })
 })
 
-void t.test("a script's timeout kills its whole process group", async t => {
+void t.test("the timeout of a script check kills the script's whole process group", async t => {
   const dir = t.testdir({})
   const pids = join(dir, 'pids')
   const result = await script(
@@ -143,7 +143,7 @@ void t.test('an os_service check maps the state of the systemd unit to a status'
   })
 })
 
-void t.test("a secret is masked before a script's output is truncated", async t => {
+void t.test("a secret in a script check's output is masked before the output is truncated", async t => {
   const secrets = new SecretValues()
   secrets.add('open-sesame')
   const options = { type: 'script', args: ['echo', 'open-sesame!'], interval: 10_000, timeout: 10_000 } as const

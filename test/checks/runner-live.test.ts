@@ -49,14 +49,14 @@ void t.test('an HTTP check turns critical when its service fails, and passes aga
   web.status = 500
   await until('critical', () => last.get('c')?.startsWith('critical') === true)
   await web.close()
-  await until('refused', () => last.get('c')?.includes('connection refused') === true)
+  await until('connection refused', () => last.get('c')?.includes('connection refused') === true)
   web.status = 200
   await web.open()
   await until('passing again', () => last.get('c')?.startsWith('passing') === true)
   await runner.close()
 })
 
-void t.test('closing the runner kills running checks without reporting their results', async t => {
+void t.test('closing the check runner stops running checks without reporting their results', async t => {
   const { runner, last, reports } = live()
   runner.start(definition({ type: 'script', args: ['true'], ...timed }, { id: 'quick' }))
   for (let i = 0; i < 10; i++) {
@@ -64,7 +64,7 @@ void t.test('closing the runner kills running checks without reporting their res
       definition({ type: 'script', args: ['sleep', '600'], interval: 1000, timeout: 600_000 }, { id: `slow${i}` }),
     )
   }
-  await until('the quick one ran', () => last.has('quick'))
+  await until('the quick check has run', () => last.has('quick'))
   await runner.close()
   const before = reports()
   t.strictSame([...last.keys()], ['quick'])

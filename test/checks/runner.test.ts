@@ -5,7 +5,7 @@ import type { CheckStatus } from '../../src/model/catalog/health.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { definition, plainTls, someTcp } from './definition.js'
 
-/** A runner on a fake clock, what it reported (`id status output`) and reaped, and a world for aliases to look at. */
+/** A runner on a fake clock, its reports (`id status output`), the services it reaped, and fake alias targets. */
 function setup() {
   const clock = new FakeClock()
   const reports: string[] = []
@@ -89,7 +89,7 @@ void t.test('a TTL check turns critical without updates', t => {
     t.strictSame(reports, ['over critical TTL expired'])
     await clock.advance(2999)
     t.equal(reports[1], 'soon critical TTL expired (last output before timeout follows): was fine')
-    // What it says by then is what a restart begins with.
+    // A restart may restore an output that already has the expiry prefix.
     const expiredOutput = 'TTL expired (last output before timeout follows): was fine'
     runner.start(definition(ttl(10_000), { id: 'again' }), {
       status: 'critical',
@@ -99,7 +99,7 @@ void t.test('a TTL check turns critical without updates', t => {
     await clock.advance(1)
     t.equal(reports[2], `again critical ${expiredOutput}`)
   })
-  void t.test('a TTL update for another kind of check or an unknown ID is rejected', async t => {
+  void t.test('a TTL update is rejected for an unknown check or a check that is not a TTL check', async t => {
     const { runner } = setup()
     runner.start(definition(someTcp(60_000), { id: 'tcp' }))
     for (const id of ['tcp', 'absent', '']) {
@@ -123,11 +123,11 @@ void t.test('starting a running check again changes nothing, unless its kind or 
   runner.start(definition(ttl(10_000), { name: 'other words', written: { Name: 'other words' } }), {
     status: 'passing',
   })
-  t.equal(runner.ttlDeadline('c'), clock.now() + 4000, 'the same again changes nothing')
+  t.equal(runner.ttlDeadline('c'), clock.now() + 4000, 'the same TTL does not reset the deadline')
   runner.start(definition(ttl(20_000)))
-  t.equal(runner.ttlDeadline('c'), clock.now() + 20_000, 'another TTL replaces it')
+  t.equal(runner.ttlDeadline('c'), clock.now() + 20_000, 'another TTL resets the deadline')
   runner.start(definition(alias('gone')))
-  t.equal(runner.ttlDeadline('c'), undefined, 'and so does another kind')
+  t.equal(runner.ttlDeadline('c'), undefined, 'another kind clears the deadline')
   t.strictSame(
     { ...runner.counts() },
     { ...Object.fromEntries(checkKinds.map(({ name }) => [name, 0])), alias: 1 },
@@ -189,7 +189,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
     ])
   })
   void t.test(
-    'an alias check re-evaluates on a change and every minute, reports only changes, and unsubscribes on stop',
+    'an alias check is re-evaluated when its target changes and every minute, and reports only new results',
     async t => {
       const { clock, reports, targets, listeners, changed, runner } = setup()
       targets.set('db', [check('a', 'passing')])
@@ -230,12 +230,12 @@ void t.test('an alias check mirrors the worst status of its target', t => {
 
 void t.test('deregister_critical_service_after reaps a service that stays critical', t => {
   void t.test(
-    'the deregistration timer starts at the first critical result, and fires again every 30 s until removal',
+    'the timer that deregisters a service starts at the first critical result, and then fires every 30 s',
     async t => {
       const { clock, reaped, runner } = setup()
       runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
       await clock.advance(300_000)
-      t.strictSame(reaped, [], 'critical since its registration, but nobody said so')
+      t.strictSame(reaped, [], 'the initial critical status does not start the timer')
       await clock.advance(5000)
       runner.heartbeat('c', 'critical', '')
       await clock.advance(80_000)

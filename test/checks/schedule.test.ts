@@ -11,7 +11,7 @@ interface Item {
 
 const item = (name: number): Item => ({ due: 0, heapIndex: -1, name })
 
-void t.test('the check scheduler fires items on time and in order, after any reschedules and removals', async t => {
+void t.test('the check scheduler fires timers on time and in order, after any reschedules and removals', async t => {
   const step = fc.record({ name: fc.nat(20), due: fc.integer({ min: 0, max: 1000 }), remove: fc.boolean() })
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 120 }), async steps => {
@@ -44,7 +44,7 @@ void t.test('the check scheduler fires items on time and in order, after any res
   t.end()
 })
 
-void t.test('a scheduler callback can reschedule its item and postpone another due at the same time', async t => {
+void t.test('a check scheduler callback can reschedule its own timer and postpone another due timer', async t => {
   const clock = new FakeClock()
   const a = item(1)
   const b = item(2)
@@ -63,13 +63,13 @@ void t.test('a scheduler callback can reschedule its item and postpone another d
   schedule.set(b, 10)
   await clock.advance(100)
   t.equal(wokenA, 3)
-  t.equal(wokenB, 1, 'moved away by a before its turn came')
+  t.equal(wokenB, 1, 'b was postponed before it could fire')
   schedule.set(a, 500)
   schedule.close()
   t.equal(clock.pending, 0)
 })
 
-void t.test('the check scheduler does not fire early for an item due at a fractional millisecond', async t => {
+void t.test('the check scheduler does not fire early for a timer due at a fractional millisecond', async t => {
   const clock = new FakeClock()
   let at = -1
   const schedule = new Schedule<Item>(clock, () => {

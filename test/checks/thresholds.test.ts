@@ -29,17 +29,17 @@ function reported(sequence: string, success: number, critical: number, warning =
 }
 
 for (const [name, sequence, expected, success, critical, warning] of [
-  ['without thresholds, every check result is reported', 'pcwpc', 'pcwpc', 0, 0, 0],
-  ['a check threshold of 1 is the same as no threshold', 'pcwpc', 'pcwpc', 1, 1, 1],
+  ['without success or failure thresholds, every check result is reported', 'pcwpc', 'pcwpc', 0, 0, 0],
+  ['success and failure thresholds of 1 report every check result', 'pcwpc', 'pcwpc', 1, 1, 1],
   ['the first result of a check is reported immediately if critical', 'cccc', 'cccc', 0, 3, 0],
   ['the first result of a check is reported immediately if passing', 'pp', 'pp', 5, 0, 0],
   ['a check turns critical after enough consecutive failures', 'pcccc', 'p--cc', 0, 3, 0],
   ['a success resets the count towards failures_before_critical', 'pccpccc', 'p--p--c', 0, 3, 0],
   ['warning results count towards success_before_passing', 'cpwp', 'c--p', 3, 0, 0],
   ['a failure resets the count towards success_before_passing', 'cppcppp', 'c--c--p', 3, 0, 0],
-  ['a failing check warns before it turns critical', 'pccccc', 'p-wwcc', 0, 4, 2],
+  ['with failures_before_warning, a failing check warns before it turns critical', 'pccccc', 'p-wwcc', 0, 4, 2],
   ['failures_before_warning above failures_before_critical has no effect', 'pccc', 'p-cc', 0, 2, 5],
-  ['a result that bypasses the thresholds is reported immediately', 'pCpcC', 'pcp-c', 0, 3, 0],
+  ['a check result marked to bypass failures_before_critical is reported immediately', 'pCpcC', 'pcp-c', 0, 3, 0],
 ] as const) {
   void t.test(name, t => {
     t.equal(reported(sequence, success, critical, warning), expected)
@@ -47,7 +47,7 @@ for (const [name, sequence, expected, success, critical, warning] of [
   })
 }
 
-void t.test('a check never turns critical before enough failures, nor passing before enough successes', t => {
+void t.test('a check changes status only after the configured number of failures or successes in a row', t => {
   fc.assert(
     fc.property(
       fc.array(fc.constantFrom('p', 'w', 'c'), { minLength: 1, maxLength: 60 }),
@@ -61,7 +61,7 @@ void t.test('a check never turns critical before enough failures, nor passing be
           const needed = Math.max(1, failing ? critical : success)
           const run = letters.slice(0, i + 1)
           const sameSort = run.length - 1 - run.findLastIndex(letter => (letter === 'c') !== failing)
-          // Full counters: until the first result of the other sort, everything applies at once.
+          // The counters start full, so results apply at once until the first opposite result.
           return sameSort >= needed || sameSort === run.length
         })
       },

@@ -4,7 +4,7 @@ import { openConf } from './support.js'
 
 type Acl = Settings['acl']
 
-void t.test('agent tokens are read from the keys of every Consul version', async t => {
+void t.test("the agent's ACL tokens are read from both current and legacy Consul config keys", async t => {
   const cases: readonly (readonly [written: Record<string, unknown>, kind: keyof Acl['tokens']])[] = [
     [{ acl: { tokens: { master: 'x' } } }, 'initialManagement'],
     [{ acl: { tokens: { initial_management: 'x' } } }, 'initialManagement'],

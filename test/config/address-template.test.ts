@@ -124,7 +124,7 @@ const invalidTemplates: readonly (readonly [template: string, expectedError: Reg
   ['{{ GetPrivateIP', /the action is not closed/],
 ]
 
-t.test('an invalid address template is an error, also if the interfaces are not queried', t => {
+t.test('an invalid go-sockaddr template is an error, even when validated without network interfaces', t => {
   for (const [template, expectedError] of invalidTemplates) {
     t.match(expand(template), expectedError, template)
     const validated = expandTemplates(template, undefined)
@@ -135,7 +135,7 @@ t.test('an invalid address template is an error, also if the interfaces are not 
   t.end()
 })
 
-t.test('the default interface is that of the default route with the lowest metric', t => {
+t.test('the default network interface is that of the default route with the lowest metric', t => {
   const line = (...fields: readonly string[]): string => fields.join('\t')
   const routes = [
     line('Iface', 'Destination', 'Gateway', 'Flags', 'RefCnt', 'Use', 'Metric', 'Mask'),
@@ -149,7 +149,7 @@ t.test('the default interface is that of the default route with the lowest metri
   t.end()
 })
 
-t.test("the machine's interfaces include a loopback interface that is up", t => {
+t.test('the detected network interfaces of the machine include a loopback interface that is up', t => {
   const found = machineInterfaces().find(({ address }) => address === '127.0.0.1')
   t.equal(found?.prefix, 8)
   t.equal((found?.flags ?? up) & up, up)
@@ -157,7 +157,7 @@ t.test("the machine's interfaces include a loopback interface that is up", t => 
   t.end()
 })
 
-t.test('an address template that finds no address is empty, with a warning', async t => {
+t.test('a go-sockaddr template that finds no address expands to an empty string, with a warning', async t => {
   t.match(
     expandTemplates('127.0.0.1 {{ GetInterfaceIP "eth9" }}', () => machine),
     {
@@ -167,7 +167,7 @@ t.test('an address template that finds no address is empty, with a warning', asy
   )
 })
 
-t.test('addresses of interfaces without carrier are read from /proc/net', async t => {
+t.test('addresses of network interfaces that have no carrier (link) are read from /proc/net', async t => {
   const files = {
     route: 'eth0\t0002010A\t00000000\t0001\t0\t0\t0\t00FFFFFF\nbr0\t000012AC\t00000000\t0001\t0\t0\t0\t0000FFFF\n',
     fib_trie: ['10.1.2.3\n /32 host LOCAL', '172.18.0.0\n /16 link UNICAST', '172.18.0.1\n /32 host LOCAL']

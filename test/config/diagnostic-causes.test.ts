@@ -22,7 +22,7 @@ t.test('config diagnostics name the likely cause, such as a file in the wrong fo
   }
 })
 
-t.test('a subdirectory with configuration files is reported, unless it is read too', async t => {
+t.test('validation reports a subdirectory whose config files are skipped, unless it is also passed in', async t => {
   const folder = temporaryDirectory(t)
   for (const file of ['a.json', 'services/b.json', 'tls/ca.pem', 'data/node-id', 'data/format.json']) {
     fs.mkdirSync(path.dirname(path.join(folder, file)), { recursive: true })

@@ -61,7 +61,7 @@ const declared = (
   access: new Map(),
 })
 
-/** What applying changes one by one, in their order, makes of a state. */
+/** Applies the changes in order and returns the resulting services and checks. */
 function apply(
   before: Declared,
   changes: readonly DeclaredChange[],

@@ -11,7 +11,7 @@ t.test('the example configuration has no errors or warnings', t => {
   t.end()
 })
 
-t.test('the schemas that the example configuration references exist', t => {
+t.test('every $schema path in the example configuration points to an existing file', t => {
   for (const name of fs.readdirSync('conf.example').filter(name => name !== 'templates')) {
     const reference = /\$schema"?: ['"]([^'"]+)['"]/.exec(fs.readFileSync(path.join('conf.example', name), 'utf8'))?.[1]
     if (reference !== undefined) t.ok(fs.existsSync(path.join('conf.example', reference)), `${name}: ${reference}`)

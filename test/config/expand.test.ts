@@ -88,7 +88,7 @@ t.test('without -config-expand-env, a variable reference in a config file stays 
   t.match(validateText('f', '{ ports: { dns: "${A}" } }', 'json').diagnostics, [{ hint: /-config-expand-env/ }])
 })
 
-t.test('diagnostics never quote an expanded secret', async t => {
+t.test('config errors never quote a secret that was expanded from a variable or a file', async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   const value = `\${file:${file}}`
   const configs = [
@@ -110,7 +110,7 @@ t.test('diagnostics never quote an expanded secret', async t => {
     }
 })
 
-t.test('a reload rereads files that the config references, and their contents are never persisted', async t => {
+t.test('a reload rereads each ${file:...} reference in the config, and its content is never persisted', async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   fs.writeFileSync(file, 'first')
   const conf = openConf(t, { 'a.json': { service: { name: 'a', token: `\${file:${file}}` } } }, [], { expandFrom: {} })
@@ -155,7 +155,7 @@ t.test('an expanded variable counts as a secret in a URL password, a token param
   }
 })
 
-t.test('a variable named like DB_PASSWORD does not cause the config text around it to be masked', async t => {
+t.test('a reference like ${DB_PASSWORD} does not make the config text around it be masked as a secret', async t => {
   for (const reference of ['${DB_PASSWORD}', '${file:/run/secrets/token}', '${NAME:-default}']) {
     const text = `service { name = "a" tags = ["${reference}"] check { ttl = "often" } }`
     t.equal(withoutSecretValues(text), text)
@@ -163,7 +163,7 @@ t.test('a variable named like DB_PASSWORD does not cause the config text around 
   }
 })
 
-t.test('the password of a URL is masked whole, whatever it contains', async t => {
+t.test('the password in a URL is masked completely, even if it contains @, / or ?', async t => {
   for (const password of ['p@ss', 'p@ss/word', 'pa/ss', 'p/a@s?s#w', '8080/a@b', "it's@a/b", '/@/', 'a?token=b@c']) {
     for (const user of ['u', '', 'me@example.com']) {
       const url = (text: string): string => `http://${user}:${text}@host:81/a`

@@ -4,8 +4,8 @@ import t from 'tap'
 import { diagnosticText, validatePaths } from '../../src/config/index.js'
 import type { Diagnostic } from '../../src/config/index.js'
 
-// Each file under bad/ says itself what must be found in it: `expect LINE:COLUMN CODE TEXT`, TEXT being a part of the
-// finding. A folder under bad/ is read as one. Files under good/ must be without a finding.
+// Each file under bad/ lists its diagnostics as `expect LINE:COLUMN CODE TEXT`, where TEXT is a part of the message.
+// A directory under bad/ is validated as one configuration. Files under good/ must have no diagnostics.
 const root = 'test/fixtures/config'
 
 interface Expectation {
@@ -33,7 +33,7 @@ const locationOf = ({ at }: Diagnostic): string => (at === undefined ? '' : `${a
 
 for (const name of fs.readdirSync(path.join(root, 'bad'))) {
   const entry = path.join(root, 'bad', name)
-  t.test(`the fixture bad/${name} gives exactly its expected diagnostics`, t => {
+  t.test(`validating the invalid config ${name} reports exactly the problems annotated in it`, t => {
     const expected = filesUnder(entry).flatMap(expectations)
     t.ok(expected.length > 0, 'carries an expectation')
     const { diagnostics } = validatePaths([entry])
@@ -53,7 +53,7 @@ for (const name of fs.readdirSync(path.join(root, 'bad'))) {
 }
 
 for (const name of fs.readdirSync(path.join(root, 'good'))) {
-  t.test(`the fixture good/${name} gives no diagnostics`, t => {
+  t.test(`validating the valid config ${name} reports no errors or warnings`, t => {
     t.strictSame(validatePaths([path.join(root, 'good', name)]).diagnostics.map(found), [])
     t.end()
   })

@@ -18,7 +18,7 @@ t.test('a config file may use a one-element list wherever a single value is expe
   t.end()
 })
 
-t.test('an error inside a one-element list has the right line and column', t => {
+t.test('a config error inside a one-element list has the right line and column', t => {
   t.match(
     validateText('web', '{\n"service": [{\n"name": "web", "check": [{\n"tll": "10s" }] }] }', 'json').diagnostics,
     [{ code: 'unknown-key', at: { line: 4, column: 1 } }],

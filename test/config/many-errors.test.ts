@@ -8,8 +8,8 @@ import { entriesOf } from '../../src/config/complete/entries.js'
 import { report, summary, validatePaths, validateText } from '../../src/config/index.js'
 import type { ConfigFormat } from '../../src/config/index.js'
 
-// A file with thousands of mistakes is read as fast as one without: what is counted here is what is put into words,
-// compared and quoted.
+// A file with thousands of errors must load as fast as a valid file. Instead of measuring time, these tests count the
+// messages that are formatted, the names that are compared and the text that is quoted.
 const shown = 100
 const many = 3000
 const each = <Item>(make: (i: number) => Item): Item[] => Array.from({ length: many }, (_, i) => make(i))
@@ -58,10 +58,10 @@ const cases: readonly (readonly [name: string, code: string, errors: number, tex
 ]
 
 for (const [name, code, errors, text, format = 'json'] of cases) {
-  t.test(`with ${name}, the first ${shown} diagnostics are shown and the rest are counted`, t => {
+  t.test(`for a config file with ${name}, ${shown} diagnostics are shown and the rest are counted`, t => {
     const { diagnostics } = validateText('web', text, format)
     t.strictSame([...new Set(diagnostics.slice(0, shown).map(diagnostic => diagnostic.code))], [code])
-    // What other files may bring is missed with a warning.
+    // A problem that another file could resolve is only a warning.
     const warned = code === 'unknown-service' || code === 'scripts-disabled'
     const more = { errors: warned ? 0 : errors - shown, warnings: warned ? errors - shown : 0 }
     t.match(diagnostics.slice(shown), [{ severity: warned ? 'warning' : 'error', code: 'more-findings', more }])
@@ -74,7 +74,7 @@ for (const [name, code, errors, text, format = 'json'] of cases) {
   })
 }
 
-t.test('thousands of warnings do not hide an error, and are counted separately', t => {
+t.test('thousands of config warnings do not hide an error, and are counted separately', t => {
   const list: object[] = each(i => ({ name: `s_${i}` }))
   list.push({ name: 'last', port: 'x' })
   const { diagnostics } = validateText('web', JSON.stringify({ services: list }), 'json')
@@ -131,7 +131,7 @@ t.test('the text validation report reads a file once and shows only a short exce
   t.end()
 })
 
-t.test('the json, github, sarif and junit reports count the omitted diagnostics', t => {
+t.test('the json, github, sarif and junit validation reports count the errors beyond the first 100', t => {
   const { diagnostics } = validateText(
     'web',
     services(i => ({ name: `s${i}`, port: '80' })),
@@ -164,7 +164,7 @@ for (const [name, text] of [
   })
 }
 
-t.test('a file over the size limit is rejected with a too-large error', t => {
+t.test('a config file over 16 MiB is rejected with a hint to split it', t => {
   const file = path.join(t.testdir(), 'web.json')
   fs.writeFileSync(file, '')
   fs.truncateSync(file, 16 * 1024 * 1024 + 1)

@@ -27,7 +27,11 @@ const cases: readonly [string, Record<string, unknown>[], unknown][] = [
     [{ recursors: ['1', '2'] }, { recursors: ['2', '3'] }],
     { recursors: ['1', '2', '2', '3'] },
   ],
-  ['an empty list in a later file clears nothing', [{ recursors: ['1'] }, { recursors: [] }], { recursors: ['1'] }],
+  [
+    'an empty list in a later config file does not clear the earlier list',
+    [{ recursors: ['1'] }, { recursors: [] }],
+    { recursors: ['1'] },
+  ],
   [
     'maps from several config files are merged key by key',
     [{ node_meta: { a: '1', b: '1' } }, { node_meta: { b: '2', c: '3' } }],
@@ -46,7 +50,7 @@ for (const [name, values, expected] of cases) {
   })
 }
 
-t.test('a merged setting has the location of the source that wins', t => {
+t.test('a merged setting records the location of the config file that supplied its value', t => {
   const result = merge([
     { value: { log_level: 'DEBUG' } },
     source('a', { log_level: 'INFO', recursors: ['1'] }),
@@ -60,7 +64,7 @@ t.test('a merged setting has the location of the source that wins', t => {
   t.end()
 })
 
-t.test('a conflict is reported only if two files set a scalar to different values', t => {
+t.test('a conflict is reported only if two config files set a scalar to different values', t => {
   const codes = (...sources: SettingsSource[]): string[] =>
     merge(sources).conflicts.map(({ key, at, other }) => `${key ?? ''} ${other?.file ?? ''}<${at?.file ?? ''}`)
   t.strictSame(codes(source('a', { log_level: 'INFO' }), source('b', { log_level: 'WARN' })), ['log_level a<b'])
@@ -71,15 +75,15 @@ t.test('a conflict is reported only if two files set a scalar to different value
   t.strictSame(
     codes(source('a', { log_level: 'INFO' }), { value: { log_level: 'WARN' } }),
     [],
-    'a flag is there to win',
+    'a flag overrides a file without a conflict',
   )
   const secrets = merge([
     source('a', { acl: { tokens: { default: 's1' } }, encrypt: 'k1' }),
     source('b', { acl: { tokens: { default: 's2' } }, encrypt: 'k2' }),
   ]).conflicts.map(({ message }) => message)
   t.match(secrets, [/"acl.tokens.default" is hidden here/])
-  t.notMatch(secrets.join(), /s1|s2/, 'secrets are not told')
-  t.strictSame(codes(source('a', { recursors: ['1'] }), source('b', { recursors: ['2'] })), [], 'lists do not compete')
+  t.notMatch(secrets.join(), /s1|s2/, 'secrets are not quoted')
+  t.strictSame(codes(source('a', { recursors: ['1'] }), source('b', { recursors: ['2'] })), [], 'lists never conflict')
   t.end()
 })
 
@@ -91,20 +95,20 @@ const settings = fc.dictionary(key, fc.oneof(leaf, fc.dictionary(key, leaf, plai
 t.test('merging config files is idempotent and associative, and does not modify its inputs', t => {
   fc.assert(
     fc.property(settings, value => {
-      t.strictSame(merged(value), value, 'one source is itself', { diagnostic: false })
-      t.strictSame(merged(value, value), value, 'a source over itself changes nothing', { diagnostic: false })
-      t.strictSame(merged(value, {}), value, 'nothing changes nothing', { diagnostic: false })
+      t.strictSame(merged(value), value, 'a single source is unchanged', { diagnostic: false })
+      t.strictSame(merged(value, value), value, 'merging is idempotent', { diagnostic: false })
+      t.strictSame(merged(value, {}), value, 'an empty source changes nothing', { diagnostic: false })
     }),
     { numRuns: 50 },
   )
   fc.assert(
     fc.property(settings, settings, settings, (a, b, c) => {
-      t.strictSame(merged(merged(a, b) as Record<string, unknown>, c), merged(a, b, c), 'in steps or at once', {
+      t.strictSame(merged(merged(a, b) as Record<string, unknown>, c), merged(a, b, c), 'merging is associative', {
         diagnostic: false,
       })
       const input = JSON.stringify([a, b])
       merged(a, b)
-      t.equal(JSON.stringify([a, b]), input, 'sources stay as they are')
+      t.equal(JSON.stringify([a, b]), input, 'the inputs are not modified')
     }),
     { numRuns: 50 },
   )

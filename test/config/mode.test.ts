@@ -39,25 +39,25 @@ const histories: Record<'server' | 'singleServer' | 'client' | 'both', AgentHist
 
 const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>][] = [
   [
-    'an empty config gives a single server that is not yet committed to the server or client role',
+    'a new agent with an empty config runs as a single server, without a fixed server or client role',
     {},
     {},
     { engine: 'lmdb', hasNoRole: true, server: true, bootstrap: true, bootstrapExpect: 1, bindAddr: '127.0.0.1' },
   ],
   [
-    'an agent that was a client agent stays one with an empty config',
+    'a previous client agent remains a client agent with an empty config',
     {},
     { history: histories.client },
     { engine: 'none', hasNoRole: false, server: false, bootstrap: false, bootstrapExpect: 0, bindAddr: '0.0.0.0' },
   ],
   [
-    'an agent that was a single server stays one with an empty config',
+    'a previous single server remains a single server with an empty config',
     {},
     { history: histories.singleServer },
     { engine: 'lmdb', hasNoRole: false, server: true, bootstrap: true },
   ],
   [
-    'retry_join makes a previous single server a client agent',
+    'retry_join without server = true turns a previous single server into a client agent',
     { retry_join: ['n1'] },
     { history: histories.singleServer },
     { engine: 'none', server: false },
@@ -69,7 +69,7 @@ const modes: readonly [string, Record<string, unknown>, Given, Partial<Settings>
     { engine: 'etcd', hasNoRole: false, server: true, bootstrapExpect: 0 },
   ],
   [
-    'server = true overrides a previous client role',
+    'server = true turns a previous client agent into a server',
     { server: true },
     { history: histories.client },
     { engine: 'lmdb', hasNoRole: false, server: true },
@@ -191,19 +191,19 @@ const rejected: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     /makes this agent a server/,
   ],
   [
-    'a disabled cluster port',
+    'a clustered server with ports.serf_lan disabled',
     { server: true, bootstrap_expect: 3, ports: { serf_lan: -1 } },
     {},
     /"ports.serf_lan" is disabled/,
   ],
   [
-    'a disabled Raft port',
+    'a clustered server with ports.server disabled',
     { server: true, bootstrap_expect: 3, ports: { server: -1 } },
     {},
     /"ports.server" is disabled/,
   ],
   [
-    'a network that is not in CIDR notation',
+    'a serf_wan_allowed_cidrs entry that is not in CIDR notation',
     { serf_wan_allowed_cidrs: ['10.0.0.1'] },
     {},
     /^a network must be in CIDR notation/,
@@ -228,7 +228,7 @@ const rejected: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     {},
     /^the node name "n\\u202e1" has control characters$/,
   ],
-  ['an empty etcd program', { store: { etcd: { program: '' } } }, {}, /cannot be empty/],
+  ['an empty store.etcd.program', { store: { etcd: { program: '' } } }, {}, /cannot be empty/],
   [
     'an encrypt key of the wrong size',
     { encrypt: 'AAAA' },
@@ -241,7 +241,7 @@ const rejected: readonly [string, Record<string, unknown>, Given, RegExp][] = [
     {},
     /^encrypt has invalid key: illegal base64 data at input byte 2$/,
   ],
-  ['a server with a join key', { server: true, encrypt: joinKey }, {}, /is a join key/],
+  ['a server with a client-only encrypt key', { server: true, encrypt: joinKey }, {}, /is a join key/],
   [
     'TLS verification on a clustered server without encrypt',
     { server: true, bootstrap_expect: 3, ca_file: 'ca', verify_server_hostname: true },
@@ -291,13 +291,13 @@ const warned: readonly [string, Record<string, unknown>, Given, string[]][] = [
   ['a cluster of six servers', { server: true, bootstrap_expect: 6 }, {}, ['even-servers']],
   ['a cluster of five servers', { server: true, bootstrap_expect: 5 }, {}, []],
   [
-    'verify_server_hostname on a client agent with the server key',
+    "verify_server_hostname on a client agent with the servers' encrypt key",
     { retry_join: ['a'], encrypt: testKey, ca_file: 'ca', verify_server_hostname: true },
     {},
     ['whole-key'],
   ],
   [
-    'verify_server_hostname on a client agent with a join key',
+    'verify_server_hostname on a client agent with a client-only encrypt key',
     { retry_join: ['a'], encrypt: joinKey, ca_file: 'ca', verify_server_hostname: true },
     {},
     [],
@@ -330,7 +330,7 @@ const warned: readonly [string, Record<string, unknown>, Given, string[]][] = [
   ['enabling ACLs with the default policy', { acl: { enabled: true } }, {}, []],
 ]
 for (const [name, value, given, codes] of warned) {
-  t.test(`${name} gives ${codes.length === 0 ? 'no warning' : 'a warning'}`, t => {
+  t.test(`the agent's settings are accepted ${codes.length === 0 ? 'without' : 'with'} a warning for ${name}`, t => {
     const { settings, diagnostics } = attempt(value, given)
     t.ok(settings)
     t.strictSame(

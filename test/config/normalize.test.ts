@@ -3,7 +3,7 @@ import { normalize } from '../../src/config/read/normalize.js'
 
 const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
   [
-    'keys are converted to lowercase',
+    'config keys are converted to lowercase',
     { Service: { NAME: 'web', Tags: ['A'] } },
     { service: { name: 'web', tags: ['A'] } },
     [],
@@ -21,13 +21,13 @@ const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
     [],
   ],
   [
-    'a legacy top-level key such as acl_token is moved into a new nested block',
+    'a legacy top-level config key such as acl_token is moved into a new nested block',
     { acl_token: 'x' },
     { acl: { tokens: { default: 'x' } } },
     ['deprecated-key'],
   ],
   [
-    'a legacy top-level key is moved into its nested block if that already exists',
+    'a legacy top-level config key is merged into an existing nested block',
     { acl_enable_key_list_policy: true, acl: { enabled: false } },
     { acl: { enabled: false, enable_key_list_policy: true } },
     ['deprecated-key'],
@@ -44,35 +44,40 @@ const cases: readonly [string, Record<string, unknown>, unknown, string[]][] = [
     { primary_datacenter: 'dc1', acl: { enabled: false } },
     ['deprecated-key'],
   ],
-  ['a single recursor becomes a list', { recursor: '192.0.2.1' }, { recursors: ['192.0.2.1'] }, ['deprecated-key']],
   [
-    '"script" becomes args that run a shell',
+    'the legacy config key "recursor" becomes the list "recursors"',
+    { recursor: '192.0.2.1' },
+    { recursors: ['192.0.2.1'] },
+    ['deprecated-key'],
+  ],
+  [
+    'the legacy check key "script" becomes "args" that run a shell',
     { services: [{ name: 'a', check: { script: 'x | y' } }] },
     { services: [{ name: 'a', check: { args: ['/bin/sh', '-c', 'x | y'] } }] },
     ['deprecated-key'],
   ],
   [
-    'the newer spelling of a key wins over the old one',
+    'the current name of a config key wins over its legacy name',
     { recursor: '192.0.2.1', recursors: ['192.0.2.2'] },
     { recursors: ['192.0.2.2'] },
     ['ignored-key'],
   ],
   [
-    'a legacy key is ignored if its target block is not an object',
+    'a legacy config key is ignored if the block that it belongs in is not an object',
     { acl_token: 'x', acl: 5 },
     { acl: 5 },
     ['ignored-key'],
   ],
   [
-    'normalization removes a known config key whose value is null',
+    'a known config key whose value is null counts as omitted',
     { segments: null, service: { name: 'a', Tags: null, check: null, meta: { b: null } }, acl_token: null },
     { service: { name: 'a', meta: { b: null } } },
     [],
   ],
-  ['normalization retains an unknown null-valued key', { Nonsense: null }, { Nonsense: null }, []],
-  ['normalization retains an unknown key', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
+  ['config normalization retains an unknown key set to null', { Nonsense: null }, { Nonsense: null }, []],
+  ['config normalization retains an unknown key', { Nonsense: { Deep: 1 } }, { Nonsense: { Deep: 1 } }, []],
   [
-    'keys such as "constructor" are ordinary unknown keys',
+    'config keys named like Object.prototype members are treated as ordinary unknown keys',
     { constructor: 1, toString: 2 },
     { constructor: 1, toString: 2 },
     [],
@@ -87,12 +92,12 @@ for (const [name, value, expected, codes] of cases) {
       result.findings.map(({ code }) => code),
       codes,
     )
-    t.equal(JSON.stringify(value), before, 'what was read stays as it is')
+    t.equal(JSON.stringify(value), before, 'the input is not modified')
     t.end()
   })
 }
 
-t.test('a config whose keys are already canonical is not copied', t => {
+t.test('normalizing a config whose keys are already canonical returns the same object', t => {
   const value = { service: { name: 'web', checks: [{ ttl: '5s' }] }, node_meta: { a: '1' } }
   t.equal(normalize(value).value, value)
   t.end()

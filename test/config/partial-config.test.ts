@@ -5,7 +5,7 @@ import { validatePaths, validateText } from '../../src/config/index.js'
 import type { Validation } from '../../src/config/index.js'
 import { EmptyArray } from '../support/empty.js'
 
-// Each text is right as a part of a larger configuration. As a whole folder it is not.
+// Each config is valid as one file of a larger configuration, but invalid as the only file of a directory.
 const partialConfigs: readonly (readonly [
   name: string,
   code: string,
@@ -46,7 +46,7 @@ for (const [name, code, content, [services, checks]] of partialConfigs) {
     const counts = { services, checks }
     for (const [how, validation] of [
       ['a path', validatePaths([file])],
-      ['a text', validateText('part.json', text, 'json')],
+      ['a string', validateText('part.json', text, 'json')],
     ] as const) {
       t.strictSame(found(validation), [`warning ${code}`], how)
       t.match(validation, counts, how)
@@ -81,7 +81,7 @@ t.test('the number of checks that validation reports includes checks nested in s
   t.end()
 })
 
-t.test('a misspelled required key is one error, not also a missing key', t => {
+t.test('a misspelled required config key is reported as unknown, and not also as missing', t => {
   for (const content of [
     { service: { nmae: 'web' } },
     { service: { name: 'web', tagged_addresses: { lan: { adress: '10.0.0.1' } } } },
@@ -95,12 +95,12 @@ t.test('a misspelled required key is one error, not also a missing key', t => {
   t.strictSame(
     found(validateText('web.json', '{"service":{"prot":1}}', 'json')),
     ['error missing-key', 'error unknown-key'],
-    'two are two',
+    'an unrelated unknown key does not hide a missing key',
   )
   t.end()
 })
 
-t.test('a cycle of alias checks is a warning, within one file and across files', t => {
+t.test('validation warns about a cycle of alias checks, within one config file and across files', t => {
   const alias = (name: string, of: string): object => ({ name, check: { alias_service: of } })
   const message = 'the alias checks form a cycle: "a" -> "b" -> "a"'
   t.match(
@@ -127,7 +127,7 @@ t.test('a cycle of alias checks is a warning, within one file and across files',
   t.end()
 })
 
-t.test('a service address that DNS cannot serve is a warning', t => {
+t.test('validation warns about a service address that DNS cannot serve', t => {
   for (const address of ['10.1.2.3:80', '[fd00::1]', 'a b', 'fe80::1%eth0', 'http://web', 'host..dots']) {
     const text = JSON.stringify({ service: { name: 'web', address, tagged_addresses: { wan: { address } } } })
     t.strictSame(found(validateText('web.json', text, 'json')), ['warning dns-address', 'warning dns-address'], address)

@@ -6,13 +6,13 @@ import type { ConfigLoad } from '../../src/config/index.js'
 import { isBlankText } from '../../src/config/read/blank-text.js'
 import { findings, openConf, states } from './support.js'
 
-// What runs does not shrink because a file is empty, half written, or away.
+// A config file that is empty, half written or temporarily missing must not remove services or checks.
 
 const web = (port: number): unknown => ({ service: { name: 'web', port } })
 const services = (load: ConfigLoad): string[] =>
   [...load.declared.services.values()].map(({ definition: { id, port } }) => `${id}:${port}`).sort()
 
-t.test('a file with only whitespace and comments counts as blank', t => {
+t.test('a config file with only whitespace and comments counts as empty', t => {
   for (const text of ['', ' ', '\n\t\r\n', '// a', '/* a */\n // b\n', '\u00a0'])
     for (const format of ['json', 'hcl'] as const) t.ok(isBlankText(text, format), JSON.stringify(text))
   t.ok(isBlankText('# a\n  # b', 'hcl'))
@@ -38,14 +38,14 @@ for (const [kind, text] of [
     const emptied = conf.change({ 'web.json': text })
     t.strictSame(services(emptied), ['web:1'])
     t.strictSame(states(emptied), ['checks.json applied', 'web.json last-good'])
-    t.strictSame(findings(emptied), ['web.json:1:1 warning empty-file'], 'the check of its service is fine, too')
-    t.strictSame(services(conf.source.load()), ['web:1'], 'an explicit reload makes no statement of it')
+    t.strictSame(findings(emptied), ['web.json:1:1 warning empty-file'], "the service's check causes no error")
+    t.strictSame(services(conf.source.load()), ['web:1'], 'an explicit reload retains the service too')
     t.strictSame(services(conf.source.preview()), ['web:1'])
     const restarted = conf.restart().load()
     t.strictSame(services(restarted), ['web:1'])
     t.ok(restarted.mayStart)
     t.strictSame(services(conf.change({ 'web.json': web(2) })), ['web:2'])
-    t.strictSame(services(conf.change({ 'web.json': '{}' })), [], 'an empty object is a statement')
+    t.strictSame(services(conf.change({ 'web.json': '{}' })), [], 'an empty object removes the service')
     t.end()
   })
   t.test(`a new config file with only ${kind} declares no services or checks`, t => {
@@ -69,19 +69,19 @@ t.test('the settings of an emptied config file stay in force while other files c
   t.end()
 })
 
-t.test('a file that is removed and recreated empty does not fall back to its old content', t => {
+t.test('a config file that is removed and recreated empty does not fall back to its old content', t => {
   const conf = openConf(t, { 'web.json': web(1) })
   conf.source.load()
   const source = conf.restart()
   source.load()
   conf.remove('web.json')
-  t.strictSame(services(source.load()), [], 'the removal is a statement')
+  t.strictSame(services(source.load()), [], 'removing the file removes the service')
   conf.write('web.json', '')
-  t.strictSame(services(source.load()), [], 'and an empty file of that name a new one')
+  t.strictSame(services(source.load()), [], 'an empty file of that name counts as new')
   t.end()
 })
 
-t.test('a directory without config files is a warning and declares nothing', t => {
+t.test('a config directory without config files causes a warning and declares no services', t => {
   const folder = t.testdir({ 'notes.txt': '' })
   t.match(
     validatePaths([folder])
@@ -96,7 +96,7 @@ t.test('a directory without config files is a warning and declares nothing', t =
   t.ok(load.mayStart)
   t.strictSame(findings(load), [`${path.basename(conf.folder)}:1:1 warning empty-directory`])
   t.strictSame(services(conf.change({ 'web.json': web(1) })), ['web:1'])
-  t.strictSame(services(conf.change({ 'web.json': undefined })), [], 'the removal of the last file is a statement')
+  t.strictSame(services(conf.change({ 'web.json': undefined })), [], 'removing the last file removes its service')
   t.end()
 })
 
@@ -106,7 +106,7 @@ const block = (name: string, port = 1): string => `services { name = "${name}" p
 function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Record<string, unknown>> = {}) {
   const conf = openConf(t, { 'a.hcl': text, ...more })
   conf.source.load()
-  /** What runs, and what waits, after the file was changed (or not) at this time. */
+  /** Loads the file at the time `now`, after writing `changed` to it if given. */
   const at = (now: number, changed?: string): ConfigLoad => {
     if (changed !== undefined) conf.write('a.hcl', changed)
     return conf.source.load(new Set([conf.path('a.hcl')]), now)
@@ -117,17 +117,17 @@ function hcl(t: Parameters<typeof openConf>[0], text: string, more: Readonly<Rec
 t.test("a service dropped from an HCL file is removed two seconds after the file's last change", t => {
   const { at, source, path: pathOf } = hcl(t, block('a') + block('b'))
   const half = at(0, block('a', 2))
-  t.strictSame(services(half), ['a:2', 'b:1'], 'what changed applies at once')
+  t.strictSame(services(half), ['a:2', 'b:1'], 'a changed service applies at once')
   t.strictSame(half.waiting, [{ path: pathOf('a.hcl'), at: 2000 }])
   t.strictSame(states(half), ['a.hcl applied'])
-  t.strictSame(services(source.preview()), ['a:2'], 'a plan says what will be')
+  t.strictSame(services(source.preview()), ['a:2'], 'a preview includes the pending removal')
   t.strictSame(services(at(1999)), ['a:2', 'b:1'])
   const more = at(1999, block('a', 2) + block('c'))
-  t.strictSame(services(more), ['a:2', 'b:1', 'c:1'], 'what is new, too')
+  t.strictSame(services(more), ['a:2', 'b:1', 'c:1'], 'a new service applies at once')
   t.strictSame(
     more.waiting.map(each => each.at),
     [3999],
-    'each change of the file counts anew',
+    'each change of the file restarts the delay',
   )
   const settled = at(3999)
   t.strictSame(services(settled), ['a:2', 'c:1'])
@@ -147,24 +147,24 @@ t.test('rewriting an HCL file block by block never removes a service', t => {
   t.end()
 })
 
-t.test('a service is removed without delay on a manual reload, if its file is deleted, or if it is JSON', t => {
+t.test('a service is removed without delay on a manual reload, or if its config file is deleted or is JSON', t => {
   const explicit = hcl(t, block('a') + block('b'))
   explicit.at(0, block('a'))
   const load = explicit.source.load()
   t.strictSame([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
   const removed = hcl(t, block('a'))
   removed.remove('a.hcl')
-  t.strictSame(services(removed.at(0)), [], 'with the file')
+  t.strictSame(services(removed.at(0)), [], 'with a deleted file')
   const json = openConf(t, { 'a.json': { services: [{ name: 'a' }, { name: 'b' }] } })
   json.source.load()
   json.write('a.json', { services: [{ name: 'a' }] })
-  t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'what JSON no longer says')
+  t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'with a JSON file')
   const likeJson = hcl(t, '{"service": {"name": "a"}, "check": {"name": "c", "ttl": "1m"}}')
-  t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'and an HCL file that is written so')
+  t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'with JSON syntax in an HCL file')
   t.end()
 })
 
-t.test('another config file can take over a service whose delayed removal is pending', t => {
+t.test('a service dropped from an HCL file can move to another file before its delayed removal', t => {
   for (const other of ['0.json', 'z.json']) {
     const conf = hcl(t, block('a') + block('b'))
     conf.write('a.hcl', block('a'))
@@ -177,7 +177,7 @@ t.test('another config file can take over a service whose delayed removal is pen
   t.end()
 })
 
-t.test('checks, watches and settings dropped from an HCL file stay for a delay, or while it is broken', t => {
+t.test('checks, watches and settings dropped from an HCL file are removed once it is valid for 2 s', t => {
   const rest =
     'check { name = "c" ttl = "1m" }\nwatches = [{ type = "key" key = "k" handler_type = "http" http_handler_config { path = "http://x/" } }]\n'
   const { at, remembered, path: pathOf } = hcl(t, `node_meta { row = "1" rack = "r1" }\n${rest}`)
@@ -187,7 +187,7 @@ t.test('checks, watches and settings dropped from an HCL file stay for a delay, 
     settings?.nodeMeta,
   ]
   t.strictSame(counts(at(0, 'node_meta { row = "2" }')), [1, 1, { row: '2', rack: 'r1' }])
-  t.match(remembered.get(pathOf('a.hcl')), /rack/, 'it is not what to come back to yet')
+  t.match(remembered.get(pathOf('a.hcl')), /rack/, 'the new content is not the last good version yet')
   t.strictSame(counts(at(1, 'node_meta { row = ')), [1, 1, { row: '2', rack: 'r1' }])
   t.strictSame(counts(at(2500)), [1, 1, { row: '2', rack: 'r1' }])
   t.strictSame(counts(at(3000, 'node_meta { row = "3" }')), [1, 1, { row: '3', rack: 'r1' }])
@@ -196,7 +196,7 @@ t.test('checks, watches and settings dropped from an HCL file stay for a delay, 
   t.end()
 })
 
-t.test('an HCL file that changes constantly retains a limited number of previous versions', t => {
+t.test('an HCL file that changes constantly has only a bounded number of services awaiting removal', t => {
   const { at } = hcl(t, block('first'))
   const sizes = Array.from({ length: 40 }, (_, i) => at(i, block(`s${i}`)).declared.services.size)
   t.equal(Math.max(...sizes), 17)
@@ -223,12 +223,12 @@ t.test('a dangling symlink counts as a broken config file, whose last good conte
   fs.mkdirSync(target, { recursive: true })
   t.match(conf.source.load(changed, 0).diagnostics[0]?.message, /which is a folder/)
   fs.rmdirSync(target)
-  t.strictSame(services(conf.restart().load()), ['web:1'], 'remembered over a restart')
+  t.strictSame(services(conf.restart().load()), ['web:1'], 'also after a restart')
   fs.writeFileSync(target, JSON.stringify(web(2)))
   const back = conf.source.load(changed, 0)
   t.strictSame([services(back), findings(back)], [['web:2'], []])
   fs.rmSync(conf.path('dep.json'))
-  t.strictSame(services(conf.source.load(changed, 0)), [], 'the removal of the link is a statement')
+  t.strictSame(services(conf.source.load(changed, 0)), [], 'removing the link removes the service')
   t.end()
 })
 
@@ -250,7 +250,7 @@ t.test('file events from a moved or replaced config directory remove no services
   t.strictSame(
     [services(replaced), findings(replaced)],
     [['b:0', 'web:1'], [`${name}:1:1 error directory-replaced`]],
-    'an empty one in its place is no statement either',
+    'replacing the directory with an empty directory removes nothing either',
   )
   conf.source.preview()
   t.strictSame(services(conf.source.load(all, 0)), ['b:0', 'web:1'])
@@ -260,6 +260,6 @@ t.test('file events from a moved or replaced config directory remove no services
   fs.rmSync(conf.folder, { recursive: true })
   fs.mkdirSync(conf.folder)
   t.strictSame(services(conf.source.load(all, 0)), ['web:2'])
-  t.strictSame(services(conf.source.load()), [], 'an explicit reload takes it for one')
+  t.strictSame(services(conf.source.load()), [], 'an explicit reload accepts the empty directory')
   t.end()
 })

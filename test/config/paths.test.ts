@@ -37,7 +37,7 @@ t.test('only regular config files directly inside a directory are read', t => {
   t.end()
 })
 
-t.test('the files of a directory are read in byte order of their names', t => {
+t.test('the files of a config directory are read in byte order of their names', t => {
   const names = ['a.json', 'Z.json', 'ä.json', '10.json', '9.json', '\u{1f600}.json', '\ufb01.json']
   const folder = t.testdir(Object.fromEntries(names.map(name => [name, '{}'])))
   const expected = [...names].sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b)))
@@ -70,7 +70,7 @@ t.test('a named pipe in a config directory is reported without blocking the load
   t.end()
 })
 
-t.test('files and directories are read in the given order, each file once', t => {
+t.test('config files and directories are read in the given order, each file once', t => {
   const folder = t.testdir({ 'conf': { 'a.json': web(1) }, 'b.json': '{"service": {"name": "b"}}' })
   const [conf, a, b] = [path.join(folder, 'conf'), path.join(folder, 'conf', 'a.json'), path.join(folder, 'b.json')]
   t.strictSame(validatePaths([b, conf, a]).files, [b, a])
@@ -79,7 +79,7 @@ t.test('files and directories are read in the given order, each file once', t =>
   t.end()
 })
 
-t.test('an unknown extension or a missing path is an error, and a forced format applies to every file', t => {
+t.test('a missing config path is an error, and so is an unknown extension unless a format is forced', t => {
   const folder = t.testdir({ 'a.conf': 'service { name = "x" }', 'b.json': '{}' })
   const codes = (...options: Parameters<typeof validatePaths>): string[] =>
     validatePaths(...options).diagnostics.map(({ code }) => code)
@@ -90,7 +90,7 @@ t.test('an unknown extension or a missing path is an error, and a forced format 
   t.end()
 })
 
-t.test('a Kubernetes volume is reloaded when its ..data link is swapped', t => {
+t.test('a config in a Kubernetes volume is reloaded when its ..data link is swapped', t => {
   const conf = openConf(t, {})
   const version = (name: string, port: number): void => {
     fs.mkdirSync(conf.path(name))
@@ -104,7 +104,7 @@ t.test('a Kubernetes volume is reloaded when its ..data link is swapped', t => {
   t.strictSame(
     conf.source.watchTargets.folders,
     [conf.folder, fs.realpathSync(conf.path('..v1'))],
-    'what the links lead to is watched too',
+    'the link targets are watched too',
   )
   version('..v2', 2)
   const load = conf.source.load(new Set([conf.path('..data')]))
@@ -113,7 +113,7 @@ t.test('a Kubernetes volume is reloaded when its ..data link is swapped', t => {
   t.end()
 })
 
-t.test('a file named on the command line is watched, and its services stay if it disappears', t => {
+t.test('a config file named on the command line is watched, and its services stay if it disappears', t => {
   const conf = openConf(t, { 'web.json': web(1) })
   const file = conf.path('web.json')
   const source = conf.restart({ paths: [file] })
@@ -121,7 +121,7 @@ t.test('a file named on the command line is watched, and its services stay if it
   t.strictSame(source.watchTargets, { folders: [], files: [file] })
   fs.rmSync(file)
   const gone = source.load(new Set([file]))
-  t.equal(gone.declared.services.get('web')?.definition.port, 1, 'a file that should be there takes nothing with it')
+  t.equal(gone.declared.services.get('web')?.definition.port, 1, 'the service of the missing file stays')
   t.strictSame(findings(gone), ['web.json:1:1 error missing'])
   fs.writeFileSync(file, web(2))
   t.equal(source.load(new Set([file])).declared.services.get('web')?.definition.port, 2)

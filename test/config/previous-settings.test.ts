@@ -39,7 +39,7 @@ for (const [what, damage] of Object.entries(damages))
   for (const when of ['reload', 'restart'] as const) {
     const load = (conf: Conf) => (when === 'reload' ? conf.source : conf.restart()).load()
 
-    void t.test(`at a ${when}, a new file with ${what} blocks all setting changes, but no service`, async t => {
+    void t.test(`at a ${when}, a new config file with ${what} blocks new settings, but not new services`, async t => {
       const conf = openConf(t, { 'web.json': web })
       conf.source.load()
       conf.write('listen.json', { client_addr: '0.0.0.0', service: { name: 'db' } })
@@ -54,7 +54,7 @@ for (const [what, damage] of Object.entries(damages))
       t.match(load(conf).settings, { addresses: { http: ['0.0.0.0'] }, acl: { enabled: true } })
     })
 
-    void t.test(`ACLs cannot be lost at a ${when} when their settings move to a file with ${what}`, async t => {
+    void t.test(`a ${when} never disables ACLs if their settings move to a config file with ${what}`, async t => {
       const conf = openConf(t, { 'security.json': acl, 'web.json': web })
       conf.source.load()
       conf.remove('security.json')
@@ -72,7 +72,7 @@ const securityChanges = {
 }
 for (const [name, change] of Object.entries(securityChanges))
   for (const broken of ['new.json', 'agent.json'])
-    void t.test(`the agent does not start if an error in ${broken} would block a change to ${name}`, async t => {
+    void t.test(`the agent does not start if an error in ${broken} blocks a new "${name}" setting`, async t => {
       const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
       conf.source.load()
       conf.write('security.json', change)
@@ -93,21 +93,21 @@ void t.test('with a broken config file, the agent does not start if a security-r
   ])
 })
 
-void t.test('a broken, previously valid file blocks no settings, unless it has a security block like acl', async t => {
+void t.test('a config file that breaks blocks changes to settings only if it has a security key like acl', async t => {
   const conf = openConf(t, { 'web.json': web })
   conf.source.load()
   t.equal(conf.change({ 'web.json': '{service: {', 'a.json': { log_level: 'WARN' } }).settings?.log.level, 'warn')
   t.equal(conf.change({ 'web.json': '{acl: {', 'a.json': { log_level: 'ERROR' } }).settings?.log.level, 'warn')
 })
 
-void t.test('a broken new config file does not mark the settings as rejected if no setting changed', async t => {
+void t.test('a broken new config file is not reported as blocking the settings if no setting changed', async t => {
   const conf = openConf(t, { 'a.json': { log_level: 'WARN' } })
   conf.source.load()
   const load = conf.change({ 'web.json': '{service: {' })
   t.strictSame([load.settingsRejected, errors(load)], [false, ['syntax']])
 })
 
-void t.test('last good config files saved by an earlier release supply the fallback settings at a start', async t => {
+void t.test('with a broken config, the agent starts from the valid copies that an older release saved', async t => {
   const conf = openConf(t, { 'b.json': { log_level: 'WARN' }, 'a.json': { log_level: 'ERROR', ...acl } })
   for (const name of ['b.json', 'a.json'])
     conf.remembered.set(conf.path(name), fs.readFileSync(conf.path(name), 'utf8'))
@@ -116,12 +116,12 @@ void t.test('last good config files saved by an earlier release supply the fallb
   t.match(conf.restart().load(), { mayStart: true, settings: { log: { level: 'warn' }, acl: { enabled: true } } })
 })
 
-void t.test('after any file changes, the settings equal a valid configuration that was on disk', async t => {
+void t.test('after random config edits and restarts, the settings match a valid config that was on disk', async t => {
   const names = ['a.json', 'b.json', 'c.json', 'd.json']
   const outcomes = new Set<string>()
   const describe = (meta: object, hasAcl: boolean) => JSON.stringify([Object.keys(meta).sort(), hasAcl])
   for (let seed = 1; seed <= propertyRuns(80); seed++)
-    await t.test(`seed ${seed}: the settings always equal a valid configuration that was on disk`, async t => {
+    await t.test(`after random config edits (seed ${seed}), the settings match a config that was valid`, async t => {
       const random = seeded(seed)
       const pick = <Item>(items: readonly Item[]) => items[Math.floor(random() * items.length)] as Item
       const conf = openConf(t, {})

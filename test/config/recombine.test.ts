@@ -30,7 +30,7 @@ const before = (...values: readonly unknown[]): Combination => {
   return { ...combine(contributions, rules), contributions, scriptsAllowed: rules.scriptsAllowed }
 }
 
-t.test('recombining only the changed config file equals combining all, and mutates no earlier result', async t => {
+t.test('an incremental merge of one changed config file gives the same services as a full merge', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
   const actual = recombine(first, contributions, true)
@@ -40,12 +40,12 @@ t.test('recombining only the changed config file equals combining all, and mutat
   t.equal(
     actual?.declared.services.get('db'),
     first.declared.services.get('db'),
-    'what did not change is the same object',
+    'an unchanged service is the same object',
   )
   t.equal(first.declared.services.get('web')?.definition.port, 80)
 })
 
-t.test('a change to IDs, script checks or the set of config files forces recombining all files', async t => {
+t.test('config files are not merged incrementally if IDs, script checks or the set of files change', async t => {
   const changes: Readonly<Record<string, readonly [readonly unknown[], readonly unknown[]]>> = {
     'another id': [
       [web(80), db],
@@ -55,7 +55,7 @@ t.test('a change to IDs, script checks or the set of config files forces recombi
       [web(80), db],
       [{ services: [{ name: 'web' }, { name: 'api' }] }, db],
     ],
-    'a check less': [
+    'a removed check': [
       [web(80), db],
       [{ service: { name: 'web' } }, db],
     ],
@@ -67,7 +67,7 @@ t.test('a change to IDs, script checks or the set of config files forces recombi
       [web(80), db],
       [web(80, { check: { args: ['true'], interval: '5s' } }), db],
     ],
-    'a check of its own': [
+    'a top-level check': [
       [web(80), { check: { id: 'c', ttl: '1m' } }],
       [web(80), { check: { id: 'c', ttl: '2m' } }],
     ],
@@ -75,8 +75,8 @@ t.test('a change to IDs, script checks or the set of config files forces recombi
       [web(80), { check: { id: 'c', service_id: 'elsewhere', ttl: '1m' } }],
       [web(81), { check: { id: 'c', service_id: 'elsewhere', ttl: '1m' } }],
     ],
-    'a file more': [[web(80)], [web(80), db]],
-    'a fault before': [
+    'an added file': [[web(80)], [web(80), db]],
+    'an error in the previous load': [
       [web(80), web(80)],
       [web(80), web(81)],
     ],

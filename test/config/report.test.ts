@@ -42,7 +42,7 @@ const input: ReportInput = {
 }
 const nothing: ReportInput = { diagnostics: [], files: ['conf/fine.json'] }
 
-t.test('diagnostics are formatted as single lines, and the summary counts them', t => {
+t.test('config errors and warnings are formatted as one line each, and the summary counts them', t => {
   t.strictSame(diagnostics.map(diagnosticLine), [
     'conf/web3.json:2:7 error unknown-key: "htpp" is not a key of a check. Did you mean "http"?',
     'conf/web3.json:1:1 warning no-effect: two lines, 100% <odd> & "quoted"',
@@ -64,7 +64,7 @@ t.test('the text validation report shows the source line with a caret under the 
     lines.every(line => line.length < 120),
     'long lines are cut',
   )
-  t.equal(report('text', { diagnostics, files: [] }).split('\n').length, 6, 'without sources, without excerpts')
+  t.equal(report('text', { diagnostics, files: [] }).split('\n').length, 6, 'no excerpts without sources')
   t.equal(report('text', nothing), '0 errors, 0 warnings in 1 file\n')
   t.end()
 })
@@ -102,11 +102,11 @@ t.test('the text validation report masks secrets in the source line without shif
     t.equal(source, `  1 | ${shown}`)
     t.equal(mark?.indexOf('^'), source?.indexOf('prot'))
   }
-  t.notMatch(shownOf(`{"tokn": "${id}"${pad}, "prot": 1}`).join('\n'), /[0-9a-f]{4}/, 'nor a part of one')
+  t.notMatch(shownOf(`{"tokn": "${id}"${pad}, "prot": 1}`).join('\n'), /[0-9a-f]{4}/, 'a cut-off secret is masked too')
   t.end()
 })
 
-t.test('the json validation report has the counts and all diagnostics', t => {
+t.test('the json validation report lists all errors and warnings, with their counts', t => {
   t.strictSame(JSON.parse(report('json', input)), {
     valid: false,
     errors: 3,
@@ -133,7 +133,7 @@ t.test('the json validation report has the counts and all diagnostics', t => {
   t.end()
 })
 
-t.test('the github validation report consists of correctly escaped workflow commands', t => {
+t.test('the github validation report consists of escaped GitHub Actions workflow commands', t => {
   const unescape = (text: string): string =>
     text.replace(/%3A/g, ':').replace(/%2C/g, ',').replace(/%0D/g, '\r').replace(/%0A/g, '\n').replace(/%25/g, '%')
   const commands = report('github', input)
@@ -215,7 +215,7 @@ t.test('the sarif validation report has a rule, a level and the location for eac
   t.end()
 })
 
-t.test('the junit validation report is well-formed and has the right test and failure counts', t => {
+t.test('the junit validation report is well-formed XML with one failure per error', t => {
   const xml = report('junit', input)
   const stack: string[] = []
   for (const [, close, name = '', rest = ''] of xml.matchAll(/<(\/?)([a-z-]+)((?:"[^"]*"|[^">])*)>/g)) {

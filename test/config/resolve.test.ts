@@ -68,7 +68,7 @@ t.test('an empty config gives a single server on loopback, with the schema defau
   t.end()
 })
 
-t.test('HTTP timeouts are resolved, with a warning if write_timeout cuts off blocking queries', t => {
+t.test('HTTP server timeouts are configurable, with a warning if write_timeout cuts off blocking queries', t => {
   const defaults = { readHeaderTimeout: 10_000, readTimeout: 60_000, writeTimeout: 0, idleTimeout: 120_000 }
   t.match(settingsOf({}).http, defaults)
   const http_config = { read_header_timeout: '1s', read_timeout: '2s', write_timeout: '30s', idle_timeout: '4s' }
@@ -79,7 +79,7 @@ t.test('HTTP timeouts are resolved, with a warning if write_timeout cuts off blo
   t.end()
 })
 
-t.test('the resolved settings are deeply frozen', t => {
+t.test("the object that holds the agent's settings is deeply frozen", t => {
   const settings = settingsOf({ node_meta: { a: '1' } })
   const visit = (value: unknown): void => {
     if (typeof value !== 'object' || value === null) return
@@ -116,7 +116,7 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
     { bindAddr: '0.0.0.0', advertiseAddr: '192.168.1.5' },
   ],
   [
-    'bind_addr and advertise_addr accept templates',
+    'bind_addr and advertise_addr accept go-sockaddr templates',
     { bind_addr: '{{ GetInterfaceIP "docker0" }}', advertise_addr: '{{GetPublicIP}}' },
     laptop,
     { bindAddr: '172.17.0.1', advertiseAddr: '93.184.215.14' },
@@ -134,7 +134,7 @@ const addresses: readonly [string, Record<string, unknown>, readonly InterfaceAd
     { addresses: { dns: ['127.0.0.1'], http: ['unix:///tmp/x', '10.0.0.1'], https: ['127.0.0.1'] } },
   ],
   [
-    'tagged addresses include the advertise address of each family',
+    'advertise_addr_ipv6 is added to the tagged addresses of the node',
     {
       tagged_addresses: { special: '203.0.113.1' },
       advertise_addr_ipv6: '2001:db8::5',
@@ -158,10 +158,15 @@ for (const [name, value, interfaces, expected] of addresses) {
 }
 
 const rejected: readonly [string, Record<string, unknown>, RegExp, (readonly InterfaceAddress[])?][] = [
-  ['several private addresses', { bind_addr: '0.0.0.0' }, /^Multiple private IPv4 addresses found/, laptop],
-  ['no private address', { bind_addr: '0.0.0.0' }, /^No private IPv4 address found/, []],
-  ['a template without an address', { bind_addr: '{{ GetInterfaceIP "eth9" }}' }, /finds no address/, laptop],
-  ['an unclosed template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
+  [
+    'bind_addr 0.0.0.0 on a host with several private addresses',
+    { bind_addr: '0.0.0.0' },
+    /^Multiple private IPv4 addresses found/,
+    laptop,
+  ],
+  ['bind_addr 0.0.0.0 without a private address', { bind_addr: '0.0.0.0' }, /^No private IPv4 address found/, []],
+  ['a bind_addr template with no result', { bind_addr: '{{ GetInterfaceIP "eth9" }}' }, /finds no address/, laptop],
+  ['an unclosed bind_addr template', { bind_addr: '{{ GetPrivateIP' }, /the action is not closed/, laptop],
   ['two addresses in bind_addr', { bind_addr: '10.0.0.1 10.0.0.2' }, /takes one address/],
   ['an empty bind_addr', { bind_addr: '' }, /^bind_addr cannot be empty/],
   [
@@ -197,7 +202,7 @@ for (const [name, value, message, interfaces = []] of rejected) {
   })
 }
 
-t.test('validation accepts wildcards and address templates without querying the interfaces', t => {
+t.test('config validation accepts 0.0.0.0 and go-sockaddr templates without querying network interfaces', t => {
   for (const value of [
     { bind_addr: '0.0.0.0' },
     { bind_addr: '{{ GetPrivateIP }}' },
@@ -217,7 +222,7 @@ t.test('-dev ignores data_dir with a warning', t => {
   t.end()
 })
 
-t.test('every setting corresponds to a schema key that has an effect', t => {
+t.test('every agent setting, with listed exceptions, has a config key that is not marked "no effect"', t => {
   const keys = flattenSettings(settingsOf({}))
   for (const { key } of keys) {
     if (
@@ -241,9 +246,9 @@ t.test('every setting corresponds to a schema key that has an effect', t => {
   t.end()
 })
 
-t.test('every schema key that has an effect corresponds to a setting', t => {
+t.test('every config key that is not marked "no effect" maps to an agent setting', t => {
   const known = new Set(flattenSettings(settingsOf({})).map(({ key }) => key))
-  // These shape other settings than the one of their own name.
+  // These keys affect settings with other names.
   const indirect = new Set([
     'advertise_addr_ipv4',
     'advertise_addr_ipv6',
@@ -256,7 +261,7 @@ t.test('every schema key that has an effect corresponds to a setting', t => {
     'acl.policy_ttl',
     'acl.role_ttl',
   ])
-  // What is said for all listeners is part of each one's settings.
+  // A key for all listeners appears in the settings of each listener.
   const isPart = (key: string): boolean =>
     ['', 'tls.', 'tls.https.', 'tls.internal_rpc.'].some(before =>
       known.has(before + key.replace(/^tls\.defaults\./, '')),
@@ -277,7 +282,7 @@ t.test('every schema key that has an effect corresponds to a setting', t => {
   t.end()
 })
 
-t.test('an interface without carrier is usable in address templates, but not advertised by default', async t => {
+t.test('a network interface without carrier is usable in address templates, but not auto-advertised', async t => {
   const idle = laptop.map(one => ({ ...one, isIdle: one.name === 'docker0' }))
   const client_addr = '{{ GetInterfaceIP "docker0" }} {{ GetInterfaceIP "eth9" }}'
   const { settings, messages } = attempt({ bind_addr: '0.0.0.0', client_addr }, idle)

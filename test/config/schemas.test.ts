@@ -62,7 +62,7 @@ for (const [file, schema] of Object.entries(schemas)) {
       t.equal(
         property.deprecated === true,
         property['x-deprecated'] !== undefined,
-        `${key}: deprecated keys say what to use`,
+        `${key}: a deprecated key names its replacement`,
       )
     }
     t.equal(schema.additionalProperties, false)
@@ -78,7 +78,7 @@ for (const [file, schema] of Object.entries(schemas)) {
   })
 }
 
-t.test('the schema specifies for every setting whether a reload applies it', t => {
+t.test('the config schema specifies for every setting whether a reload applies it', t => {
   for (const [key, property] of properties(schemas['agent.schema.json'] ?? {}, '')) {
     if (property.properties !== undefined || property.$ref !== undefined || property['x-alias-of'] !== undefined)
       continue
@@ -88,7 +88,7 @@ t.test('the schema specifies for every setting whether a reload applies it', t =
   t.end()
 })
 
-t.test('the schemas are valid JSON Schema, and every default is valid for its key', t => {
+t.test('the config schemas are valid JSON Schema, and every default is valid for its key', t => {
   const ajv = new Ajv2020({ strict: false })
   for (const [file, schema] of Object.entries(schemas)) ajv.addSchema(schema, file)
   for (const [file, schema] of Object.entries(schemas)) {
@@ -109,7 +109,7 @@ t.test('the schemas are valid JSON Schema, and every default is valid for its ke
   t.end()
 })
 
-t.test('the generated validator and key table know the same keys as the schemas', t => {
+t.test('the generated key table has every config schema key, and the validator rejects an unknown key', t => {
   const known = (node: KeyNode, path: string): string[] =>
     Object.entries(node.keys ?? {}).flatMap(([key, child]) => [`${path}${key}`, ...known(child, `${path}${key}.`)])
   const table = new Set(known(configKeys, ''))
@@ -119,7 +119,7 @@ t.test('the generated validator and key table know the same keys as the schemas'
   t.end()
 })
 
-t.test('the schema knows the keys that Consul 1.11 to 1.21 added', t => {
+t.test('the config schema contains the keys that Consul 1.11 to 1.21 added', t => {
   const keys = `addresses.grpc_tls ports.grpc_tls raft_logstore raft_boltdb raft_prevote_disabled locality experiments default_intention_policy peering xds cloud reporting
     telemetry.enable_host_metrics telemetry.disable_per_tenancy_usage_metrics telemetry.retry_failed_connection dns_config.prefer_namespace acl.tokens.dns
     acl.tokens.config_file_service_registration acl.tokens.initial_management acl.tokens.agent_recovery limits.request_limits limits.rpc_client_timeout
@@ -129,7 +129,7 @@ t.test('the schema knows the keys that Consul 1.11 to 1.21 added', t => {
   t.end()
 })
 
-t.test('the schema knows the top-level keys in the reference of Consul 1.10', t => {
+t.test('the config schema contains the top-level keys that Consul 1.10 documents', t => {
   const keys = `datacenter primary_datacenter data_dir node_name node_id disable_host_node_id node_meta tagged_addresses pid_file enable_debug
     disable_update_check disable_anonymous_signature disable_remote_exec disable_coordinates disable_http_unprintable_char_filter discard_check_output
     check_update_interval check_output_max_size enable_script_checks enable_local_script_checks session_ttl_min default_query_time max_query_time

@@ -82,7 +82,7 @@ function outputs(text: string, format: 'json' | 'hcl'): string {
 }
 
 for (const [name, format, text] of files)
-  void t.test(`${name}: no typo in the file makes an error reveal a secret (SECRETS_SEED=${seed})`, async t => {
+  void t.test(`no typo in a config file (${name}) makes an error reveal a secret (SECRETS_SEED=${seed})`, async t => {
     const random = seeded(seed)
     const unquoted = Object.values(secrets).map(secret => text.replace(`"${secret}"`, () => secret))
     const damaged = Array.from(text, (_, at) => corruptions(text, at, random)).flat()

@@ -26,12 +26,12 @@ t.test('the first load applies all config files and warns about skipped and empt
   t.strictSame(
     findings(conf.source.load()),
     ['notes.txt:1:1 warning skipped-file', 'empty.json:1:1 warning empty-file'],
-    'as long as it is there',
+    'the warnings are repeated at each load',
   )
   t.end()
 })
 
-t.test("a declaration's origin is a plain object with file, line and column", t => {
+t.test('the location of a service in its config file is a plain object with file, line and column', t => {
   const conf = openConf(t, { 'a.json': '\n\n  {"service": {"name": "web"}}' })
   const origin = conf.source.load().declared.services.get('web')?.origin
   t.equal(JSON.stringify(origin), JSON.stringify({ file: conf.path('a.json'), line: 3, column: 15 }))
@@ -61,14 +61,14 @@ t.test('unchanged settings and declarations are the same objects after a reload'
   t.end()
 })
 
-t.test('loading only the changed paths picks up added, removed and renamed files', t => {
+t.test('an incremental config load picks up added, removed and renamed files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   t.strictSame([...conf.change({ 'b.json': { service: { name: 'api' } } }).declared.services.keys()], ['web', 'api'])
   t.strictSame(
     states(conf.change({ '0.json': { service: { name: 'zero' } } })),
     ['0.json applied', 'a.json applied', 'b.json applied'],
-    'new ones stand in order',
+    'a new file is sorted by name',
   )
   t.strictSame([...conf.change({ 'a.json': undefined }).declared.services.keys()], ['zero', 'api'])
   t.notOk(conf.remembered.has(conf.path('a.json')), 'a removed file is forgotten')
@@ -80,7 +80,7 @@ t.test('loading only the changed paths picks up added, removed and renamed files
   t.strictSame(
     findings(conf.change({ 'readme.txt': undefined, '.web.json': '{}' })),
     ['.web.json:1:1 warning skipped-file'],
-    'Consul reads those',
+    'a hidden file gets a warning, because Consul would read it',
   )
   t.match(conf.source.load().diagnostics, [{ message: `${conf.path('.web.json')} is not read: it is hidden` }])
   conf.remove('.web.json')
@@ -94,7 +94,7 @@ t.test('loading only the changed paths picks up added, removed and renamed files
   t.end()
 })
 
-t.test('a broken file falls back to its last good content while other files apply', t => {
+t.test('a broken config file falls back to its last good content while other files apply', t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api', port: 1 } } })
   const before = conf.source.load()
   const broken = conf.change({
@@ -115,7 +115,7 @@ t.test('a broken file falls back to its last good content while other files appl
   t.strictSame(
     states(conf.change({ 'a.json': { service: { name: 'web', check: { http: 'http://x/' } } } })),
     ['a.json last-good', 'b.json applied'],
-    'and incomplete checks',
+    'an incomplete check breaks a file',
   )
   t.strictSame(states(conf.change({ 'a.json': Buffer.from([0x7b, 0xff]).toString('latin1') })), [
     'a.json last-good',
@@ -127,7 +127,7 @@ t.test('a broken file falls back to its last good content while other files appl
   t.end()
 })
 
-t.test('a new broken file is rejected and does not affect other files', t => {
+t.test('a new config file that is broken is rejected and does not affect other files', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   const load = conf.change({ 'new.json': '{' })
@@ -136,7 +136,7 @@ t.test('a new broken file is rejected and does not affect other files', t => {
   t.end()
 })
 
-t.test('a broken file prevents a first start, but not a restart', t => {
+t.test('a broken config file prevents the first start of an agent, but not a restart', t => {
   const conf = openConf(t, { 'a.json': web(1), 'bad.json': '{' })
   t.notOk(conf.source.load().mayStart)
   t.strictSame([...conf.remembered.keys()], ['-settings', conf.path('a.json')])
@@ -147,12 +147,12 @@ t.test('a broken file prevents a first start, but not a restart', t => {
   const restarted = other.restart().load()
   t.ok(restarted.mayStart)
   t.strictSame(states(restarted), ['a.json last-good', 'b.json applied', 'new.json refused'])
-  t.equal(restarted.declared.services.get('web')?.definition.port, 1, 'from what was remembered')
+  t.equal(restarted.declared.services.get('web')?.definition.port, 1, 'from the last good content')
   t.equal(other.remembered.get(other.path('a.json')), JSON.stringify(web(1)))
   t.end()
 })
 
-t.test('if two files declare one ID, the file that had it first wins', t => {
+t.test('if two config files declare one service ID, the file that had the ID first wins', t => {
   const conf = openConf(t, { 'b.json': web(1) })
   const before = conf.source.load()
   const load = conf.change({ 'a.json': web(2) })
@@ -160,14 +160,14 @@ t.test('if two files declare one ID, the file that had it first wins', t => {
   t.equal(load.declared.services.get('web'), before.declared.services.get('web'))
   t.strictSame(findings(load), ['a.json:1:12 error duplicate-id'])
   t.equal(load.diagnostics[0]?.other?.file, conf.path('b.json'))
-  t.strictSame(states(conf.restart().load()), ['a.json refused', 'b.json applied'], 'known after a restart too')
+  t.strictSame(states(conf.restart().load()), ['a.json refused', 'b.json applied'], 'also after a restart')
   const moved = conf.change({ 'b.json': undefined })
   t.strictSame(states(moved), ['a.json applied'])
   t.equal(moved.declared.services.get('web')?.definition.port, 2)
   t.end()
 })
 
-t.test("a file that claims another file's ID falls back to its last good content", t => {
+t.test("a config file that claims another file's service ID falls back to its last good content", t => {
   const conf = openConf(t, { 'a.json': web(1), 'b.json': { service: { name: 'api' } } })
   conf.source.load()
   const load = conf.change({ 'b.json': { services: [{ name: 'api', port: 5 }, { name: 'web' }] } })
@@ -192,10 +192,10 @@ t.test('a check whose service is missing is an error, and is registered again wh
   t.strictSame(findings(conf.source.load()), [])
   const load = conf.change({ 'a.json': undefined })
   t.strictSame(findings(load), ['b.json:1:46 error unknown-service'])
-  t.strictSame([...load.declared.checks.keys()], [], 'goes with its service')
-  t.strictSame([...conf.change({ 'a.json': web(1) }).declared.checks.keys()], ['x'], 'and comes back with it')
+  t.strictSame([...load.declared.checks.keys()], [], 'the check is removed with its service')
+  t.strictSame([...conf.change({ 'a.json': web(1) }).declared.checks.keys()], ['x'], 'the check is restored')
   const registered = openConf(t, { 'b.json': bound }, [], { knownServices: () => ['web'] })
-  t.strictSame(findings(registered.source.load()), [], 'one that the API registered will do')
+  t.strictSame(findings(registered.source.load()), [], 'a service registered over the API counts too')
   t.end()
 })
 
@@ -211,12 +211,12 @@ t.test('script checks require enable_script_checks or enable_local_script_checks
   conf.source.load()
   const off = conf.change({ 'agent.json': {} })
   t.strictSame(findings(off), ['a.json:1:42 error scripts-disabled'])
-  t.strictSame([...off.declared.services.keys()], ['web'], 'what runs is not taken out by a reload')
-  t.notOk(conf.restart().load().mayStart, 'but does not start again')
+  t.strictSame([...off.declared.services.keys()], ['web'], 'a reload does not remove the running service')
+  t.notOk(conf.restart().load().mayStart, 'a restart fails')
   t.end()
 })
 
-t.test('one invalid setting blocks all changes to settings, but not to services', t => {
+t.test('one invalid setting makes a reload reject all setting changes, but still apply service changes', t => {
   const conf = openConf(t, {
     'agent.json': { log_level: 'WARN', dns_config: { node_ttl: '1s' } },
     'more.json': { node_meta: { a: '1' } },
@@ -230,10 +230,10 @@ t.test('one invalid setting blocks all changes to settings, but not to services'
   })
   t.ok(load.settingsRejected)
   t.equal(load.settings, before.settings)
-  t.equal(load.declared.services.get('web')?.definition.port, 2, 'services apply all the same')
+  t.equal(load.declared.services.get('web')?.definition.port, 2, 'service changes still apply')
   t.strictSame(states(load), ['agent.json last-good', 'more.json last-good', 'web.json applied'])
   t.match(load.diagnostics[0], { code: 'not-allowed', at: { file: conf.path('agent.json'), line: 1 } })
-  t.ok(conf.restart().load().mayStart, 'a restart runs with what was good')
+  t.ok(conf.restart().load().mayStart, 'a restart uses the last good settings')
   t.equal(conf.restart().load().settings?.nodeMeta.a, '1')
   const repaired = conf.change({ 'agent.json': { log_level: 'ERR' } })
   t.equal(repaired.settings?.nodeMeta.a, '2')
@@ -242,7 +242,7 @@ t.test('one invalid setting blocks all changes to settings, but not to services'
   t.end()
 })
 
-t.test('a file with an invalid setting falls back to its previous settings and services', t => {
+t.test('a config file with an invalid setting falls back to its previous settings and services', t => {
   const conf = openConf(t, { 'all.json': { log_level: 'WARN', service: { name: 'web', port: 1 } } })
   conf.source.load()
   const load = conf.change({ 'all.json': { log_level: 5, service: { name: 'web', port: 2 } } })
@@ -253,14 +253,14 @@ t.test('a file with an invalid setting falls back to its previous settings and s
   t.end()
 })
 
-t.test('invalid settings prevent a first start', t => {
+t.test('an invalid setting prevents the first start of an agent', t => {
   const load = openConf(t, { 'agent.json': { log_level: 'LOUD' } }).source.load()
   t.equal(load.settings, undefined)
   t.notOk(load.mayStart)
   t.end()
 })
 
-t.test('settings record their file location, and each change is classified as reloadable or needing a restart', t => {
+t.test('a changed setting is reported as reloadable, or as needing a restart along with its file location', t => {
   const conf = openConf(
     t,
     { '1.json': '{\n "recursors": ["192.0.2.1"], "log_level": "WARN" }', '2.json': { recursors: ['192.0.2.2'] } },
@@ -285,7 +285,7 @@ t.test('settings record their file location, and each change is classified as re
   t.end()
 })
 
-t.test('check_output_max_size applies to the checks in all files', t => {
+t.test('check_output_max_size applies to checks that are declared in other config files', t => {
   const conf = openConf(t, { 'web.json': { service: { name: 'web', check: { ttl: '5s' } } } })
   t.equal(conf.source.load().declared.services.get('web')?.definition.checks[0]?.outputMaxSize, 4096)
   t.equal(
@@ -296,7 +296,7 @@ t.test('check_output_max_size applies to the checks in all files', t => {
   t.end()
 })
 
-t.test('an unreadable file falls back to its last good content', t => {
+t.test('an unreadable config file falls back to its last good content', t => {
   const conf = openConf(t, { 'a.json': web(1) })
   conf.source.load()
   conf.remove('a.json')
@@ -324,7 +324,7 @@ t.test('a config directory that disappears is an error and removes no services',
   t.end()
 })
 
-t.test('a config preview returns what a real load would, without changing any state', t => {
+t.test('a dry run of a config load returns the new services and settings without changing any state', t => {
   const conf = openConf(t, { 'a.json': web(1), 'agent.json': { log_level: 'WARN' } })
   const before = conf.source.load()
   conf.write('a.json', web(2))

@@ -20,7 +20,7 @@ export interface Conf {
   restart(input?: Partial<SourceInput>): ConfigSource
 }
 
-/** A store that keeps last good contents in a map. */
+/** A store of last good contents that is backed by a map. */
 const storeOn = (map: Map<string, string>): LastGoodStore => ({
   all: () => [...map].map(([file, text]) => ({ path: file, text })),
   set: (file, text) => {

@@ -3,7 +3,7 @@ import { merge } from '../../src/config/combine/merge.js'
 import { resolve } from '../../src/config/resolve/index.js'
 import type { Diagnostic, Settings } from '../../src/config/index.js'
 
-/** Resolves settings as an agent does at its start, or as `validate` does, which asks no network. */
+/** Resolves settings as an agent does at its start, or as `validate` does, which does not query the interfaces. */
 function attempt(
   value: Record<string, unknown>,
   starts = true,
@@ -112,7 +112,7 @@ const invalidSettings: readonly (readonly [
   ],
 ]
 for (const [value, key, message, byValidate] of invalidSettings) {
-  t.test(`an invalid ${key} prevents a start: ${message}`, t => {
+  t.test(`the agent does not start with an invalid ${key}: ${message}`, t => {
     const started = attempt(value)
     t.equal(started.tls, undefined)
     t.match(

@@ -13,7 +13,7 @@ t.test('the history of a check has its last 20 status changes, newest first', as
   local.putCheck(check('disk'), apiOrigin)
   t.strictSame(shown(), ['0 critical '])
   local.setStatus('disk', 'critical', 'the first result')
-  t.strictSame(shown(), ['0 critical the first result'], 'the first output belongs to the status that there is')
+  t.strictSame(shown(), ['0 critical the first result'], 'the first output is added to the initial status')
   local.setStatus('disk', 'critical', 'another one')
   t.strictSame(shown(), ['0 critical the first result'])
   for (now = 1; now <= 30; now++) local.setStatus('disk', now % 2 === 0 ? 'critical' : 'passing', `run ${now}`)

@@ -13,7 +13,7 @@ t.test('each status change of a check is logged once, and an output-only change 
   logStatusChanges(local, log)
   local.putService(service('web-1', { name: 'web', checks: [check('web-ttl')] }), apiOrigin, { replaceChecks: 'none' })
   local.putCheck(check('disk'), apiOrigin, () => ({ status: 'passing', output: 'as before', reported: true }))
-  t.strictSame(log.lines, [], 'what a check begins with is no change, restored or not')
+  t.strictSame(log.lines, [], 'an initial or restored status is not logged')
   const cases = [
     { id: 'web-ttl', status: 'critical', output: 'the first result', line: undefined },
     {
@@ -77,7 +77,7 @@ t.test('each status change of a check is logged once, and an output-only change 
   t.equal(summarizeOutput('x'.repeat(1000)).length, 201)
 })
 
-t.test('a restart logs a TTL check that expired meanwhile, but not statuses that were only restored', async t => {
+t.test('a restarted agent logs a TTL check that expired while it was down, but not restored statuses', async t => {
   const at = agentDirs(t)
   const lines = ({ log }: { readonly log: RecordingLog }) =>
     log.lines
@@ -106,7 +106,7 @@ t.test('a restart logs a TTL check that expired meanwhile, but not statuses that
   const second = await startNode(t, at, { catalog: first.catalog })
   t.strictSame(lines(second), ['short passing critical'])
   t.strictSame(since(second), sinceBefore)
-  t.ok(Number(second.agent.checks().get('short')?.since) < end, 'it is critical since it ran out')
+  t.ok(Number(second.agent.checks().get('short')?.since) < end, 'critical since the expiry, not the restart')
   await second.agent.setMaintenance('web', false, '')
   t.equal(second.log.lines.filter(({ message }) => message === 'maintenance mode disabled').length, 1)
 })

@@ -56,7 +56,7 @@ t.test('the on-disk registration log persists any sequence of puts and deletes a
   )
 })
 
-t.test('an identical put to the registration log writes nothing, but waits for the pending write', async t => {
+t.test('saving an unchanged registration writes nothing to disk, but waits for its pending write', async t => {
   const path = `${temporaryDirectory(t)}/journal`
   const log = new EntryLog(path, systemClock, new RecordingLog())
   const first = log.put('a', 1)
@@ -73,7 +73,7 @@ t.test('an identical put to the registration log writes nothing, but waits for t
 })
 
 t.test(
-  'when the registration log cannot be written, saving a new entry fails, but an unchanged one succeeds',
+  'while the disk is unwritable, saving a new registration fails, but saving an unchanged registration succeeds',
   async t => {
     const path = `${temporaryDirectory(t)}/journal`
     const log = new EntryLog(path, new FakeClock(), new RecordingLog())
@@ -88,7 +88,7 @@ t.test(
         attempt,
       )
     }
-    await t.rejects(log.flush(), 'a caller that waits for all entries is refused too')
+    await t.rejects(log.flush(), 'flush fails too')
     fs.rmdirSync(path)
     await log.put('new', 2)
     await log.flush()

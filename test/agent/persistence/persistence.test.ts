@@ -74,7 +74,7 @@ t.test('persisted services, checks and statuses are restored, and deleted ones a
   t.equal(fs.statSync(path.join(directory, 'registered/journal')).mode & 0o777, 0o600, 'definitions may hold tokens')
 })
 
-/** Writes a file an entry, as earlier versions did. */
+/** Writes one file per entry, as earlier versions did. */
 function writeLegacyEntries(directory: string, entries: Readonly<Record<string, unknown>>): void {
   for (const [name, value] of Object.entries(entries)) {
     const file = path.join(directory, name)
@@ -83,7 +83,7 @@ function writeLegacyEntries(directory: string, entries: Readonly<Record<string, 
   }
 }
 
-t.test('legacy registrations with one file each are migrated into a single journal file', async t => {
+t.test('registrations that an older release saved as one file each are migrated into a single file', async t => {
   const directory = temporaryDirectory(t)
   writeLegacyEntries(directory, {
     'services/1': { Source: 'remote', Service: service('good') },
@@ -117,11 +117,11 @@ t.test('legacy registrations with one file each are migrated into a single journ
   await second.deleteCheck('_service_maintenance:good')
   await second.close()
   const third = open(directory)
-  t.strictSame(names(third), [['good'], ['remote']], 'what was removed since does not come back')
+  t.strictSame(names(third), [['good'], ['remote']], 'removed entries are not restored')
   await third.close()
 })
 
-t.test('legacy registration files are migrated on close if nothing else was written', async t => {
+t.test('the registration files of an older release are migrated at shutdown if no write did so earlier', async t => {
   const directory = temporaryDirectory(t)
   writeLegacyEntries(directory, { 'services/1': { Source: 'remote', Service: service('good') } })
   await open(directory).close()
@@ -134,7 +134,7 @@ t.test('legacy registration files are migrated on close if nothing else was writ
   await again.close()
 })
 
-t.test('unreadable lines of the registration journal are skipped, and the damaged file is backed up', async t => {
+t.test('unreadable lines in the file of saved registrations are skipped, and the file is backed up', async t => {
   const directory = temporaryDirectory(t)
   const file = path.join(directory, 'registered/journal')
   const first = open(directory)
@@ -143,7 +143,7 @@ t.test('unreadable lines of the registration journal are skipped, and the damage
   fs.appendFileSync(file, '["service torn",{"Ser')
   const torn = new RecordingLog()
   await open(directory, torn).close()
-  t.strictSame(torn.messages('warn'), [], 'a line that a kill tore was not acknowledged')
+  t.strictSame(torn.messages('warn'), [], 'a truncated last line was never acknowledged: no warning')
   fs.appendFileSync(file, '\n["service other",{"Service":{"id":1}}]\n')
   const log = new RecordingLog()
   const second = open(directory, log)
@@ -161,7 +161,7 @@ t.test('unreadable lines of the registration journal are skipped, and the damage
   t.match(fs.readFileSync(file, 'utf8'), /"service other"/, 'an entry of another version stays')
 })
 
-t.test('acknowledged registrations, maintenance and removals survive kill -9', async t => {
+t.test('acknowledged registrations, deregistrations and maintenance mode survive kill -9', async t => {
   const directory = temporaryDirectory(t)
   const child = spawn(process.execPath, [builtProgram('test/agent/persisting-child'), directory], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -191,7 +191,7 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
   const wrong = promised.filter(line => {
     const [what = '', id = ''] = line.split(' ')
     const there = [services.has(id), checks.has(`check-${id}`)]
-    // A removal that was begun and not acknowledged may have happened.
+    // A removal that was started but not acknowledged may have happened.
     if (what === 'put') return !promised.includes(`removing ${id}`) && there.includes(false)
     return what === 'gone' && there.includes(true)
   })
@@ -201,14 +201,14 @@ t.test('acknowledged registrations, maintenance and removals survive kill -9', a
   await persistence.close()
 })
 
-t.test('the check state journal batches writes, compacts itself and survives a truncated last line', async t => {
+t.test('the file of saved check statuses is written in batches, is compacted, and tolerates truncation', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const file = path.join(temporaryDirectory(t), 'deep/journal')
   const journal = new Journal(file, clock, log)
   journal.set('a', 1)
   journal.set('b', { text: 'line\nline' })
-  t.equal(fs.existsSync(file), false, 'changes are gathered')
+  t.equal(fs.existsSync(file), false, 'changes are batched')
   await clock.advance(500)
   await journal.flush()
   t.equal(fs.readFileSync(file, 'utf8').split('\n').length, 3)
@@ -220,7 +220,7 @@ t.test('the check state journal batches writes, compacts itself and survives a t
     journal.set('a', `${round}${large}`)
     await journal.flush()
   }
-  t.ok(fs.statSync(file).size < 2_000_000, 'it is written afresh when most of it is outdated')
+  t.ok(fs.statSync(file).size < 2_000_000, 'the file is compacted when most of it is outdated')
   await journal.close()
   journal.set('late', 1)
   fs.appendFileSync(file, '["b"]\n["c",3]\n["torn",')
@@ -235,13 +235,13 @@ t.test('the check state journal batches writes, compacts itself and survives a t
   t.strictSame(
     last.entries().map(([key]) => key),
     ['a', 'c', 'd'],
-    'what was torn does not spoil what follows',
+    'a truncated line does not corrupt later entries',
   )
   await last.close()
   t.strictSame(log.messages('warn'), ['skipped unreadable lines of a state file'])
 })
 
-t.test('a failed write of the check state journal is logged once and retried until it succeeds', async t => {
+t.test('a failed write of check statuses to disk is logged once and retried until it succeeds', async t => {
   const clock = new FakeClock()
   const log = new RecordingLog()
   const directory = path.join(temporaryDirectory(t), 'd')
@@ -252,7 +252,7 @@ t.test('a failed write of the check state journal is logged once and retried unt
   journal.set('a', 2)
   await clock.advance(15_000)
   await journal.flush()
-  t.strictSame(log.messages('error'), ['failed to write a state file; retrying'], 'said once')
+  t.strictSame(log.messages('error'), ['failed to write a state file; retrying'], 'logged once')
   fs.mkdirSync(directory)
   await clock.advance(5000)
   await journal.flush()
@@ -277,7 +277,7 @@ t.test('the node ID is generated once and persisted, and an invalid node-id file
   t.equal(
     resolveNodeId({ nodeId: '', dataDir, disableHostNodeId: false }),
     made,
-    'what is kept counts more than the machine',
+    'the persisted ID takes precedence over the host ID',
   )
   const file = path.join(dataDir, 'node-id')
   for (const [content, message] of [
@@ -291,11 +291,11 @@ t.test('the node ID is generated once and persisted, and an invalid node-id file
       message,
       hint: /delete it to become a new node/,
     })
-    t.equal(fs.readFileSync(file, 'utf8'), content, 'it is left as it is')
+    t.equal(fs.readFileSync(file, 'utf8'), content, 'the invalid file is not overwritten')
   }
 })
 
-/** Remembers after how long each timer was to run. */
+/** Records the delay of each timer. */
 class DelayClock extends FakeClock {
   readonly delays: number[] = []
 
@@ -323,13 +323,13 @@ t.test('a failed write of registrations to disk is logged once and retried with 
 
   for (let attempt = 1; attempt < 8; attempt++) {
     await clock.advance(clock.delays.at(-1) ?? 0)
-    await until('the next attempt is planned', () => clock.delays.length > attempt)
+    await until('the next attempt is scheduled', () => clock.delays.length > attempt)
   }
   t.strictSame(clock.delays, [1000, 2000, 4000, 8000, 10_000, 10_000, 10_000, 10_000])
-  t.equal(log.messages('error').length, 1, 'said once')
+  t.equal(log.messages('error').length, 1, 'logged once')
   fs.renameSync(away, services)
   await clock.advance(60_000)
-  await until('all is written', () => persistence.unsaved() === 0)
+  await until('all entries are saved', () => persistence.unsaved() === 0)
   t.strictSame(log.messages('info'), ['all registrations are persisted again'])
   const again = open(directory)
   t.strictSame(
@@ -341,13 +341,13 @@ t.test('a failed write of registrations to disk is logged once and retried with 
       ['api', 0],
       ['web', 2],
     ],
-    'the newest of each, and what was removed is gone',
+    'the latest version of each service is restored, and the deleted service is not',
   )
   await again.close()
   await persistence.close()
 })
 
-t.test('unsaved registrations are retried on close, and logged as lost if that fails', async t => {
+t.test('a failed write of registrations is retried at shutdown, and logged as lost if it fails again', async t => {
   const directory = temporaryDirectory(t)
   const services = path.join(directory, 'registered')
   for (const isBack of [true, false]) {
@@ -362,7 +362,7 @@ t.test('unsaved registrations are retried on close, and logged as lost if that f
   }
 })
 
-t.test('without a data directory, registrations are not saved and last good configs stay in memory', async t => {
+t.test('without a data directory, registrations are not saved, and fallback configs are held in memory', async t => {
   const persistence = noPersistence()
   await persistence.putService(service('web'))
   persistence.lastGood.set('a', '{}')
@@ -371,7 +371,7 @@ t.test('without a data directory, registrations are not saved and last good conf
   await persistence.close()
 })
 
-t.test('the host node ID is a hash of the hardware UUID or machine ID', async t => {
+t.test('the host-based node ID is a hash of the hardware UUID or machine ID', async t => {
   const machine = (files: Readonly<Record<string, string>>) => hostNodeId(path => files[path] ?? '')
   const hardware = '4C4C4544-0032-3010-8051-B6C04F4C4D32\n'
   t.equal(
@@ -380,11 +380,7 @@ t.test('the host node ID is a hash of the hardware UUID or machine ID', async t 
   )
   const installation = machine({ '/etc/machine-id': '4c4c4544003230108051b6c04f4c4d32\n' })
   t.match(installation, /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/)
-  t.equal(
-    installation,
-    machine({ '/sys/class/dmi/id/product_uuid': hardware }),
-    'the same text, with and without dashes',
-  )
+  t.equal(installation, machine({ '/sys/class/dmi/id/product_uuid': hardware }), 'dashes do not affect the ID')
   t.not(installation, hardware.trim().toLowerCase(), 'hashed')
   t.equal(machine({ '/etc/machine-id': 'uninitialized\n' }), undefined)
 })

@@ -8,7 +8,7 @@ import { check, service } from '../definitions.js'
 
 const at = (line: number, file = 'f'): Origin => ({ file, line, column: 1 })
 
-/** Entries with the places that they stand at. */
+/** Builds declarations from definitions and their file locations. */
 const declared = (
   services: readonly (readonly [ServiceDefinition, Origin])[],
   checks: readonly (readonly [CheckDefinition, Origin])[] = [],
@@ -20,7 +20,7 @@ const declared = (
   access: new Map(),
 })
 
-/** A local state in which all of it runs. */
+/** A local state in which all of these declarations are registered. */
 function running({ services, checks }: Declared): LocalState {
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   for (const { definition, origin } of services.values())
@@ -29,7 +29,7 @@ function running({ services, checks }: Declared): LocalState {
   return local
 }
 
-/** What a comparison comes to, in short. */
+/** Summarizes the result of `compareDeclared`. */
 const compared = (
   before: Declared,
   after: Declared,
@@ -55,7 +55,7 @@ t.test("a reload finds no changes if the agent's services and checks match the c
   t.end()
 })
 
-t.test('a service edited in its file counts only as changed, even if an API client had replaced it', t => {
+t.test('a reload reports a service edited in its file as one change, even if the API had replaced it', t => {
   const local = running(before)
   local.putService(web, apiOrigin, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, origins[1]]])
@@ -63,7 +63,7 @@ t.test('a service edited in its file counts only as changed, even if an API clie
   t.end()
 })
 
-t.test('a service or check that the API removed or replaced counts as missing once its file is reread', t => {
+t.test('a configured service or check that the API removed or replaced is re-added when its file is reread', t => {
   const replaced = running(before)
   replaced.putCheck(ofWeb, apiOrigin)
   t.strictSame(compared(before, before, replaced, all), { changes: [], missing: ['add extra'], moved: [] })
@@ -80,7 +80,7 @@ t.test('a service or check that the API removed or replaced counts as missing on
   t.end()
 })
 
-t.test('a configured check that the API removed counts as missing only if its service will still exist', t => {
+t.test('a reload re-adds a configured check that the API removed only if its service will still exist', t => {
   const local = running(before)
   local.removeCheck('extra')
   const after = declared([], [[ofWeb, origins[1]]])
@@ -90,7 +90,7 @@ t.test('a configured check that the API removed counts as missing only if its se
   t.end()
 })
 
-t.test('a configured service counts as missing if its check moved to a service that is being removed', t => {
+t.test('a reload re-adds a configured service if the API moved its check to a service being removed', t => {
   const db = service('db')
   const both = declared([
     [web, origins[0]],

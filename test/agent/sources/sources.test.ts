@@ -42,7 +42,7 @@ async function twoSources() {
   return { first, second, running, log }
 }
 
-t.test('if two service sources declare one ID, the first source wins until it drops the service', async t => {
+t.test('if two sources (such as files and Docker) declare one service ID, the first listed source wins', async t => {
   const { first, second, running } = await twoSources()
   second.declare(service('db'), service('web'))
   t.strictSame(running(), ['db second', 'web second'])

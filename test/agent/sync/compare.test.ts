@@ -29,11 +29,11 @@ function corrections(serviceChange: object, checkChange: object, ignoreOutput = 
   return { written, reasons: result.corrections.map(({ entry, reason }) => `${entry}: ${reason}`) }
 }
 
-t.test('a full sync writes nothing if the catalog matches, even with null instead of empty maps', async t => {
+t.test('a full anti-entropy sync writes nothing if the catalog matches, treating null as an empty map', async t => {
   t.strictSame(corrections({ meta: null, taggedAddresses: {} }, { since: 5 }), { written: [], reasons: [] })
 })
 
-t.test('a full sync corrects a difference in any one field of a service', async t => {
+t.test('a full anti-entropy sync rewrites a service if any field differs in the catalog', async t => {
   for (const { key, shape } of serviceFields.fields.filter(({ key }) => key !== 'node' && key !== 'id'))
     t.strictSame(
       corrections({ [key]: sampleOf(shape) }, {}),
@@ -42,7 +42,7 @@ t.test('a full sync corrects a difference in any one field of a service', async 
     )
 })
 
-t.test('a full sync corrects a difference in any one field of a check', async t => {
+t.test('a full anti-entropy sync rewrites a check if any field differs in the catalog', async t => {
   for (const { key, shape } of checkFields.apiFields.filter(({ key }) => key !== 'node' && key !== 'id'))
     t.strictSame(
       corrections({}, { [key]: sampleOf(shape) }),
@@ -51,7 +51,7 @@ t.test('a full sync corrects a difference in any one field of a check', async t 
     )
 })
 
-t.test('a full sync that ignores check output still corrects the status', async t => {
+t.test('a full anti-entropy sync that ignores check output still corrects the status', async t => {
   t.strictSame(corrections({}, { output: 'other' }, true).written, [])
   t.strictSame(corrections({}, { status: 'warning' }, true).written, ['disk'])
 })

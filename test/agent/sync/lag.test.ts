@@ -18,7 +18,7 @@ t.test('anti-entropy lag is the age of the oldest unsynced change, also across f
   await clock.advance(1000)
   lag.changed()
   lag.finishAttempt('succeeded')
-  t.equal(lag.seconds, 0, 'what changed meanwhile has waited since then')
+  t.equal(lag.seconds, 0, 'a change made during the attempt counts from its own time')
   await clock.advance(1000)
   t.equal(lag.seconds, 1)
   lag.startAttempt()

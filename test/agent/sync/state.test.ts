@@ -4,7 +4,7 @@ import { isWorking, next, type SyncEvent, type AntiEntropyState } from '../../..
 const states: readonly AntiEntropyState[] = ['idle', 'full', 'pushing', 'behind', 'trying', 'stopped']
 const events: readonly SyncEvent[] = ['full-due', 'changes-due', 'succeeded', 'failed', 'stop']
 
-t.test('the anti-entropy state machine has the expected transition for every state and event', async t => {
+t.test('the anti-entropy state machine moves between idle, syncing and retrying as its table specifies', async t => {
   const table = Object.fromEntries(states.map(state => [state, events.map(event => next(state, event)).join(' ')]))
   t.strictSame(table, {
     idle: 'full pushing idle idle stopped',

@@ -24,7 +24,7 @@ const put = (
   checks: Parameters<typeof pushNode>[1]['put']['checks'] = [],
 ) => pushNode(catalog, { node: own, put: { services, checks }, remove: { services: [], checks: [] } })
 
-t.test("the timestamp of a check's status is synced with the status, but never causes a write alone", async t => {
+t.test("the time of a check's last status change is synced with the status, but alone causes no write", async t => {
   const { catalog, local, sync, written } = await syncing(t)
   local.putCheck(check('old'), api, () => ({ status: 'passing', output: '', reported: true, since: 5 }))
   local.putCheck(check('unknown'), api, () => ({ status: 'passing', output: '', reported: true }))
@@ -42,7 +42,7 @@ t.test("the timestamp of a check's status is synced with the status, but never c
   await put(catalog, [], [record('old'), { ...record('unknown'), since: 7 }])
   const { revision } = catalog
   await sync.start()
-  t.strictSame(written(), [], 'a record of an earlier version is not written for the time alone')
+  t.strictSame(written(), [], 'a missing or different timestamp causes no write')
   t.equal(catalog.revision, revision)
   local.setStatus('old', 'critical', '')
   await sync.pushed()
@@ -59,17 +59,13 @@ t.test("the timestamp of a check's status is synced with the status, but never c
   t.strictSame(
     ['old', 'unknown'].map(id => catalog.checks.get('n1', id)?.since),
     [0, 7],
-    'another output with the same status leaves it',
+    'an output change leaves the timestamp unchanged',
   )
   await put(catalog, [], [{ ...record('unknown'), status: 'warning' }])
-  t.equal(
-    catalog.checks.get('n1', 'unknown')?.since,
-    undefined,
-    'another status of somebody who does not say since when',
-  )
+  t.equal(catalog.checks.get('n1', 'unknown')?.since, undefined, 'a status change without a timestamp clears it')
 })
 
-t.test('check intervals, timeouts and service mesh fields are synced, also when only they change', async t => {
+t.test('changes to check intervals, check timeouts and service mesh fields are synced to the catalog', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   const declare = (mode: string, times: Record<string, string>): void => {
     local.putService(
@@ -90,7 +86,7 @@ t.test('check intervals, timeouts and service mesh fields are synced, also when 
   t.strictSame(written(), ['web up'])
 })
 
-t.test('the first full sync writes all entries in one batch and logs no corrections', async t => {
+t.test('the first anti-entropy sync writes all services and checks in one batch, without warnings', async t => {
   const { catalog, local, sync, written, log } = await syncing(t)
   for (const id of ['a', 'b', 'c'])
     local.putService(service(id, { checks: [check(`${id}-check`)] }), fromFile, { replaceChecks: 'own' })
@@ -107,7 +103,7 @@ t.test('the first full sync writes all entries in one batch and logs no correcti
   t.strictSame(log.messages('warn'), [])
 })
 
-t.test('local changes of one event loop turn reach the catalog in one write before pushed() resolves', async t => {
+t.test('service and check changes made in one event loop turn reach the catalog in a single write', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   await sync.start()
   written()
@@ -143,7 +139,7 @@ t.test('a local change made during an anti-entropy sync is pushed immediately af
   await one
 })
 
-t.test('without a new local change, pushed() waits only for the catalog write already in flight', async t => {
+t.test('waiting for an anti-entropy sync ends with the write in flight, even if changes never stop', async t => {
   let port = 0
   let unchanged: Promise<void> | undefined
   const change = (): void => {
@@ -186,7 +182,7 @@ t.test("external changes to the node's catalog entries are reverted and logged w
   await catalog.execute(deregister({ node: 'n1', serviceId: 'gone' }))
   await clock.advance(60_000)
   await until(
-    'everything is put back',
+    'the external changes are reverted',
     () => catalog.services.get('n1', 'gone') !== undefined && catalog.services.get('n1', 'extra') === undefined,
   )
   t.strictSame(catalog.services.get('n1', 'web')?.tags, ['mine'])
@@ -238,25 +234,25 @@ t.test("a local service with the ID consul replaces the server's built-in servic
   const port = (): number | undefined => catalog.services.get('n1', 'consul')?.port
   local.putService(service('consul', { port: 7 }), api, { replaceChecks: 'none' })
   await sync.pushed()
-  t.equal(port(), 7, 'wins')
+  t.equal(port(), 7)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }])
   await clock.advance(60_000)
-  await until('it is put back', () => port() === 7)
+  await until('the local service is restored', () => port() === 7)
   local.removeService('consul')
   await sync.pushed()
   t.match(
     catalog.services.get('n1', 'consul'),
     { ...servers, tags: EmptyArray },
-    "when it goes, the server's is there again",
+    'removing the local service restores the built-in service',
   )
   await put(catalog, [{ ...service('consul', { port: 9 }), node: 'n1' }])
   await clock.advance(60_000)
-  await until('what others put there is replaced', () => port() === 8300)
+  await until('the external change is reverted', () => port() === 8300)
   t.match(catalog.services.get('n1', 'consul'), { ...servers, tags: EmptyArray })
-  await until('both are told', () => log.messages('warn').length === 2)
+  await until('both corrections are logged', () => log.messages('warn').length === 2)
 })
 
-t.test('a service with tag override adopts the tags from the catalog', async t => {
+t.test('a service with enable_tag_override adopts the tags from the catalog', async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
   local.putService(service('open', { tags: ['mine'], enableTagOverride: true, port: 1 }), api, {
     replaceChecks: 'none',
@@ -266,12 +262,12 @@ t.test('a service with tag override adopts the tags from the catalog', async t =
   if (open === undefined) throw new Error('not synced')
   await put(catalog, [{ ...open, tags: ['theirs'] }])
   await clock.advance(60_000)
-  await until('the tags are shown here', () => local.services().get('open')?.definition.tags[0] === 'theirs')
+  await until('the agent has the tags', () => local.services().get('open')?.definition.tags[0] === 'theirs')
   t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
   t.strictSame(log.messages('warn'), [])
   await put(catalog, [{ ...open, tags: ['theirs'], port: 2 }])
   await clock.advance(60_000)
-  await until('the port is put back', () => catalog.services.get('n1', 'open')?.port === 1)
+  await until('the port is restored', () => catalog.services.get('n1', 'open')?.port === 1)
   t.strictSame(catalog.services.get('n1', 'open')?.tags, ['theirs'])
 })
 
@@ -294,10 +290,10 @@ t.test('a failed anti-entropy sync is retried with the next change, or by a full
   local.putService(service('three'), api, { replaceChecks: 'none' })
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two') !== undefined && catalog.services.get('n1', 'three') !== undefined)
-  t.strictSame(log.messages('warn'), [], 'own changes that came late are no corrections')
+  t.strictSame(log.messages('warn'), [], 'delayed local changes are not logged as corrections')
 })
 
-t.test('a check that changes before the first full sync is sent together with its service', async t => {
+t.test('a check that changes before the first anti-entropy sync succeeds is sent with its service', async t => {
   const { clock, local, sync, outage, written, log } = await syncing(t, { remote: true })
   local.putService(service('web'), api, { replaceChecks: 'none' })
   local.putCheck(check('up', { serviceId: 'web' }), api)
@@ -325,7 +321,7 @@ t.test('syncing a check restores its service if the catalog has lost it, without
   t.strictSame(log.messages('error'), [])
 })
 
-t.test('pushedWithin() stops waiting for the catalog once the oldest unsynced change is 1 s old', async t => {
+t.test('a wait of at most 1 s for a stalled catalog sync is counted from the oldest unsynced change', async t => {
   const { clock, local, sync, outage } = await syncing(t)
   await sync.start()
   const server = deferred()
@@ -340,7 +336,7 @@ t.test('pushedWithin() stops waiting for the catalog once the oldest unsynced ch
   server.resolve()
 })
 
-t.test('a full sync runs within 3 s when a server appears, and on demand when the node changes', async t => {
+t.test('a scheduled full anti-entropy sync runs within 3 s, and a forced full sync runs immediately', async t => {
   const { catalog, clock, sync, outage, node } = await syncing(t)
   outage.on = true
   const ready = sync.start()
@@ -361,7 +357,7 @@ t.test("a change of only a check's output is synced after a delay, or at once wi
   await sync.start()
   local.setStatus('date', 'passing', 'first')
   await sync.pushed()
-  t.equal(catalog.checks.get('n1', 'date')?.output, 'first', 'the first result goes with its output')
+  t.equal(catalog.checks.get('n1', 'date')?.output, 'first', 'the first output is synced without delay')
   const revision = catalog.revision
   written()
   for (const text of ['1', '2', '3']) {
@@ -379,10 +375,10 @@ t.test("a change of only a check's output is synced after a delay, or at once wi
   t.match(catalog.checks.get('n1', 'date'), { status: 'critical', output: '5' })
   written()
   await clock.advance(30_000)
-  t.strictSame(written(), [], 'what went with the status is not sent again')
+  t.strictSame(written(), [], 'output that was synced with a status is not sent again')
 })
 
-t.test('a check_update_interval of 0 syncs every output change', async t => {
+t.test('with a check_update_interval of 0, every change of check output is synced to the catalog', async t => {
   const { catalog, local, sync } = await syncing(t, { interval: 0 })
   local.putCheck(check('date'), api)
   await sync.start()
@@ -408,7 +404,7 @@ const anyCheck = fc.record({
   notes: fc.constantFrom('', 'n'),
 })
 
-t.test('after a full sync the catalog equals the local state, and a second comparison finds nothing', async t => {
+t.test('a full anti-entropy sync makes any catalog match the local services and checks in one pass', async t => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(anyService),

@@ -13,7 +13,7 @@ import { EmptyArray } from '../../support/empty.js'
 const api: EntryOrigin = apiOrigin
 const file: EntryOrigin = { source: fileKind, at: { file: 'conf/web.json', line: 4, column: 3 } }
 
-/** Makes a token with these rules, and gives its ids. */
+/** Creates a token with these rules, and returns its accessor and secret. */
 async function tokenWith(catalog: Catalog, rules: string) {
   const name = `p-${randomUUID()}`
   await addPolicy(catalog, name, rules)
@@ -23,7 +23,7 @@ async function tokenWith(catalog: Catalog, rules: string) {
 const ofAgent = 'node "n1" { policy = "write" } service_prefix "" { policy = "read" }'
 const writes = (name: string): string => `service "${name}" { policy = "write" }`
 
-/** The node is there already, as a member. */
+/** Adds the node to the catalog, as joining the cluster would. */
 const present = (catalog: Catalog) =>
   pushNode(catalog, { node: own, put: { services: [], checks: [] }, remove: { services: [], checks: [] } })
 
@@ -37,7 +37,7 @@ for (const [where, remote] of [
   ['on a server', false],
   ['on a client agent', true],
 ] as const) {
-  void t.test(`${where}: services and checks sync in batches, using their own or the configured token`, async t => {
+  void t.test(`${where}: services and checks are synced to the catalog in one batch per ACL token`, async t => {
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
     const tried = await syncing(t, { tokens, remote })
     const { catalog, local, sync, sent } = tried
@@ -75,7 +75,7 @@ for (const [where, remote] of [
   })
 
   void t.test(
-    'an entry that ACLs deny is logged once with the missing rule, blocks no others, and syncs once allowed',
+    `${where}: a service whose sync ACLs deny is logged once, blocks no other service, and syncs once allowed`,
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -87,7 +87,7 @@ for (const [where, remote] of [
       local.putService(service('filed'), file, { replaceChecks: 'none' })
       await sync.start()
       const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
-      t.strictSame(names(), ['web'], 'the one with the right is there')
+      t.strictSame(names(), ['web'], 'only the permitted service is synced')
       const lacks = (name: string) => `lacks service:write on "${name}"; add ${writes(name)} to one of its policies`
       t.strictSame(loggedDenials(tried), [
         { entries: ['service db'], reason: `token ${web.accessor} ${lacks('db')}` },
@@ -101,14 +101,14 @@ for (const [where, remote] of [
 
       await clock.advance(120_000)
       await sync.pushed()
-      t.strictSame(tried.log.messages('warn'), [], 'not again for the same reason, nor is what cannot be seen put back')
+      t.strictSame(tried.log.messages('warn'), [], 'no repeated denial, and no correction of unreadable entries')
 
       tokens.default = tokens.configFileServiceRegistration = (await tokenWith(catalog, writes('filed'))).secret
       sync.syncFullNow()
       await sync.pushed()
-      t.strictSame(names(), ['filed', 'web'], 'another token of the agent counts at once')
+      t.strictSame(names(), ['filed', 'web'], 'a new agent token takes effect immediately')
       t.strictSame(tried.log.messages('info'), ['synced local entries that were previously denied'])
-      t.strictSame(tried.log.messages('warn'), [], 'which is no correction')
+      t.strictSame(tried.log.messages('warn'), [], 'the late sync is not logged as a correction')
       t.equal(metrics.now('sync.refused'), 2)
 
       await run(catalog, deleteToken(web.accessor, randomUUID()))
@@ -144,11 +144,11 @@ for (const [where, remote] of [
       catalog.services.ofNode('n1').map(({ id }) => id),
       ['web'],
     )
-    t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'its entry stays as it is')
+    t.strictSame(catalog.nodes.find('n1')?.meta, own.meta, 'the node entry is unchanged')
   })
 }
 
-void t.test("restoring the server's consul service requires no service:write permission", async t => {
+void t.test("anti-entropy restores a server's built-in consul service without service:write permission", async t => {
   const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
   const tried = await syncing(t, { tokens })
   const { catalog, sync } = tried
@@ -197,7 +197,7 @@ for (const remote of [false, true]) {
 
     register(81)
     t.equal(await report('critical'), 'critical')
-    t.equal(await report('passing'), 'critical', 'the check does not vouch for the old port')
+    t.equal(await report('passing'), 'critical', 'the check does not pass while the catalog has the old port')
     t.equal(catalog.services.get('n1', 'web')?.port, 80, 'the token of the agent cannot change the service')
     t.strictSame(sync.denials('dc1')[0], {
       kind: 'service',
@@ -222,7 +222,7 @@ for (const remote of [false, true]) {
     t.strictSame(catalog.services.ofNode('n1'), [])
   })
 
-  void t.test(`${where}: without node:write, a check's sync is denied until its status is changed back`, async t => {
+  void t.test(`${where}: a check status that no token may sync is listed as denied until it reverts`, async t => {
     const { sync, report, revoke } = await withWeb(t, 'node "n1" { policy = "read" } service "web" { policy = "read" }')
     await revoke()
     t.equal(await report('critical'), 'passing')

@@ -8,7 +8,7 @@ const tables = [...checkKinds.map(kind => kind.keys), entryKeys, runKeys, enterp
 const rows = tables.flatMap(table => Object.entries(table))
 const keys = new Map(rows)
 
-/** A value that a check can have under a key, long enough to say something. */
+/** A non-empty value for a key of a check. */
 const someValue = (key: string): unknown => (keys.get(key)?.value === 'texts' ? ['true'] : '10s')
 
 t.test('no two check kinds share a name, a config key or an API field name', async t => {
@@ -28,15 +28,15 @@ t.test('no two check kinds share a name, a config key or an API field name', asy
     rows.map(([key]) => key),
   )
   once(
-    'spellings, in whatever case',
+    'API field names, ignoring case',
     rows.flatMap(([, { api = [] }]) => api.map(spelling => spelling.toLowerCase())),
   )
 })
 
 for (const kind of checkKinds) {
-  t.test(`a check with the keys of the ${kind.name} kind gets that kind, and its options can be stored`, async t => {
+  t.test(`${kind.name} checks are recognized by their config keys, and all their options can be persisted`, async t => {
     for (const target of kind.targets) {
-      t.ok(Object.hasOwn(kind.keys, target), `"${target}" is a key of its own`)
+      t.ok(Object.hasOwn(kind.keys, target), `"${target}" is a key of this kind`)
       const inside = JSON.stringify({ id: 'x', [target]: someValue(target) })
       t.strictSame(
         validateText('bare.json', inside, 'json').diagnostics.flatMap(one =>
@@ -47,21 +47,21 @@ for (const kind of checkKinds) {
       )
     }
     for (const [key, { aliasOf }] of Object.entries(kind.keys))
-      if (aliasOf !== undefined) t.ok(keys.has(aliasOf), `"${key}" stands for a key that there is`)
+      if (aliasOf !== undefined) t.ok(keys.has(aliasOf), `"${key}" is an alias of an existing key`)
     const own = Object.fromEntries(kind.targets.map(target => [target, someValue(target)]))
     const written = kind.variantOf === undefined ? own : { ...own, args: ['true'] }
-    t.strictSame(kindsOf(written), [kind.name], 'its targets ask for it alone')
+    t.strictSame(kindsOf(written), [kind.name], 'its target keys select only this kind')
     const options = kind.options({ ...kind.example, ...written })
     t.equal(options.type, kind.name)
     t.strictSame(
       Object.keys({ type: '', ...kind.storedOptions }).sort(),
       Object.keys(options).sort(),
-      'all of it is kept',
+      'every option is persisted',
     )
     for (const [name, accepts] of Object.entries(kind.storedOptions))
       t.ok(accepts(options[name as keyof typeof options]), `${name} is accepted when it is read again`)
     const text = JSON.stringify(completeCheck({ name: 'x' }, { checkOutputMaxSize: 4096 }).problems)
     const offered = !kind.polled || kind.variantOf !== undefined || text.includes(` ${kind.targets[0]}`)
-    t.ok(offered, 'it is offered to a check that does not say what to test')
+    t.ok(offered, 'the error for a check without a kind suggests this kind')
   })
 }

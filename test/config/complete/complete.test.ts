@@ -19,7 +19,7 @@ function check(written: WrittenCheck): CheckDefinition {
   return definition
 }
 
-t.test('a service with only a name gets all defaults', async t => {
+t.test('a service declared with only a name gets default values for all other fields', async t => {
   t.strictSame(service({ name: 'web' }), {
     id: 'web',
     name: 'web',
@@ -37,7 +37,7 @@ t.test('a service with only a name gets all defaults', async t => {
   })
 })
 
-t.test('the configured fields of a service end up in its definition', async t => {
+t.test('a service in a config file retains its declared ID, tags, addresses, weights, token and check', async t => {
   const written: WrittenService = {
     name: 'web',
     id: 'web-1',
@@ -95,7 +95,7 @@ t.test("a service's IP address becomes the lan and wan tagged addresses of its f
   t.strictSame(address('web.example.org'), [])
 })
 
-t.test('the checks of a service are numbered by position, with "checks" before "check"', async t => {
+t.test('default check IDs of a configured service are numbered by position, "checks" before "check"', async t => {
   const ids = (written: WrittenService) => service(written).checks.map(({ id, name }) => [id, name])
   const unnamed = "Service 'db' check"
   t.strictSame(ids({ name: 'db', checks: [{ ttl: '1h' }] }), [['service:db', unnamed]])
@@ -115,7 +115,7 @@ t.test('the checks of a service are numbered by position, with "checks" before "
   )
 })
 
-t.test('each check kind gets its default options', async t => {
+t.test('each check type (HTTP, TCP, script, ...) gets defaults for the options that its config omits', async t => {
   const timed = { interval: 5000, timeout: 10_000 }
   const tls = { tlsServerName: '', tlsSkipVerify: false }
   const cases: readonly (readonly [WrittenCheck, CheckDefinition['kind']])[] = [
@@ -193,7 +193,7 @@ t.test('each check kind gets its default options', async t => {
     t.strictSame(check({ name: 'c', ...written }).kind, kind, JSON.stringify(written))
 })
 
-t.test('the fields common to all checks get their defaults, and the output size is capped', async t => {
+t.test("a check's ID, name, status and thresholds get defaults, and its output size is capped", async t => {
   const one = check({
     name: 'c',
     service_id: 'web',
@@ -230,14 +230,14 @@ t.test('the fields common to all checks get their defaults, and the output size 
       FailuresBeforeCritical: 3,
       DeregisterCriticalServiceAfter: '1h30m0s',
     },
-    'neither who it belongs to nor its token',
+    'the service ID and the token are omitted',
   )
   t.equal(check({ name: 'c', ttl: '1h', output_max_size: 10_000 }).outputMaxSize, 4096)
   t.equal(check({ id: 'only', ttl: '1h' }).name, 'only')
   t.equal(check({ name: 'c', ttl: '1h', status: '' }).status, 'critical')
 })
 
-t.test('an invalid check gives exactly one error, at the offending key', async t => {
+t.test('an invalid check declaration gives exactly one error, at the offending key', async t => {
   const cases: readonly (readonly [WrittenCheck, path: string, code: string, message: RegExp, hint?: RegExp])[] = [
     [{}, '', 'missing-kind', /what to test/, /ttl: "30s"/],
     [{ interval: '10s' }, '', 'missing-kind', /what to test/],
@@ -310,7 +310,7 @@ t.test("checks accept nonstandard addresses and URLs that Consul's Go parsers ac
   })
 })
 
-t.test('a too short check duration is raised and a key without effect is accepted, each with a warning', async t => {
+t.test('a check gets a warning for a duration below the minimum, or for a key that has no effect', async t => {
   const warned = (written: WrittenCheck, path: string, code: string): CheckDefinition | undefined => {
     const { definition, problems } = completeCheck({ name: 'c', service_id: 'web', ...written }, limits)
     t.match(problems, [{ severity: 'warning', code }], JSON.stringify(written))

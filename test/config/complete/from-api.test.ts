@@ -16,7 +16,7 @@ function rejectionOf(run: () => unknown): MusterError | undefined {
   }
 }
 
-t.test("registration keys are case-insensitive, and Consul's snake_case spellings are accepted", async t => {
+t.test('JSON keys of a service or check registration are case-insensitive, and may be snake_case', async t => {
   const expected = {
     id: 'lower',
     name: 'lower',
@@ -79,14 +79,14 @@ t.test("registration keys are case-insensitive, and Consul's snake_case spelling
   )
 })
 
-t.test("a registration uses the request's token and ignores Token in the body", async t => {
+t.test("a service or check registration uses the request's ACL token and ignores Token in the body", async t => {
   const service = serviceFromApi({ Name: 'a', Token: 'x', Checks: [{ TTL: '1h' }] }, limits, 'mine')
   t.strictSame([service.token, service.checks[0]?.token], ['mine', 'mine'])
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits, 'mine').token, 'mine')
   t.equal(checkFromApi({ Name: 'c', Token: 'x', TTL: '1h' }, limits).token, '')
 })
 
-t.test('null and empty registration fields count as omitted, and service mesh fields are retained', async t => {
+t.test('a service registration treats null and empty fields as omitted, and retains Proxy and Connect', async t => {
   t.match(
     serviceFromApi(
       {
@@ -109,7 +109,7 @@ t.test('null and empty registration fields count as omitted, and service mesh fi
       mesh: { proxy: { Mode: 'x' }, connect: { Native: true } },
     },
   )
-  t.notOk('mesh' in serviceFromApi({ Name: 'a', Proxy: {}, Connect: null }, limits), 'what says nothing is not kept')
+  t.notOk('mesh' in serviceFromApi({ Name: 'a', Proxy: {}, Connect: null }, limits), 'empty mesh fields are dropped')
   t.equal(
     rejectionOf(() => serviceFromApi({ Name: 'a', Proxy: 'x' }, limits))?.message,
     'Request decode failed: json: Proxy must be an object, found a text',
@@ -117,7 +117,7 @@ t.test('null and empty registration fields count as omitted, and service mesh fi
   t.match(
     checkFromApi({ Name: 'c', TTL: '10s' }, limits).written,
     { TTL: '10s', Interval: '0s', Timeout: '0s' },
-    'a check that stands alone',
+    'a check that is registered without a service',
   )
   t.match(serviceFromApi({ Name: 'a', Check: { TCP: 'h:1', Interval: '60s' } }, limits).checks[0]?.written, {
     TCP: 'h:1',
@@ -150,13 +150,13 @@ t.test('in a service registration, Check precedes Checks, and default check IDs 
   t.equal(serviceFromApi({ Name: 'one', Check: { TTL: '1h', ServiceID: 'other' } }, limits).checks[0]?.serviceId, 'one')
 })
 
-t.test("a check's ID comes from ID, CheckID or Name, in that order", async t => {
+t.test('a check registered over the API takes its ID from ID or CheckID, or else from Name', async t => {
   t.equal(checkFromApi({ Name: 'n', TTL: '1h' }, limits).id, 'n')
   t.equal(checkFromApi({ ID: 'i', CheckID: '', Name: 'n', TTL: '1h' }, limits).id, 'i')
   t.equal(checkFromApi({ CheckID: 'c', Name: 'n', TTL: '1h' }, limits).id, 'c')
 })
 
-t.test('durations in a request are Go duration strings or nanoseconds', async t => {
+t.test('durations in a check registration are Go duration strings or nanoseconds', async t => {
   const { kind, written, deregisterCriticalServiceAfter } = checkFromApi(
     {
       Name: 'c',
@@ -175,10 +175,10 @@ t.test('durations in a request are Go duration strings or nanoseconds', async t 
     Timeout: '1.5s',
     DeregisterCriticalServiceAfter: '1h30m0s',
   })
-  t.match(checkFromApi({ Name: 'c', TCP: 'h:1', Interval: 1 }, limits).kind, { interval: 1000 }, 'raised to the floor')
+  t.match(checkFromApi({ Name: 'c', TCP: 'h:1', Interval: 1 }, limits).kind, { interval: 1000 }, 'raised to 1 s')
 })
 
-t.test("a check with fields of several kinds (HTTP, TCP, ...) runs as the first in Consul's precedence", async t => {
+t.test('a check registration that sets several types (HTTP, TCP, ...) gets the type Consul would pick', async t => {
   t.equal(
     checkFromApi({ Name: 'c', TCP: 'h:1', HTTP: 'http://h/', GRPC: 'h:1', Interval: '5s' }, limits).kind.type,
     'http',
@@ -191,7 +191,7 @@ t.test("a check with fields of several kinds (HTTP, TCP, ...) runs as the first 
   t.equal(checkFromApi({ Name: 'c', TTL: 0, TCP: 'h:1', Interval: '5s' }, limits).kind.type, 'tcp')
 })
 
-t.test('an invalid service registration is rejected with status 400 and the expected message', async t => {
+t.test('an invalid service registration is rejected with status 400 and a message naming the error', async t => {
   const pairs = Object.fromEntries(Array.from({ length: 65 }, (_, i) => [`k${i}`, '']))
   const long = 'k'.repeat(129)
   const cases: readonly (readonly [unknown, string | RegExp])[] = [
@@ -289,7 +289,7 @@ t.test("an invalid check registration is rejected with status 400 and Consul's m
     )
 })
 
-t.test('any registration body yields either a valid definition or a 400 error', async t => {
+t.test('any JSON body of a service or check registration is either accepted or rejected with 400', async t => {
   const names = [
     'ID',
     'Name',
@@ -327,7 +327,7 @@ t.test('any registration body yields either a valid definition or a 400 error', 
   t.equal(({} as { TTL?: string }).TTL, undefined)
 })
 
-t.test('a name or ID that is too long for the catalog is rejected at registration', async t => {
+t.test('a service or check name or ID that is too long for the catalog is rejected at registration', async t => {
   const check = { TTL: '1h' }
   const tooLong: [unknown, RegExp][] = [
     [{ Name: 'n'.repeat(1001) }, /^service name "n{40}…" is 1001 bytes long, at most 1000 are allowed$/],
@@ -342,5 +342,5 @@ t.test('a name or ID that is too long for the catalog is rejected at registratio
   t.equal(rejectionOf(() => checkFromApi({ Name: 'c'.repeat(1025), ...check }, limits))?.status, 400)
   const longest = serviceFromApi({ Name: 'n'.repeat(1000), Checks: [check, check] }, limits)
   for (const id of [...longest.checks.map(({ id }) => id), `_service_maintenance:${longest.id}`])
-    t.ok(Buffer.byteLength(id) <= 1024, 'ids made of it fit')
+    t.ok(Buffer.byteLength(id) <= 1024, 'derived check IDs fit the limit')
 })

@@ -19,14 +19,14 @@ t.test('the entry of "ports" marked as default becomes the port of the service a
   t.strictSame(problems({ port: 80, ports: [http] }), [])
 })
 
-t.test('empty ports, an empty locality and the default priority are the same as omitting them', async t => {
+t.test('a service with empty "ports", an empty locality and priority 1 equals a service without them', async t => {
   t.strictSame(
     completeService({ name: 'web', ports: [], locality: {}, priority: 1 }, limits),
     completeService({ name: 'web' }, limits),
   )
 })
 
-t.test('invalid ports are errors in a file and in an API request', async t => {
+t.test('an invalid "ports" list of a service is an error in a config file and in an API request', async t => {
   const cases: [Partial<WrittenService>, string][] = [
     [{ ports: [{ name: 'http', port: 80 }] }, 'ports: none of the ports is the default'],
     [{ ports: [http, { ...http, name: 'b' }] }, 'ports.1.default: port "b" is a second default'],
@@ -47,7 +47,7 @@ t.test('invalid ports are errors in a file and in an API request', async t => {
   }
 })
 
-t.test('an invalid locality is rejected in a request, and ignored with a warning in a file', async t => {
+t.test('an invalid service locality is rejected by the API, and ignored with a warning in a config file', async t => {
   t.throws(() => serviceFromApi({ Name: 'web', Locality: { Zone: 'a' } }, limits), /zone cannot be set without region/)
   for (const locality of [{ zone: 'a' }, { regoin: 'eu' }, { region: 7 }]) {
     t.match(problems({ locality }), [/^warning locality: .*; the locality is ignored$/])
@@ -55,7 +55,7 @@ t.test('an invalid locality is rejected in a request, and ignored with a warning
   }
 })
 
-t.test('a priority outside the range of an SRV record is rejected', async t => {
+t.test('a service priority outside the range of an SRV record is rejected', async t => {
   for (const Priority of [-1, 65_536])
     t.throws(() => serviceFromApi({ Name: 'web', Priority }, limits), `priority is ${Priority}; 0 to 65535`)
   t.equal(serviceFromApi({ Name: 'web', Priority: 0 }, limits).priority, 0)

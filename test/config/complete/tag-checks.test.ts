@@ -4,7 +4,7 @@ import { completeService, serviceFromApi, type WrittenService } from '../../../s
 const limits = { checkOutputMaxSize: 4096 }
 const tcp = { tcp: 'localhost:1', interval: '1s' }
 
-t.test('invalid tags_from_checks are errors in a file and in an API request', async t => {
+t.test('invalid tags_from_checks of a service are errors in a config file and in an API request', async t => {
   const many = Object.fromEntries(Array.from({ length: 33 }, (_, n) => [`t${n}`, tcp]))
   const cases: [Partial<WrittenService>, string, string][] = [
     [{ tags: ['Primary'], tags_from_checks: { primary: tcp } }, '.primary', 'is also in tags'],
@@ -42,7 +42,7 @@ t.test('a check in tags_from_checks whose timeout exceeds its interval gets a wa
   for (const more of [{ timeout: '1s' }, { interval: '10s' }]) t.strictSame(complete(more).problems, [])
 })
 
-t.test('tags_from_checks count towards the limit on tags', async t => {
+t.test('the tags in tags_from_checks count towards the maximum number of tags of a service', async t => {
   const service = { name: 'db', tags: Array<string>(1024).fill('a'), tags_from_checks: { primary: tcp } }
   t.match(completeService(service, limits).problems, [{ message: '1025 tags' }])
   t.throws(() => serviceFromApi(service, limits), /1025 tags/)

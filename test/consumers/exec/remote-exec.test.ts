@@ -86,7 +86,7 @@ t.test('a remote exec job runs a shell command, program or script, and reports o
   for (const [job, output, exit] of cases) {
     const kv = new Kv({ Wait: 2e9, ...job })
     start(t, kv)
-    await until('it has ended', () => kv.keys.has('n1/exit'))
+    await until('the job has exited', () => kv.keys.has('n1/exit'))
     t.equal(kv.keys.get('n1/exit'), exit, JSON.stringify(job))
     t.match(kv.output, output)
     t.equal([...kv.keys.keys()][0], 'n1/ack')
@@ -97,12 +97,12 @@ t.test('a remote exec job runs a shell command, program or script, and reports o
 t.test('a silent remote exec job sends heartbeats, and its processes are killed when its session ends', async t => {
   const kv = new Kv({ Command: 'sleep 1000 & echo $!; wait', Wait: 5e8 })
   const { log } = start(t, kv)
-  await until('there were heartbeats', () => (kv.keys.get('n1/out/00002') ?? 'none') === '')
+  await until('heartbeats were sent', () => (kv.keys.get('n1/out/00002') ?? 'none') === '')
   const child = Number(kv.output.trim())
   t.ok(isRunning(child))
   kv.living = false
   await until('the child is gone', () => !isRunning(child))
-  await until('it is said', () => log.lines.some(({ message }) => message.includes('job aborted')))
+  await until('the abort is logged', () => log.lines.some(({ message }) => message.includes('job aborted')))
   t.notOk(kv.keys.has('n1/exit'))
 })
 
@@ -112,7 +112,7 @@ t.test('a remote exec job survives a short outage, ignores duplicate events and 
   kv.away = 2
   const { exec } = start(t, kv)
   exec.handleEvent(toJob)
-  await until('it runs', () => kv.output !== '')
+  await until('the job runs', () => kv.output !== '')
   exec.handleEvent(toJob)
   const pid = Number(kv.output.trim())
   await exec.close()
@@ -120,10 +120,10 @@ t.test('a remote exec job survives a short outage, ignores duplicate events and 
   t.equal(fs.readFileSync(file, 'utf8'), '\n')
 })
 
-t.test('invalid remote exec jobs are not run', async t => {
+t.test('a remote exec job without a session, a command or a valid event payload is not run', async t => {
   for (const kv of [new Kv({ Command: 'true' }, ''), new Kv({ Command: '' }), new Kv(null)]) {
     const { log } = start(t, kv)
-    await until('it is said', () => log.lines.some(({ message }) => message.includes('job not found')))
+    await until('the rejection is logged', () => log.lines.some(({ message }) => message.includes('job not found')))
     t.equal(kv.keys.size, 0)
   }
   for (const payload of [{}, null, 'x', { Prefix: '_rexec', Session: '../x' }, { Prefix: '', Session: session }])
@@ -159,7 +159,7 @@ t.test('remote exec output is split into chunks of at most 16 KiB, at character 
 t.test('remote exec output beyond 4 MiB is dropped, with a notice', async t => {
   const kv = new Kv({ Command: 'head -c 5000000 /dev/zero | tr "\\0" x', Wait: 2e9 })
   start(t, kv)
-  await until('it has ended', () => kv.keys.has('n1/exit'))
+  await until('the job has exited', () => kv.keys.has('n1/exit'))
   t.equal(kv.keys.get('n1/exit'), '0')
   t.equal(kv.output.length, 4 * 1024 * 1024 + '\n[4194304 of 5000000 bytes are shown]'.length)
   t.ok(kv.output.endsWith('[4194304 of 5000000 bytes are shown]'))

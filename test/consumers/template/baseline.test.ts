@@ -42,7 +42,7 @@ const kinds: readonly (readonly [name: string, contents: string, path: string, b
 ]
 
 for (const [name, contents, path, body] of kinds)
-  t.test(`a template's output file is not replaced when ACLs start to hide an entry of ${name}`, async t => {
+  t.test(`a template's output file is not replaced when ACLs start to hide data it reads (${name})`, async t => {
     const rig = new Rig(t)
     rig.api.set(path, body('ab'))
     rig.declare({ out: { contents } })
@@ -56,7 +56,7 @@ for (const [name, contents, path, body] of kinds)
     t.strictSame([rig.read('out'), status.filtered.map(({ text }) => text)], ['bc', [name]])
   })
 
-t.test('a template renders removals from an ACL-filtered query only if it was already filtered before', async t => {
+t.test('a template is not rendered if entries vanish at the moment that ACLs start to filter its query', async t => {
   const rig = new Rig(t)
   rig.api.set(web, instances('abc'))
   rig.declare({ out })
@@ -95,7 +95,7 @@ t.test('a template rereads an ACL-filtered result when its blocking query return
   t.equal(responses.length, 0)
 })
 
-t.test('newly ACL-filtered data replaces no rendered file after a restart, but creates a missing one', async t => {
+t.test('after a restart, a template whose data ACLs newly hide is rendered only if its file is missing', async t => {
   const baselines = new Map<string, string | undefined>()
   const rig = new Rig(t, { baselines })
   rig.api.set(web, instances('ab'))
@@ -106,7 +106,7 @@ t.test('newly ACL-filtered data replaces no rendered file after a restart, but c
   rig.declare({ out })
   rig.templates.reload()
   await failed(rig)
-  t.equal(rig.read('out'), 'ab', 'a reload does not accept what was not reported')
+  t.equal(rig.read('out'), 'ab', 'a reload does not accept filtering that was not yet reported')
   const { previews } = await rig.templates.plan(rig.declared({ out }))
   t.match(previews[0]?.diff.text, /^-ab$[^]*^\+a$/m)
   rig.declare({ out: { ...out, token: 'other' } })

@@ -13,7 +13,7 @@ t.jobs = 4
 const contents = '{{key "a"}}'
 const waitFor = (name: string): string => `for i in $(seq 600); do test -e $DIR/${name} && break; sleep 0.05; done`
 
-t.test('a change renders all affected templates, then runs their commands once each in declared order', async t => {
+t.test('a data change renders all affected templates, then runs their commands once, in declared order', async t => {
   const changes: (string | undefined)[] = []
   const rig: Rig = new Rig(t, { onChanged: () => changes.push(rig.read('runs')) })
   const prepare = { contents, command: 'value=$(cat $DIR/slow); sleep 0.1; printf "prepare $value " >> $DIR/runs' }
@@ -21,14 +21,14 @@ t.test('a change renders all affected templates, then runs their commands once e
   const slow = { contents, check: 'sleep 0.3; true' }
   rig.api.setKey('a', '1')
   rig.declare({ prepare, reload, again: reload, slow })
-  await until('the first round has ended', () => changes.length === 1)
+  await until('the commands of the first change have run', () => changes.length === 1)
   rig.declare({ reload, again: reload, prepare, slow })
   rig.api.setKey('a', '2')
-  await until('the second round has ended', () => changes.length === 2)
+  await until('the commands of the second change have run', () => changes.length === 2)
   t.strictSame(changes, ['prepare 1 reload ', 'prepare 1 reload reload prepare 2 '])
 })
 
-t.test('a change while template commands are running makes all of them run again', async t => {
+t.test('a data change while template commands are running makes all of those commands run again', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({
@@ -43,7 +43,7 @@ t.test('a change while template commands are running makes all of them run again
   t.equal(rig.read('runs'), 'abab')
 })
 
-t.test('a hanging template command does not delay the commands triggered by another change', async t => {
+t.test('a hanging template command does not delay the commands triggered by a later data change', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({
@@ -55,7 +55,7 @@ t.test('a hanging template command does not delay the commands triggered by anot
   await rig.holds('runs', '12')
 })
 
-t.test('a hanging template command delays later commands of the same change until its timeout', async t => {
+t.test('a hanging template command delays the commands queued behind it only until its timeout', async t => {
   const rig = new Rig(t)
   rig.declare({
     hangs: { contents: 'a', exec: { command: ['sleep', '100'], timeout: '200ms' } },
@@ -92,7 +92,7 @@ t.test('a template command that has timed out no longer delays other template co
   t.strictSame(started, ['hangs', 'other', 'hangs', 'other'])
 })
 
-t.test("a template command's background processes, and a command with no timeout, survive a restart", async t => {
+t.test("a restart kills neither a template command with no timeout nor a command's background process", async t => {
   const rig = new Rig(t)
   const late = (name: string): string => `${waitFor('go')}; echo output; echo > $DIR/${name}.done`
   rig.declare({

@@ -12,7 +12,7 @@ const inManual = ['README.md', ...filesIn('docs').filter(file => file.endsWith('
   ),
 )
 
-t.test('a registration cannot inject lines or words into the output of an example template', async t => {
+t.test('a service name, ID or address cannot inject lines or words into the documented example templates', async t => {
   const rig = new Rig(t)
   const Tags = ['lb', 'metrics']
   const instances = [

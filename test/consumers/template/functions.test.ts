@@ -258,7 +258,7 @@ t.test('invalid template function calls and exceeded limits are template errors'
   for (const [template, error] of errors) t.match(await resultOf(template), error, template.slice(0, 80))
 })
 
-t.test('a template error inside a range names the current element, and the ACL needed to see it', async t => {
+t.test('a template error in a range loop names the element, and records the ACL needed to see the name', async t => {
   const { lastError } = await rig.status(String(all.indexOf(inRanges)), ({ state }) => state === 'failed')
   t.match(lastError?.message, {
     text: '; in range element 2 (ID "w2", Node "b") of range element 1 (Name "..")',
@@ -266,13 +266,13 @@ t.test('a template error inside a range names the current element, and the ACL n
   })
 })
 
-t.test('template errors never quote a data value', async t => {
+t.test('template errors never quote a value that was read from the KV store', async t => {
   for (const template of secretUses)
     t.match(await resultOf(template), /^(contents:1:|cannot read file with a computed name)/, template)
   t.notMatch(JSON.stringify(rig.log.lines), /hunter2/)
 })
 
-t.test('times are formatted with Go layouts', async t => {
+t.test('templates format times with Go layout strings', async t => {
   const time = new Date('2021-02-03T16:05:06.070Z')
   t.equal(formatTime(time, 'Mon, _2 Jan 06 3:04:05.000PM MST -07:00'), 'Wed,  3 Feb 21 4:05:06.070PM UTC +00:00')
   t.equal(

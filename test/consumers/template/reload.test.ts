@@ -36,7 +36,7 @@ t.test("after a reload fixes a template's token, data filtered under the old tok
   t.strictSame([rig.read('out'), writes, before.blocked.size], ['abc', 2, 0])
 })
 
-t.test('a template source file that is edited in place is used once it stops changing', async t => {
+t.test('a template source file that is edited in place is reloaded only once it stops changing', async t => {
   const clock = new FakeClock()
   const outputs: string[] = []
   const rig = new Rig(t, { clock, print: (_, output) => outputs.push(output.toString()) })
@@ -51,7 +51,7 @@ t.test('a template source file that is edited in place is used once it stops cha
   t.strictSame(outputs, ['old', 'half and whole'])
 })
 
-t.test('a template source that is open for writing is not used', { skip: process.platform !== 'linux' }, async t => {
+t.test('a template file still open for writing is not reloaded', { skip: process.platform !== 'linux' }, async t => {
   const rig = new Rig(t)
   fs.writeFileSync(rig.path('in'), 'old')
   rig.declare({ out: { source: rig.path('in') } })

@@ -46,7 +46,7 @@ t.test('a template writes no file while its data is missing, hidden by ACLs or f
   await rig.status('out', ({ state }) => state === 'ok')
 })
 
-t.test('templates share queries and release unused ones, and an update restarts only changed templates', async t => {
+t.test('templates share blocking queries, and a config update restarts only the changed templates', async t => {
   const rig = new Rig(t)
   rig.api.set(web, [])
   rig.api.setKey('next', 'a')
@@ -73,7 +73,7 @@ t.test('templates share queries and release unused ones, and an update restarts 
   t.strictSame(
     [after.lastWrite, after.isCommandPending, rig.read('runs')],
     [undefined, false, '\n'],
-    'an equal file is left alone',
+    'an unchanged output file is not rewritten',
   )
 })
 
@@ -140,7 +140,7 @@ t.test('a failed template command is retried, also after a restart', async t => 
   t.strictSame(fs.readdirSync(rig.directory).sort(), ['out', 'runs', 'works'])
 })
 
-t.test('template sources and includes are watched, and a broken source falls back to its last version', async t => {
+t.test('edited template files and includes are re-rendered, using the last valid template after an error', async t => {
   const clock = new FakeClock()
   const rig = new Rig(t, { clock })
   const write = async (name: string, text: string): Promise<void> => {
@@ -191,7 +191,7 @@ t.test("a template's last valid source is still used after a restart or a change
   fs.rmSync(out.source)
   rig.declare({ out: { ...out, left_delimiter: '<' } })
   await rig.status('out', ({ state }) => state === 'failed')
-  t.strictSame([rig.read('out'), lastGood.all()], ['é3', []], 'but not a change of delimiters')
+  t.strictSame([rig.read('out'), lastGood.all()], ['é3', []], 'a change of delimiters discards the saved source')
 })
 
 t.test("a template's wait option batches changes, for at most its maximum duration", async t => {
@@ -230,7 +230,7 @@ t.test('the template options sandbox_path, function_denylist and error_on_missin
     t.match((await rig.status(name, ({ state }) => state === 'failed')).lastError?.message.text, error)
 })
 
-t.test("a template's status contains no part of a secret", async t => {
+t.test('the reported status of a failing template contains no part of a secret', async t => {
   const secret = 'QZXJ'.repeat(200)
   const secrets = new SecretValues()
   secrets.add(secret)

@@ -6,7 +6,7 @@ import { Watches, watchPlan } from '../../../src/consumers/watch/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { until } from '../../support/until.js'
 
-void t.test('an event watch runs once for existing events, then for new ones only', async t => {
+void t.test('an event watch passes all existing events to its handler once, and then only new events', async t => {
   const bodies: unknown[] = []
   const handler = http.createServer((request, response) => {
     let text = ''
@@ -63,11 +63,11 @@ void t.test('an event watch runs once for existing events, then for new ones onl
     http_handler_config: { path: `http://127.0.0.1:${port}/` },
   }
   watches.update([watchPlan({ written, origin: { file: 'w.json', line: 1, column: 1 } })])
-  await until('the handler has seen all', () => bodies.length === 3 && paths.length === 5)
+  await until('the handler has received all events', () => bodies.length === 3 && paths.length === 5)
   t.strictSame(
     bodies,
     [[event('a'), event('b')], [event('c')], [event('d'), event('e')]],
-    'that an old one went is no news',
+    'an expired event does not trigger the handler',
   )
   t.equal(paths[0], '/v1/event/list?name=deploy')
   t.match(paths[1], /^\/v1\/event\/list\?name=deploy&index=97&wait=/)

@@ -15,7 +15,7 @@ interface Seen {
   readonly body: string
 }
 
-/** A server that keeps what it was asked. */
+/** A server that records its requests. */
 async function listener(
   t: Test,
   respond: (request: IncomingMessage, response: ServerResponse) => void,
@@ -101,7 +101,7 @@ void t.test('an HTTP watch handler follows redirects, and reports an error statu
     code: 'WATCH_HANDLER',
     message: `${url} responded with status 307`,
   })
-  t.equal(seen.length, 13, 'it is not followed for ever')
+  t.equal(seen.length, 13, 'the number of redirects is limited')
   await t.rejects(call({ path: `${url.replace('//', '//user:secret@')}/bad?key=secret` }), {
     message: `${url} responded with status 503`,
     hint: 'why',
@@ -121,7 +121,7 @@ void t.test('an HTTP watch handler sends no credentials or data to another origi
   })
   const header = { 'Authorization': ['a'], 'Cookie': ['b'], 'X-Consul-Token': ['c'], 'X-Kept': ['d'] }
   await t.rejects(call({ path: `${url}/307`, header }), { message: `${url} responded with status 307` })
-  t.equal(other.seen.length, 0, 'the data stays')
+  t.equal(other.seen.length, 0, 'the data is not sent to the other origin')
   t.equal(await call({ path: `${url}/302`, header }), 'there')
   const [seen] = other.seen
   if (seen === undefined) throw new Error('it was not called')
@@ -132,11 +132,11 @@ void t.test('an HTTP watch handler sends no credentials or data to another origi
   )
 })
 
-void t.test('a watch script gets the index and the data as one line, and its failure is reported', async t => {
+void t.test('a watch script gets JSON on stdin and CONSUL_INDEX, and a non-zero exit is an error', async t => {
   const run = (...args: string[]): Promise<string> =>
     runHandler({ type: 'script', args }, ['ä', null], '42', new AbortController().signal)
   t.equal(await run('sh', '-c', 'cat; echo $CONSUL_INDEX'), '["ä",null]\n42\n')
-  t.equal(await run('true'), '', 'it need not read')
+  t.equal(await run('true'), '', 'the script need not read stdin')
   await t.rejects(run('sh', '-c', 'echo why; exit 3'), {
     code: 'WATCH_HANDLER',
     message: 'the handler sh exited with 3',
@@ -144,7 +144,7 @@ void t.test('a watch script gets the index and the data as one line, and its fai
   })
   await t.rejects(run('/no/such/program'), { message: /^the handler \/no\/such\/program cannot be started: / })
   const output = await run('sh', '-c', 'yes | head -c 100000; echo end')
-  t.ok(output.endsWith('end\n') && output.length < 5000, 'the end of its output is kept')
+  t.ok(output.endsWith('end\n') && output.length < 5000, 'the output is truncated to its end')
 })
 
 void t.test('changes while a watch handler runs are coalesced into one run with the latest data', async t => {
@@ -160,7 +160,7 @@ void t.test('changes while a watch handler runs are coalesced into one run with 
     source: {
       get: async (path, signal) => {
         queries++
-        await until('something changes', () => signal.aborted || !path.includes(`index=${index}&`))
+        await until('the index changes', () => signal.aborted || !path.includes(`index=${index}&`))
         signal.throwIfAborted()
         return { status: 200, index: String(index), body: JSON.stringify([{ Key: 'k', ModifyIndex: index }]) }
       },
@@ -173,14 +173,14 @@ void t.test('changes while a watch handler runs are coalesced into one run with 
       origin: { file: 'w.json', line: 1, column: 1 },
     }),
   ])
-  await until('it runs', () => waiting.length === 1)
+  await until('the handler runs', () => waiting.length === 1)
   for (index = 2; index < 20; index++)
     await new Promise(resolve => {
       setImmediate(resolve)
     })
-  t.equal(queries, 1, 'nobody asks meanwhile')
+  t.equal(queries, 1, 'no query is sent while the handler runs')
   waiting.shift()?.end()
-  await until('it runs again', () => waiting.length === 1)
+  await until('the handler runs again', () => waiting.length === 1)
   t.strictSame(
     seen.map(({ body }) => JSON.parse(body) as unknown),
     [
@@ -190,7 +190,7 @@ void t.test('changes while a watch handler runs are coalesced into one run with 
   )
 })
 
-void t.test('an HTTP handler fails instead of buffering a response of more than 16 MiB', async t => {
+void t.test('an HTTP watch handler fails instead of buffering a response of more than 16 MiB', async t => {
   const { url } = await listener(t, (_request, response) => {
     response.end(Buffer.alloc(16 * 1024 * 1024 + 1, 'x'))
   })

@@ -5,7 +5,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { until } from '../../support/until.js'
 
 for (const index of ['7', ''])
-  void t.test(`a watch backs off when its query returns at once with index "${index}"`, async t => {
+  void t.test(`a watch backs off if its blocking query always returns at once with index "${index}"`, async t => {
     const clock = new FakeClock()
     let queries = 0
     const get = (): Promise<{ status: number; index: string; body: string }> =>
@@ -15,7 +15,7 @@ for (const index of ['7', ''])
     t.teardown(() => watches.close())
     const written = { type: 'event', args: ['true'] }
     watches.update([watchPlan({ written, origin: { file: 'w.json', line: 1, column: 1 } })])
-    await until('it has started', async () => {
+    await until('the watch has started', async () => {
       await clock.advance(10)
       return queries > 1
     })

@@ -6,7 +6,7 @@ import { liveQuery, watchPlan } from '../../../src/consumers/watch/index.js'
 const origin = { file: 'conf/w.json', line: 3, column: 5 }
 const plan = (written: Record<string, unknown>) => watchPlan({ written, origin })
 
-t.test('each watch type queries the right API path', async t => {
+t.test('each watch type and its parameters map to the matching HTTP API path and query string', async t => {
   const args = ['true']
   const cases: readonly (readonly [written: Record<string, unknown>, path: string])[] = [
     [{ type: 'key', key: 'a b/c' }, '/v1/kv/a%20b/c'],
@@ -44,7 +44,7 @@ t.test('watch handlers receive the empty fields that the HTTP API omits', async 
   t.equal(
     await seen({ type: 'keyprefix', prefix: 'a' }, lock),
     '[{"Session":"","Key":"a/.lock","Flags":3304740253564472344}]',
-    'and flags have all their digits',
+    '64-bit flags lose no precision',
   )
   t.match(JSON.parse(await seen({ type: 'key', key: 'a' }, '[{"Key":"a","Session":"s"}]')), { Session: 's' })
   const definition = { HTTP: 'http://x', Interval: '10s', Timeout: '0s', TLSSkipVerify: false, Header: null }
@@ -57,7 +57,7 @@ t.test('watch handlers receive the empty fields that the HTTP API omits', async 
   ])
 })
 
-t.test('missing and conflicting watch parameters are rejected, with the location', async t => {
+t.test('missing and conflicting watch parameters are rejected, with the config file and line', async t => {
   const cases: readonly (readonly [written: Record<string, unknown>, message: RegExp])[] = [
     [{}, /conf\/w\.json:3: Watch type must be specified/],
     [{ type: 'x', args: ['a'] }, /Unsupported watch type: x/],
@@ -73,7 +73,7 @@ t.test('missing and conflicting watch parameters are rejected, with the location
   for (const [written, message] of cases) t.throws(() => plan(written), { code: 'WATCH_INVALID', message })
 })
 
-t.test('watches with the same content have the same identity, regardless of key order and location', async t => {
+t.test('two watch definitions count as the same watch regardless of key order and file location', async t => {
   const a = watchPlan({ written: { type: 'services', args: ['x'] }, origin })
   const b = watchPlan({ written: { args: ['x'], type: 'services' }, origin: { ...origin, line: 9 } })
   t.equal(a.identity, b.identity)

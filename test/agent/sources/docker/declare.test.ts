@@ -63,7 +63,7 @@ t.test('the address and port of a container service depend on its published port
   const networks = { app_back: ['10.1.0.2'], app_front: ['10.2.0.2'] } as const
   const cases: readonly (readonly [string, ScriptedContainerSpec, string, Options?])[] = [
     ['published', web(), ':8080'],
-    ['by its inner port', web({ 'muster.port': '443' }, { ports: two }), ':8443'],
+    ['by its container port', web({ 'muster.port': '443' }, { ports: two }), ':8443'],
     ['by its host port', web({ 'muster.port': '8443' }, { ports: two }), ':8443'],
     ['with its protocol', web({ 'muster.port': '53/udp' }, { ports: { '53/tcp': [1], '53/udp': [2] } }), ':2'],
     ['as Docker lists it', web({ 'muster.port': '443/tcp' }, { ports: two }), ':8443'],
@@ -81,7 +81,7 @@ t.test('the address and port of a container service depend on its published port
       { advertiseAddr: 'fd00::1', taggedAddresses: { lan_ipv4: '192.0.2.1' } },
     ],
     [
-      'at the declared family',
+      'in the family of the declared address',
       web({ 'muster.address': 'fd00::7' }, { ports: { '80/tcp': ['0.0.0.0:82', ':::81'] } }),
       'fd00::7:81',
     ],
@@ -96,7 +96,7 @@ t.test('the address and port of a container service depend on its published port
     ['no port and no network', web({}, { ports: {}, mode: 'none' }), ':0'],
     ['internal by label', web({ 'muster.internal': 'true' }), '172.17.0.2:80'],
     ['internal by setting', web(), '172.17.0.2:80', { internal: true }],
-    ['the label beats the setting', web({ 'muster.internal': 'false' }), ':8080', { internal: true }],
+    ['the label overrides the setting', web({ 'muster.internal': 'false' }), ':8080', { internal: true }],
     ['a user network, published', web({}, { mode: 'app_front', networks }), ':8080'],
     ['the primary network', web({}, { mode: 'app_front', networks }), '10.2.0.2:80', { internal: true }],
     ['a chosen network', web({ 'muster.network': 'app_back' }, { mode: 'app_front', networks }), '10.1.0.2:80'],
@@ -123,14 +123,14 @@ t.test("a container that shares another container's network is registered with i
     ['published by the owner', beside({}, 9100), 'web :19100'],
     ['not published', beside({}, 9200), 'web 172.17.0.2:9200', { ports }],
     ['the published one of two', beside({}, 9100, 9200), 'web :19100'],
-    ['the same, by variable', beside(named, 9100, 9200), 'web :19100'],
+    ['the published one of two, with SERVICE_NAME', beside(named, 9100, 9200), 'web :19100'],
     ['by label', beside({ 'muster.port': '80' }), 'web :8080'],
     ['by its host port', beside({ 'muster.port': '19100' }, 9100), 'web :19100'],
     ["equal to the owner's host port", beside({ 'muster.port': '8080' }), 'web 172.17.0.2:8080'],
     ["the owner is on the host's network", beside({}, 9200), 'web :9200', { ...owner, mode: 'host' }],
-    ['unknown', beside({}), 'error missing-port', { ports }],
-    ['unknown, by variable', beside(named), 'error missing-port'],
-    ['none', beside({ 'muster.port': '0' }), 'web 172.17.0.2:0'],
+    ['no known port', beside({}), 'error missing-port', { ports }],
+    ['no known port, with SERVICE_NAME', beside(named), 'error missing-port'],
+    ['port 0', beside({ 'muster.port': '0' }), 'web 172.17.0.2:0'],
   ]
   for (const [name, spec, wanted, other = owner] of cases) {
     const { endpoints, problems } = declare(spec, {}, other)
@@ -161,7 +161,7 @@ t.test("the named ports of a container service all use either the host's or the 
   t.strictSame(named({ ports }), ['web 172.17.0.2:443', 80, 443])
 })
 
-t.test('flat labels, a JSON5 label, or both together declare the same service', async t => {
+t.test('a container declares the same service with one label per field, one JSON5 label, or both', async t => {
   const flat = { 'muster.tags': 'a, b\\,c,', 'muster.meta.team': 'blue', 'muster.weights.passing': '5' }
   const wanted = { id: 'web:c1', meta: { team: 'blue' }, weights: { passing: 5 }, token: 'own' }
   const text = "{ Name: 'web', /* JSON5 */ tags: ['a', 'b,c'], meta: { team: 'blue' }, weights: { passing: 5 } }"
@@ -224,7 +224,7 @@ t.test('a container is registered only if its labels, environment variables or r
   }
 })
 
-t.test('SERVICE_* variables produce the same IDs, tags and metadata as in registrator', async t => {
+t.test('the SERVICE_* variables of a container give the same IDs, tags and metadata as in Registrator', async t => {
   const dns = { '53/udp': [5301], '53/tcp': [5300] }
   const env = { SERVICE_NAME: 'dns', SERVICE_TAGS: 'a,b', SERVICE_TOKEN: 'secret', SERVICE_CHECK_TTL: '30s' }
   const { definitions } = declare({ ports: dns, env, labels: { 'SERVICE_REGION': 'eu', 'muster.meta.team': 'blue' } })
@@ -242,7 +242,7 @@ t.test('SERVICE_* variables produce the same IDs, tags and metadata as in regist
   t.strictSame(ids({ ports, env: { SERVICE_ID: 'x', SERVICE_443_NAME: 'tls' } }), ['x', 'x:443'])
 })
 
-t.test('an empty SERVICE_<port>_<key> label clears, for that port, the value of SERVICE_<key>', async t => {
+t.test('an empty container label SERVICE_<port>_<key> clears the value of SERVICE_<key> for that port', async t => {
   const general = { NAME: 'web', ID: 'x', TAGS: 'a', REGION: 'eu', CHECK_HTTP: '/up', CHECK_TIMEOUT: '1s' }
   const labels = Object.fromEntries(
     Object.entries(general).flatMap(([key, value]) => [
@@ -259,13 +259,13 @@ t.test('an empty SERVICE_<port>_<key> label clears, for that port, the value of 
   )
 })
 
-t.test('a misspelled SERVICE_CHECK_* variable causes a warning', async t => {
+t.test('a misspelled SERVICE_CHECK_* variable of a container causes a warning', async t => {
   const { endpoints, diagnostics } = declare({ ports, env: { SERVICE_NAME: 'web', SERVICE_80_CHECK_HTPP: '/up' } })
   t.strictSame(endpoints, ['web :8080'])
   t.match(diagnostics, [{ severity: 'warning', message: /"SERVICE_80_CHECK_HTPP" has no effect/ }])
 })
 
-t.test('the muster.tags label accepts a JSON list', async t => {
+t.test('the container label muster.tags accepts a JSON list', async t => {
   const tags = (text: string) => declare(web({ 'muster.tags': text })).definitions[0]?.tags
   t.strictSame(tags('["a", "b,c"]'), ['a', 'b,c'])
   t.strictSame(tags('[a],b'), ['[a]', 'b'])
@@ -297,11 +297,11 @@ t.test('a check address without a host in a container label points to that conta
 
 t.test('container labels cannot run scripts, set tokens or read responses from other hosts', async t => {
   const checked = (check: object) => declare(json({ check: { interval: '5s', ...check } }))
-  t.hasStrict(checked({ http: 'http://other.example/' }).check, { outputMaxSize: 0 }, 'no body of a foreign response')
+  t.hasStrict(checked({ http: 'http://other.example/' }).check, { outputMaxSize: 0 }, 'no body from another host')
   t.hasStrict(
     checked({ http: '/up' }).check,
     { outputMaxSize: 0, kind: { disableRedirects: false } },
-    'nor after a redirect',
+    'no body if a redirect could lead to another host',
   )
   t.hasStrict(checked({ http: '/up', method: 'POST' }).check, { outputMaxSize: 4096, kind: { disableRedirects: true } })
   t.hasStrict(checked({ http: 'http://localhost:8080/', disable_redirects: true }).check, { outputMaxSize: 4096 })
@@ -405,7 +405,7 @@ t.test('an invalid container label is reported as an error and registers no serv
   t.notMatch(JSON.stringify(diagnostics), /opensesame/)
 })
 
-t.test('a container with 20,000 ports and 500 labels is translated in bounded CPU time', async t => {
+t.test('a container with 20,000 ports and 500 labels is turned into services in bounded CPU time', async t => {
   const ports = exposed(20_000)
   const labels = (key: (i: number) => string) => Object.fromEntries(many(500, i => [`SERVICE_${key(i)}`, 'x']))
   const cost = (spec: ScriptedContainerSpec) => {
@@ -420,7 +420,7 @@ t.test('a container with 20,000 ports and 500 labels is translated in bounded CP
   ]
   t.strictSame([meta.services, rejected.services, ranges.services], [0, 0, 2])
   t.match(rejected.message, /20000 services, at most 128/)
-  // CPU time, which a busy machine does not stretch. Building each port first takes ten times this limit.
+  // CPU time does not depend on machine load. Building a service for every port would take ten times this limit.
   t.ok(meta.micros + rejected.micros + ranges.micros < 3_000_000)
 })
 
@@ -444,7 +444,7 @@ t.test('muster.healthcheck=false ignores the HEALTHCHECK, but a paused container
   t.strictSame(declare(web({ 'muster.healthcheck': 'off' })).problems, ['error bad-label'])
 })
 
-t.test('stop signals, Docker API versions and DOCKER_HOST values are parsed', async t => {
+t.test('container stop signals and DOCKER_HOST are parsed, and a Docker API version is negotiated', async t => {
   t.strictSame(['15', 3, 'SIGQUIT', 'winch', 'SIGRTMIN+3', '', 'x'].map(signalNumber), [
     15,
     3,

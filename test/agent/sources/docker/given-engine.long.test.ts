@@ -5,6 +5,6 @@ import { testRealEngine } from './real-engine.js'
 const host = process.env.DOCKER_HOST ?? ''
 const skip = host === '' && 'set DOCKER_HOST to an engine on which the test may run containers'
 
-void t.test('DNS records track the containers of the engine at DOCKER_HOST', { skip }, async t => {
+void t.test('DNS records track the containers of the Docker engine at DOCKER_HOST', { skip }, async t => {
   await testRealEngine(t, host)
 })

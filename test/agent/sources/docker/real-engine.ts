@@ -126,7 +126,7 @@ async function lifeCycle(t: Test, scene: Scene): Promise<void> {
   await resolves('web', at)
   await engine.call('POST', `${web}/kill?signal=TERM`)
   await resolves('web')
-  t.match(await engine.call('GET', `${web}/json`), { State: { Running: true } }, 'it left DNS before it ended')
+  t.match(await engine.call('GET', `${web}/json`), { State: { Running: true } }, 'removed from DNS while still running')
   await engine.call('POST', `${web}/restart`)
   await resolves('web', `127.0.0.1:${await hostPort(scene, web)}`)
   const id = Object.keys(fieldsOf(tryParseJson(await services()))).join()
@@ -135,7 +135,7 @@ async function lifeCycle(t: Test, scene: Scene): Promise<void> {
   await maintenance(true)
   await engine.call('POST', `${web}/restart`)
   const port = await hostPort(scene, web)
-  await until('it has its new port', async () => (await services()).includes(`"Port":${port},`))
+  await until('the service has its new port', async () => (await services()).includes(`"Port":${port},`))
   await resolves('web')
   await maintenance(false)
   await resolves('web', `127.0.0.1:${port}`)
@@ -154,7 +154,7 @@ async function healthCheck(scene: Scene): Promise<void> {
   await resolves('v2.shop', `127.0.0.1:${await hostPort(scene, shop)}`)
   const { Id } = await engine.call('POST', `${shop}/exec`, { Cmd: ['/bin/busybox', 'touch', '/sick'] })
   await engine.call('POST', `/exec/${String(Id)}/start`, { Detach: true })
-  await until('the check says why', async () =>
+  await until('the check reports the container as unhealthy', async () =>
     (await (await agent.api('/v1/health/checks/shop')).text()).includes('is unhealthy'),
   )
   await resolves('shop')

@@ -43,7 +43,7 @@ function listed({ catalog }: Node): readonly string[] {
 }
 
 async function becomes(t: Test, node: Node, wanted: readonly string[], message = wanted.join()): Promise<void> {
-  await until('the catalog is right', () => listed(node).join() === wanted.join(), 20_000).catch(() => undefined)
+  await until('the catalog matches', () => listed(node).join() === wanted.join(), 20_000).catch(() => undefined)
   t.strictSame(listed(node), wanted, message)
 }
 
@@ -61,12 +61,12 @@ const steps = [
   'restart',
 ] as const
 
-/** Applies one step to the engine. `stopping` holds the containers whose stop signal the agent was told of. */
+/** Applies one step to the engine. `stopping` holds the containers whose stop signal was reported to the agent. */
 async function act(engine: ScriptedEngine, stopping: Set<string>, [step, id, port]: readonly [string, string, number]) {
   const known = engine.containers.get(id)
   if (step === 'lose') engine.dropsEvents = true
   else if (step === 'restart') {
-    // The agent cannot learn of a signal in any other way, so the model counts none that a restart may cut off.
+    // A restart may lose the event of a stop signal, which the agent cannot recover, so those containers exit first.
     for (const one of stopping) engine.exit(one)
     stopping.clear()
     await engine.close()
@@ -88,7 +88,7 @@ async function act(engine: ScriptedEngine, stopping: Set<string>, [step, id, por
 }
 
 for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
-  t.test(`${dialect}: the catalog matches Docker's containers after any events, lost or not, and restarts`, async t => {
+  t.test(`the catalog tracks containers despite lost events and engine restarts (Docker API: ${dialect})`, async t => {
     const engine = await startEngine(t, dialect)
     const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }), { dev: true })
     const stopping = new Set<string>()
@@ -113,7 +113,7 @@ for (const dialect of ['1.41', '1.52', '1.56', 'podman'] as const)
     await t.resolves(fc.assert(property, { numRuns: propertyRuns(8), endOnFailure: true }))
   })
 
-t.test('a container turns critical on its stop signal, even if inspecting it hangs', async t => {
+t.test("a container's service turns critical on the stop signal, even if docker inspect hangs", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, {}, { stopSignal: 'SIGQUIT' }))
   engine.start('b', web(2))
@@ -131,7 +131,7 @@ t.test('a container turns critical on its stop signal, even if inspecting it han
   t.match(node.agent.checks().get('container:web:a'), { type: 'container', output: 'The container is stopping' })
 })
 
-t.test('a crashed container turns critical immediately, even if inspecting it hangs', async t => {
+t.test("a crashed container's service turns critical immediately, even if docker inspect hangs", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(2))
@@ -145,7 +145,7 @@ t.test('a crashed container turns critical immediately, even if inspecting it ha
   await becomes(t, node, ['web:a 1 critical', 'web:c 2'])
 })
 
-t.test('periodic listing of containers inspects only those with lost events or failed inspections', async t => {
+t.test('polling Docker catches up on lost events and failed inspections, and skips unchanged containers', async t => {
   const engine = await startEngine(t)
   for (const id of ['same', 'sick', 'gone', 'deaf']) engine.start(id, web(1, {}, { health: 'healthy' }))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -174,17 +174,17 @@ t.test('periodic listing of containers inspects only those with lost events or f
       .sort()
       .join()
   await clock.advance(15_000)
-  await until('the map is right', () => states() === 'deaf healthy,new ,same healthy,sick unhealthy')
+  await until('the container states are up to date', () => states() === 'deaf healthy,new ,same healthy,sick unhealthy')
   t.equal(watcher.errors.size, 0)
   t.equal(engine.requests.filter(url => url.includes('/same/')).length, 1)
   await clock.advance(300_000)
-  await until('a container that ignores its stop signal has returned', async () => {
+  await until('a container that ignores its stop signal no longer counts as stopping', async () => {
     await clock.advance(1000)
     return !isStopping()
   })
 })
 
-t.test("a container's stop signal is forgotten once it restarts, even if the start event was lost", async t => {
+t.test("a restarted container no longer counts as stopping, even if Docker's start event was lost", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   const [clock, containers] = [new FakeClock(), new Map<string, Container>()]
@@ -194,7 +194,7 @@ t.test("a container's stop signal is forgotten once it restarts, even if the sta
   await watcher.loaded
   const { startedAt } = containers.get('a')!
   engine.kill('a', 15)
-  await until('it is stopping', () => watcher.isStopping(containers.get('a')!))
+  await until('the container is stopping', () => watcher.isStopping(containers.get('a')!))
   engine.dropsEvents = true
   engine.exit('a')
   engine.start('a', web(1))
@@ -213,17 +213,17 @@ t.test('a stopping container stays marked as stopping while the Docker engine is
   await watcher.loaded
   const isStopping = (one = watcher) => [...containers.values()].some(container => one.isStopping(container))
   engine.kill('a', 15)
-  await until('it is stopping', () => isStopping())
+  await until('the container is stopping', () => isStopping())
   await engine.close()
   await until('the failure is known', () => watcher.failure)
   await clock.advance(400_000)
   t.ok(isStopping())
   const next = new ContainerWatcher({ ...deps, host: `${engine.host}.moved` }, watcher)
   t.teardown(() => next.close())
-  t.ok(isStopping(next), 'nor when a reload changes the host')
+  t.ok(isStopping(next), 'also after a reload changes the Docker host')
 })
 
-t.test('a container health that a Docker restart reset to "starting" is recomputed from the probe log', async t => {
+t.test('if a Docker restart resets a container to "starting", its health is derived from past probes', async t => {
   const read = (spec: ScriptedContainerSpec) => readContainer('a', inspectResponse('a', { startedAt: 1000, ...spec }))
   const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
   const cases: readonly (readonly [string, ScriptedContainerSpec['probes'], string, ScriptedContainerSpec?])[] = [
@@ -233,7 +233,7 @@ t.test('a container health that a Docker restart reset to "starting" is recomput
     ['it has never passed', runs(1, 1, 1), 'starting'],
     ['the log is of its previous start', [[500, 0]], 'starting'],
     ['the engine has lost the log', [], 'healthy', { health: 'healthy', probes: runs(0) }],
-    ['and one run has failed since', [[3000, 1]], 'healthy', { health: 'healthy', probes: runs(0) }],
+    ['the log is lost and one run failed', [[3000, 1]], 'healthy', { health: 'healthy', probes: runs(0) }],
     ['the engine has an older log', runs(0), 'unhealthy', { health: 'unhealthy', probes: runs(0, 1, 1, 1) }],
     ['the container has restarted too', [], 'starting', { health: 'healthy', startedAt: 400 }],
   ]
@@ -254,7 +254,7 @@ t.test('a Docker restart with live-restore leaves a healthy container passing', 
 })
 
 for (const dialect of ['1.52', 'podman'] as const)
-  t.test(`Docker (${dialect}): a network event makes the agent inspect the affected container`, async t => {
+  t.test(`a container's address is updated when it joins a network (Docker API: ${dialect})`, async t => {
     const engine = await startEngine(t, dialect)
     engine.start('a', web(1))
     const containers = new Map<string, Container>()
@@ -263,7 +263,7 @@ for (const dialect of ['1.52', 'podman'] as const)
     t.teardown(() => watcher.close())
     await watcher.loaded
     engine.change('a', 'connect', { networks: { back: ['10.1.0.2'] } })
-    await t.resolves(until('it has the address', () => containers.get('a')?.attachments[0]?.ipv4 === '10.1.0.2'))
+    await t.resolves(until('the address is known', () => containers.get('a')?.attachments[0]?.ipv4 === '10.1.0.2'))
   })
 
 t.test('container services stay registered while Docker is unreachable, but are never persisted', async t => {
@@ -286,7 +286,7 @@ t.test('container services stay registered while Docker is unreachable, but are 
   const last = await startNode(t, where, { catalog: first.catalog })
   t.strictSame(listed(last), [])
   await engine.listen()
-  await becomes(t, last, ['web:a 1 critical', 'web:b 2 critical'], 'maintenance waits for the engine')
+  await becomes(t, last, ['web:a 1 critical', 'web:b 2 critical'], 'maintenance mode returns with the engine')
   t.equal(last.agent.sources()[0]?.failure, undefined)
 })
 
@@ -316,14 +316,14 @@ t.test('the maintenance mode of a container service lasts as long as the contain
   await first.stop()
   const node = await startNode(t, where, { catalog: first.catalog })
   for (const id of ids) engine.start(id, web(3))
-  await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 3 critical'], 'and of the agent, unless it was disabled')
+  await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 3 critical'], 'across an agent restart, unless disabled')
   engine.exit('c')
   await becomes(t, node, ['web:a 3', 'web:b 3'])
   engine.start('other', web(4, { 'muster.id': 'web:c' }))
   await becomes(t, node, ['web:a 3', 'web:b 3', 'web:c 4'], 'another container does not inherit it')
 })
 
-t.test('a container cannot take an ID that a config file, the API, the cluster or an older container uses', async t => {
+t.test('a container cannot take a service or check ID that is reserved or already in use', async t => {
   const engine = await startEngine(t)
   const files = { 'db.json': { service: { name: 'db', port: 1 }, check: { id: 'disk', name: 'disk', ttl: '1h' } } }
   const where = agentDirs(t, { ...files, 'agent.json': config(engine) })
@@ -334,7 +334,7 @@ t.test('a container cannot take an ID that a config file, the API, the cluster o
   engine.start('bad', { labels: { 'muster.service': '{' } })
   engine.start('old', web(3, { 'muster.id': 'one' }))
   engine.start('new', web(4, { 'muster.id': 'one' }))
-  await until('all are reported', () => node.metrics.now('sources.docker.errors') === 7)
+  await until('all errors are reported', () => node.metrics.now('sources.docker.errors') === 7)
   await becomes(t, node, ['api 2', 'db 1', 'one 3'])
   const messages = node.agent.sources()[0]?.diagnostics.map(({ at, message }) => `${at?.file}: ${message}`)
   t.match(
@@ -345,7 +345,7 @@ t.test('a container cannot take an ID that a config file, the API, the cluster o
   await node.agent.deregisterService('api')
   where.write('db.json', undefined)
   await node.agent.reload('api')
-  await becomes(t, node, ['api 9', 'db 9', 'one 4', 'web:disk 9 critical'], 'it gets an ID that has become free')
+  await becomes(t, node, ['api 9', 'db 9', 'one 4', 'web:disk 9 critical'], 'containers get the freed IDs')
   t.strictSame([...node.agent.services().values()].map(({ origin }) => originText(origin)).sort(), [
     'docker:api',
     'docker:db',
@@ -354,7 +354,7 @@ t.test('a container cannot take an ID that a config file, the API, the cluster o
   ])
   where.write('db.json', files['db.json'])
   await node.agent.reload('api')
-  await becomes(t, node, ['api 9', 'db 1', 'one 4'], 'and gives it back to a file')
+  await becomes(t, node, ['api 9', 'db 1', 'one 4'], 'a config file takes its ID back')
   t.equal(node.agent.checks().get('disk')?.serviceId, '')
 })
 

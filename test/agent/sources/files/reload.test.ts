@@ -47,7 +47,7 @@ t.test('reloading equivalent config files changes nothing and writes nothing to 
   t.strictSame([metrics.values.get('reload.failures'), metrics.values.get('reload.older_config')], [undefined, 0])
 })
 
-t.test('a config diagnostic retains the time of its first occurrence across reloads', async t => {
+t.test('a config error retains the time of its first occurrence across reloads', async t => {
   const at = agentDirs(t, { 'web.json': web })
   const { agent } = await startNode(t, at)
   at.write('web.json', '{"service": {"nmae": "web"}}')
@@ -107,7 +107,7 @@ t.test("a configured service with the ID consul replaces the server's built-in s
     { catalog, countsAsAlive: () => true, reconnectTimeout: hours(1), clock: systemClock, log },
     new AbortController().signal,
   )
-  t.equal(port(), 7, 'the cluster does not put its own there')
+  t.equal(port(), 7, 'reconciliation does not restore the built-in service')
   at.write('consul.json', undefined)
   await agent.reload('api')
   t.equal(port(), 8300)
@@ -254,7 +254,7 @@ t.test('the agent reloads when a config file is added, edited, broken or removed
   const { agent, catalog, log } = await startNode(t, at, { watch: true })
   const file = path.join(at.conf, 'new.json')
   at.write('new.json', { service: { name: 'new', port: 1 } })
-  await until('a dropped file is in the catalog', () => catalog.services.get('n1', 'new')?.port === 1)
+  await until('the service of the new file is in the catalog', () => catalog.services.get('n1', 'new')?.port === 1)
   t.match(agent.lastReload, { cause: 'file', outcome: 'applied' })
   t.equal(agent.services().get('new')?.origin.source.name, 'file')
   const number = agent.lastReload.number
@@ -267,14 +267,14 @@ t.test('the agent reloads when a config file is added, edited, broken or removed
   t.equal(
     log.messages('error').filter(message => message === 'configuration error').length,
     1,
-    'what was half written was not reported',
+    'the half-written version was not reported',
   )
   at.write('other.json', { service: { name: 'other' } })
   await until('another file is applied', () => catalog.services.get('n1', 'other'))
   t.equal(
     log.messages('error').filter(message => message === 'configuration error').length,
     1,
-    'what is known is not repeated',
+    'a known error is not logged again',
   )
   fs.rmSync(file)
   await until('the service of the removed file is gone', () => catalog.services.get('n1', 'new') === undefined)
@@ -283,7 +283,7 @@ t.test('the agent reloads when a config file is added, edited, broken or removed
   await agent.deregisterService('web')
   at.write('unrelated.json', { service: { name: 'unrelated' } })
   await until('the unrelated file is applied', () => catalog.services.get('n1', 'unrelated'))
-  t.equal(agent.services().has('web'), false, 'a change elsewhere does not bring it back')
+  t.equal(agent.services().has('web'), false, 'a change to another file does not restore the service')
   at.write('web.json', { service: { ...web.service, port: 81 } })
-  await until('a change of its own file does', () => catalog.services.get('n1', 'web')?.port === 81)
+  await until('a change to its own file restores the service', () => catalog.services.get('n1', 'web')?.port === 81)
 })

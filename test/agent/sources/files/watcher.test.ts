@@ -8,13 +8,13 @@ import { systemClock } from '../../../../src/lib/async/clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
 
-/** How long any kind of edit may take to be seen. */
+/** The time within which any edit must be reported. */
 const promised = 2000
 
 interface Watching {
   readonly directory: string
   readonly log: RecordingLog
-  /** Resolves when this path was reported since the last call; the edit is made after the watch is in place. */
+  /** Makes the edit, and resolves once all of `files` are reported. Rejects if that takes too long. */
   readonly seen: (edit: () => void, ...files: string[]) => Promise<void>
   /** All paths reported so far. */
   readonly reported: Set<string>
@@ -127,7 +127,7 @@ t.test('the config watcher reports files that are created, edited, renamed or re
       web,
     ],
     [
-      'an editor that keeps a backup',
+      'saved by an editor that makes a backup',
       () => {
         fs.writeFileSync(at('4913'), '')
         fs.unlinkSync(at('4913'))
@@ -180,7 +180,7 @@ t.test('the config watcher reports files that are created, edited, renamed or re
   }
 })
 
-t.test('the config watcher reports a rename as one batch, and a deleted and rewritten file as changed', async t => {
+t.test('the config watcher reports both names of a renamed file together, and detects a recreated file', async t => {
   const { directory, seen, batches } = await watching(t, conf, oneFile)
   const at = (name: string): string => path.join(directory, 'conf', name)
   await seen(
@@ -209,7 +209,7 @@ t.test('the config watcher ignores editor backups, other extensions and subdirec
   t.strictSame([...reported], ['conf/last.json'])
 })
 
-t.test('polling detects a change through a hard link, which causes no file event', async t => {
+t.test('the config watcher polls, so it detects an edit through a hard link, which causes no file event', async t => {
   const { directory, seen } = await watching(t, conf, directory => {
     oneFile(directory)
     fs.mkdirSync(path.join(directory, 'elsewhere'))
@@ -246,7 +246,7 @@ t.test('a config directory is still watched after it is deleted and recreated', 
   }, 'conf/third.json')
 })
 
-t.test('files are detected in a config directory that is created while the watcher runs', async t => {
+t.test('the config watcher reports the files of a config directory that is removed and appears later', async t => {
   const { directory, seen } = await watching(t, [{ name: 'late', kind: 'directory' }, ...conf], directory => {
     oneFile(directory)
     fs.mkdirSync(path.join(directory, 'late'))
@@ -281,7 +281,7 @@ t.test('the config watcher switches to the new target of a replaced directory sy
   }, 'conf/new.json')
 })
 
-t.test('swapping the ..data link of a mounted ConfigMap reports all of its files', async t => {
+t.test('the config watcher reports all files of a mounted ConfigMap when its ..data link is swapped', async t => {
   const version = (directory: string, name: string, content: string): void => {
     fs.mkdirSync(path.join(directory, 'conf', name))
     fs.writeFileSync(path.join(directory, 'conf', name, 'web.json'), content)
@@ -308,7 +308,7 @@ t.test('swapping the ..data link of a mounted ConfigMap reports all of its files
   }
 })
 
-t.test('edits of individually watched config files are reported, also through symlinks', async t => {
+t.test('the config watcher reports edits of individually named files, also through symlinks', async t => {
   const { directory, seen } = await watching(
     t,
     [
@@ -347,7 +347,7 @@ t.test('edits of individually watched config files are reported, also through sy
   }, 'agent.json')
 })
 
-t.test('the config watcher ignores circular symlinks', async t => {
+t.test('the config watcher still reports edits in a directory that contains circular symlinks', async t => {
   const { directory, seen } = await watching(t, conf, directory => {
     oneFile(directory)
     fs.symlinkSync('b.json', path.join(directory, 'conf/a.json'))

@@ -25,7 +25,7 @@ const frame = (stream: number, text: string): Buffer => {
   return Buffer.concat([header, Buffer.from(text)])
 }
 
-/** Speaks the part of the Docker engine's protocol that exec needs; the container's name says how the program ends. */
+/** Implements the exec endpoints of the Docker API. The container's name selects how the program exits. */
 function engine(): { server: Server; commands: unknown[]; closed: () => boolean } {
   const commands: unknown[] = []
   let closed = false
@@ -50,7 +50,7 @@ function engine(): { server: Server; commands: unknown[]; closed: () => boolean 
           closed = true
         })
         const bytes = Buffer.concat([frame(1, 'out'), frame(2, ' and err'), frame(1, '')])
-        // Cut in the midst of a header.
+        // Split in the middle of a frame header.
         response.write(bytes.subarray(0, 13))
         setImmediate(() => {
           response.write(bytes.subarray(13))
@@ -119,7 +119,7 @@ void t.test('a docker check runs its command over a Unix socket and maps the exi
   ])
 })
 
-void t.test('a docker check works over TCP, and is critical if the engine is unreachable', async t => {
+void t.test('a docker check reaches the engine over TCP, and is critical if the engine is unreachable', async t => {
   const { server } = engine()
   await new Promise<void>(resolve => {
     server.listen(0, '127.0.0.1', resolve)
@@ -142,7 +142,7 @@ void t.test('a docker check works over TCP, and is critical if the engine is unr
   t.match(await check('exit0'), { status: 'critical', output: /DOCKER_HOST is "ssh:\/\/x"/ })
 })
 
-void t.test("DOCKER_HOST selects the engine's endpoint, which defaults to the standard socket", t => {
+void t.test("DOCKER_HOST selects the Docker engine's endpoint, which defaults to the standard socket", t => {
   t.strictSame(dockerEndpoint(undefined), { socketPath: '/var/run/docker.sock' })
   t.strictSame(dockerEndpoint('unix:///x.sock'), { socketPath: '/x.sock' })
   t.strictSame(dockerEndpoint('tcp://[::1]'), { host: '::1', port: 2375 })

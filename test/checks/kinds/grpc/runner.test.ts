@@ -27,10 +27,10 @@ const check = (
     { ...context(), isContainerCheck },
   )
 
-/** Stands for a response that repeats SERVING a hundred times. */
+/** Selects a response that repeats SERVING a hundred times. */
 const large = -1
 
-/** A gRPC server with a health service: it knows '' (serving), `down` (not serving) and `silent` (never answers). */
+/** A gRPC server with a health service: it knows '' (serving), `down` (not serving) and `silent` (never responds). */
 async function serve(t: Test, credentials = grpc.ServerCredentials.createInsecure()): Promise<number> {
   const server = new grpc.Server()
   server.addService(
@@ -101,10 +101,10 @@ void t.test('gRPC health requests are encoded and responses decoded as protobuf'
   t.strictSame(encodeHealthRequest('ab'), Buffer.from([0x0a, 2, 0x61, 0x62]))
   t.strictSame(encodeHealthRequest('x'.repeat(300)).subarray(0, 3), Buffer.from([0x0a, 0xac, 0x02]))
   for (const [name, bytes, expected] of [
-    ['nothing', [], 0],
+    ['an empty message', [], 0],
     ['serving', [8, 1], 1],
     ['other fields before and after', [0x12, 2, 9, 9, 0x25, 1, 2, 3, 4, 8, 2, 0x19, 1, 2, 3, 4, 5, 6, 7, 8], 2],
-    ['the last one counts', [8, 1, 8, 3], 3],
+    ['the last status wins', [8, 1, 8, 3], 3],
   ] as const)
     t.equal(decodeServingStatus(Buffer.from(bytes)), expected, name)
   t.throws(() => decodeServingStatus(Buffer.from([8])), /ends too early/)

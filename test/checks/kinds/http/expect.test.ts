@@ -13,7 +13,7 @@ type Expect = NonNullable<WrittenCheck['expect']>
 
 const limits = { checkOutputMaxSize: 4096 }
 
-t.test('a failed HTTP check expectation reports the first mismatch and the actual value', async t => {
+t.test('an HTTP check whose "expect" condition fails reports the expected and the actual value', async t => {
   const document = { 'status': 'UP', 'db': [{ lag: 0, error: null }], 'a/b': { '~': true } }
   const response = {
     code: 200,
@@ -54,11 +54,11 @@ t.test('a failed HTTP check expectation reports the first mismatch and the actua
   t.match(
     findMismatch({ body: '(a|b){500}c' }, { ...response, body: Buffer.alloc(262_144, 'x') }),
     /^expected the first \d{4} bytes of the body to match/,
-    'a large expression searches less',
+    'a large regular expression searches only a prefix of the body',
   )
 })
 
-t.test('an HTTP check applies its "expect" conditions to the response of a real server', async t => {
+t.test('the "expect" conditions of an HTTP check on status, headers, body and latency decide its result', async t => {
   const server = createServer(({ url = '' }, response) => {
     if (url === '/endless') response.write(`ready${'.'.repeat(300_000)}`)
     else if (url === '/stalled') response.write('ready')
@@ -93,7 +93,7 @@ t.test('an HTTP check applies its "expect" conditions to the response of a real 
   }
 })
 
-t.test('the "expect" conditions of an HTTP check apply to the whole decompressed response', async t => {
+t.test('the "expect" conditions of an HTTP check see the decompressed body, and fail if it is cut off', async t => {
   const up = '{"status":"UP"}'
   const long = `ready${'.'.repeat(5_000_000)}!`
   const bodies: Record<string, readonly [body: Buffer | string, coding?: string]> = {

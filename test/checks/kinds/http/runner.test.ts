@@ -161,7 +161,7 @@ void t.test('an HTTP check follows up to 10 redirects and sends no credentials o
   ])
   seen.length = 0
   await check(`${at}/302/away`, { header: { 'Authorization': ['secret'], 'X-Kept': ['yes'], 'Host': ['named'] } })
-  t.equal(seen[1], `GET localhost:${otherPort} none yes`, 'secrets stay with their origin')
+  t.equal(seen[1], `GET localhost:${otherPort} none yes`, 'credentials are not sent to another origin')
   seen.length = 0
   await check(`${at}/302/port`, { header: { Authorization: ['secret'] } })
   t.equal(seen[1], `GET 127.0.0.1:${otherPort} none undefined`, 'another port is another origin')
@@ -170,10 +170,10 @@ void t.test('an HTTP check follows up to 10 redirects and sends no credentials o
     status: 'critical',
     output: /: 307 Temporary Redirect Output: moved$/,
   })
-  t.equal(seen.length, 1, 'method and body stay with their origin')
+  t.equal(seen.length, 1, 'the body is not sent to another origin')
 })
 
-void t.test('an HTTP check times out without headers, but reports the status if only the body stalls', async t => {
+void t.test('an HTTP check times out if no headers arrive, but uses the status code if the body stalls', async t => {
   const silent = await listening(
     t,
     createTcpServer(() => undefined),
@@ -194,7 +194,7 @@ void t.test('an HTTP check times out without headers, but reports the status if 
     t.strictSame(
       await check(`http://127.0.0.1:${slow}/${code}`, { timeout: 300 }),
       { status, output: `HTTP GET http://127.0.0.1:${slow}/${code}: ${code} ${phrase} Output: begun` },
-      'the status is there',
+      'the status code counts although the body stalls',
     )
   }
 })
@@ -208,16 +208,16 @@ void t.test('the status code decides an HTTP check even if the rest of the respo
       'HTTP/1.1 200 OK\r\nContent-Length: 9\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nok\r\n0\r\n\r\n',
       '200 OK Output: ok',
     ],
-    'both of them': [
+    'bare line feeds and a length beside chunks': [
       'HTTP/1.1 200 OK\nTransfer-Encoding: chunked\nContent-Length: 2\n\n2\nok\n0\n\n',
       '200 OK Output: ok',
     ],
     'control characters': [`HTTP/1.1 200 OK\r\nX: a\x01\x1b[2J\x7f\r\n${ok}`, '200 OK Output: ok'],
     'a folded header': [`HTTP/1.1 200 OK\r\nX: a\r\n b\r\n${ok}`, '200 OK Output: ok'],
     'a body shorter than promised': ['HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\nshort', '200 OK Output: short'],
-    'more than promised': [`HTTP/1.1 200 OK\r\nConnection: close\r\n${ok} and more`, '200 OK Output: '],
-    'chunks that are none': ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nok\r\n', '200 OK Output: '],
-    'a length said twice': [`HTTP/1.1 200 OK\r\nContent-Length: 2\r\n${ok}`, '200 OK Output: '],
+    'a body longer than promised': [`HTTP/1.1 200 OK\r\nConnection: close\r\n${ok} and more`, '200 OK Output: '],
+    'an invalid chunk size': ['HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\nok\r\n', '200 OK Output: '],
+    'a duplicate length': [`HTTP/1.1 200 OK\r\nContent-Length: 2\r\n${ok}`, '200 OK Output: '],
     'an empty length': ['HTTP/1.1 200 OK\r\nContent-Length:\r\n\r\nok', '200 OK Output: '],
     'an unreadable header after a bad status': [`HTTP/1.1 503 Not Now\r\nX Y: a\r\n${ok}`, '503 Not Now Output: '],
     'no phrase': [`HTTP/1.1 200\r\n${ok}`, '200  Output: ok'],
@@ -250,7 +250,7 @@ void t.test('the status code decides an HTTP check even if the rest of the respo
   t.match(await check(url), { status: 'critical', output: /socket hang up|reset/ }, 'headers without an end')
 })
 
-void t.test('an HTTP check accepts bracketed and empty hosts, as Go does', async t => {
+void t.test('an HTTP check accepts a URL whose host is empty or in brackets, as Go does', async t => {
   const hosts: unknown[] = []
   const port = await serve(t, (request, response) => {
     hosts.push(request.headers.host)
@@ -320,7 +320,7 @@ void t.test('an HTTPS check verifies the certificate and takes SNI from the URL 
   t.strictSame(
     names.slice(-3),
     ['localhost', 'check.test', false],
-    'the name asked for is that of the URL or tls_server_name, never the Host header',
+    'SNI comes from the URL or tls_server_name, never from the Host header',
   )
 })
 

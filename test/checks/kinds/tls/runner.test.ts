@@ -32,7 +32,7 @@ const check = (port: number, more: object = {}): Promise<CheckResult> =>
     context(),
   )
 
-/** A certificate for `check.test` that ended yesterday. */
+/** A certificate for `check.test` that expired yesterday. */
 function expiredCertificate(): TestCertificate {
   const { privateKey: key } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const cert = createCertificate({
@@ -46,7 +46,7 @@ const dateOf = (time: number): string => new Date(time).toISOString().slice(0, 1
 
 t.test('the status of a TLS check depends on the days until the certificate expires', async t => {
   const port = await listening(t, createTlsServer(await testCertificate('check.test')))
-  // It has two days, less the moments since it was made.
+  // The certificate is valid for two days from its creation, so one whole day is left.
   const output = `The certificate "check.test" of 127.0.0.1:${port} expires on ${dateOf(Date.now() + 2 * day)}, in 1 day`
   for (const [warningDays, criticalDays, status] of [
     [1, 0, 'passing'],
@@ -65,7 +65,7 @@ t.test('the status of a TLS check depends on the days until the certificate expi
 t.test('a TLS check is critical for an expired or untrusted certificate', async t => {
   const expired = await listening(t, createTlsServer(expiredCertificate()))
   const gone = { status: 'critical', output: /^The certificate "check.test" of \S+ expired on \d{4}-\d\d-\d\d$/ }
-  t.match(await check(expired), gone, 'accepting any certificate is no reason to accept one that has expired')
+  t.match(await check(expired), gone, 'tls_skip_verify does not accept an expired certificate')
   t.match(await check(expired, { tlsSkipVerify: false, criticalDays: 0 }), gone)
   const port = await listening(t, createTlsServer(await testCertificate('check.test')))
   t.strictSame(await check(port, { tlsSkipVerify: false, warningDays: 0, criticalDays: 0 }), {
@@ -89,7 +89,7 @@ t.test('a TLS check is critical if the connection or the handshake fails', async
   t.match(await check(0, { address: 'nowhere' }), { status: 'critical', output: /"nowhere" is not an address/ })
 })
 
-t.test('the options of a TLS check are read from a file and an API request, and validated in the file', async t => {
+t.test('the options of a TLS check are parsed from config files and API requests, with defaults', async t => {
   const complete = (more: object) => completeCheck({ name: 'c', tls: 'web.test:443', interval: '1h', ...more }, limits)
   t.matchStrict(complete({}).definition, {
     kind: {

@@ -13,7 +13,7 @@ function parsed(text: string, format: ConfigFormat, listKeys?: ListKeys): Docume
   return result.document
 }
 
-t.test('JSON files may use JSON5 syntax, such as comments, unquoted keys and trailing commas', async t => {
+t.test('JSON config files may use JSON5 syntax, such as comments, unquoted keys and trailing commas', async t => {
   const text =
     '//web3.json\n{\n  service: {name: \'web\', "port": 0x50, tags: [\'a\', "b",],}, // end\n  /* and */ $ok: +Infinity, caf\\u00e9: .5,\n}\n'
   t.strictSame(parsed(text, 'json').value, {
@@ -25,7 +25,7 @@ t.test('JSON files may use JSON5 syntax, such as comments, unquoted keys and tra
     t.strictSame(parsed(empty, 'json').value, {}, JSON.stringify(empty))
 })
 
-t.test('HCL with CRLF line endings parses to the same value', async t => {
+t.test('HCL parses to the same value with CRLF and with LF line endings', async t => {
   const text =
     'server = true,\nservice {\n  name = "crlf"\n  meta {\n    plain = <<EOF\nline1\n  line2\nEOF\n    taken = <<-EOF\n      line1\n      EOF\n  }\n}\n'
   const expected = { server: true, service: { name: 'crlf', meta: { plain: 'line1\n  line2\n', taken: 'line1\n' } } }
@@ -77,7 +77,7 @@ t.test('HCL parses to the same structure as the equivalent JSON', async t => {
   for (const [text, value] of cases) t.strictSame(parsed(text, 'hcl').value, value, JSON.stringify(text))
 })
 
-t.test('the schema decides which HCL blocks are lists', async t => {
+t.test('the config schema decides whether an HCL block parses as a list or as an object', async t => {
   const queried: string[] = []
   const listKeys: ListKeys = path => {
     queried.push(dotted(path))
@@ -85,7 +85,7 @@ t.test('the schema decides which HCL blocks are lists', async t => {
   }
   const document = parsed('paths { a = 1\n paths { b = 2 } }\nports { http = 1 }', 'hcl', listKeys)
   t.strictSame(document.value, { paths: [{ a: 1, paths: [{ b: 2 }] }], ports: { http: 1 } })
-  t.ok(queried.includes('paths[0].paths'), 'asked with the place in the list')
+  t.ok(queried.includes('paths[0].paths'), 'the queried path includes the list index')
   const twice = parseDocument('f', 'ports { http = 1 }\nports { dns = 2 }', 'hcl', listKeys)
   t.match(twice.diagnostics, [
     {
@@ -98,7 +98,7 @@ t.test('the schema decides which HCL blocks are lists', async t => {
   ])
 })
 
-t.test('a duplicate key is an error with both locations', async t => {
+t.test('a duplicate key in a config file is an error that gives both locations', async t => {
   const cases: readonly [ConfigFormat, string, string, string, string][] = [
     ['json', '{"a": 1,\n "a": 2}', 'a', '1:2', '2:2'],
     ['json', '{"s": [{"x": {"b": 1, "b": 1}}]}', 's[0].x.b', '1:15', '1:23'],
@@ -126,7 +126,7 @@ t.test('a duplicate key is an error with both locations', async t => {
   t.match(parseDocument('f', 'service { }\nservice { }', 'hcl').diagnostics[0]?.hint, /services {/)
 })
 
-t.test('a __proto__ key is rejected and pollutes no prototype', async t => {
+t.test('a __proto__ key in a config file is rejected and pollutes no prototype', async t => {
   for (const [format, text] of [
     ['json', '{"a": {"__proto__": {"polluted": true}}}'],
     ['json', "{a: {'\\x5f_proto__': {polluted: true}}}"],
@@ -177,7 +177,7 @@ t.test('a parsed config file locates keys and values by line and column, in JSON
   t.strictSame(parsed('\n {}', 'json').locate([]), { line: 2, column: 2 })
 })
 
-t.test('a file is decoded as UTF-8, and the first invalid byte is reported with its location', async t => {
+t.test('a config file is decoded as UTF-8, and the first invalid byte is reported with its location', async t => {
   t.strictSame(decodeFile('f', Buffer.from('\ufeff{"a": "é"}')), { ok: true, text: '{"a": "é"}' })
   const bad = (bytes: readonly number[]) => {
     const result = decodeFile('f', Uint8Array.from(bytes))
@@ -197,7 +197,7 @@ t.test('a file is decoded as UTF-8, and the first invalid byte is reported with 
   t.strictSame(decodeFile('f', Uint8Array.of(0xff, 0xfe, 0x7b, 0x00)), { ok: true, text: '{' })
 })
 
-t.test('the example service and check definitions of the Consul conformance tests parse', async t => {
+t.test('every JSON and HCL config file in the Consul conformance test cases can be parsed', async t => {
   const folder = 'test/conformance/cases'
   if (!fs.existsSync(folder)) return
   for (const name of fs.readdirSync(folder).filter(name => name.endsWith('.json'))) {

@@ -35,19 +35,19 @@ function read(text: string, format: 'json' | 'hcl'): Document {
   return result.document
 }
 
-t.test('random values round-trip through JSON and JSON5', async () => {
+t.test('the config parser reads back any value that was serialized as JSON or JSON5', async () => {
   fc.assert(
     fc.property(object, fc.constantFrom(0, 2), (value, indent) => {
       assert.deepEqual(read(JSON.stringify(value, null, indent), 'json').value, value)
       assert.deepEqual(read(`// note\n${JSON5.stringify(value, null, indent)} /* , */`, 'json').value, value)
-      // In HCL a text's dollar and brace begin an interpolation, which goes on to its closing brace.
+      // In an HCL string, "${" starts an interpolation that extends to its closing brace.
       const text = JSON.stringify(value, null, indent)
       if (!text.includes('${')) assert.deepEqual(read(text, 'hcl').value, value)
     }),
   )
 })
 
-t.test('random values round-trip through HCL', async () => {
+t.test('the config parser reads back any value that was serialized as HCL', async () => {
   fc.assert(
     fc.property(object, fc.boolean(), (value, blocks) => {
       const plain = withoutNull(value) as Record<string, Json>
@@ -57,7 +57,7 @@ t.test('random values round-trip through HCL', async () => {
   )
 })
 
-t.test('the locations of JSON keys and values agree with the momoa parser', async () => {
+t.test('the config parser locates JSON keys and values at the same positions as the momoa library', async () => {
   fc.assert(
     fc.property(object, fc.constantFrom(0, 1, 3), fc.boolean(), (value, indent, json5) => {
       const text = json5 ? JSON5.stringify(value, null, indent) : JSON.stringify(value, null, indent)
@@ -81,7 +81,7 @@ t.test('the locations of JSON keys and values agree with the momoa parser', asyn
   }
 })
 
-t.test('parsing arbitrary text never throws, and every diagnostic points inside the text', async () => {
+t.test('the config parser never throws on arbitrary text, and every error points inside the text', async () => {
   const pieces = [
     '{',
     '}',

@@ -139,24 +139,24 @@ for (const [format, cases] of [
   ['json', json],
   ['hcl', hcl],
 ] as [ConfigFormat, readonly Case[]][]) {
-  t.test(`a ${format} syntax error is reported with its line and column`, async t => {
+  t.test(`a syntax error in a config file (${format}) is reported with its line and column`, async t => {
     for (const { text, at, message, hint, other, code = 'syntax' } of cases) {
       const name = JSON.stringify(text.slice(0, 40))
       const { diagnostics } = parseDocument('conf/zz', text, format)
-      t.equal(diagnostics.length, 1, `${name}: one finding`)
+      t.equal(diagnostics.length, 1, `${name}: one diagnostic`)
       const found = diagnostics[0]
       t.equal(found?.severity, 'error')
       t.equal(found?.code, code, `${name}: code`)
       t.equal(found?.at?.file, 'conf/zz')
-      t.equal(`${found?.at?.line}:${found?.at?.column}`, at, `${name}: place`)
+      t.equal(`${found?.at?.line}:${found?.at?.column}`, at, `${name}: location`)
       t.match(found?.message, message, `${name}: message`)
       if (hint !== undefined) t.match(found?.hint, hint, `${name}: hint`)
-      if (other !== undefined) t.equal(`${found?.other?.line}:${found?.other?.column}`, other, `${name}: other place`)
+      if (other !== undefined) t.equal(`${found?.other?.line}:${found?.other?.column}`, other, `${name}: opened at`)
     }
   })
 }
 
-t.test('a file over the size limit is rejected before it is parsed', async t => {
+t.test('a config file over the size limit is rejected before it is parsed', async t => {
   const { ok, diagnostics } = parseDocument('f', ' '.repeat(16 * 1024 * 1024 + 1), 'json')
   t.equal(ok, false)
   t.equal(diagnostics[0]?.code, 'too-large')
