@@ -3,10 +3,10 @@ import { compareText } from '../lib/text/text-order.js'
 import type { AgentInfo, Member, MemberStatus, ServerInfo } from './types.js'
 
 /*
- * Helpers that build, sort and count the entries of member lists. The LAN and WAN pools are named after Consul's.
+ * Builds, sorts and counts the entries of the LAN (all agents of a datacenter) and WAN (all servers) member lists.
  */
 
-/** Returns a member's entry in the LAN pool, with its cluster port. */
+/** Returns a member's entry in the LAN list, with its cluster port. */
 export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
   name: info.name,
   id: info.id,
@@ -16,7 +16,7 @@ export const lanMember = (info: AgentInfo, tags: Readonly<Record<string, string>
   tags,
 })
 
-/** Returns a server's entry in the WAN pool. */
+/** Returns a server's entry in the WAN list. */
 export const wanMember = (info: AgentInfo, tags: Readonly<Record<string, string>>, status: MemberStatus): Member => ({
   name: `${info.name}.${info.datacenter}`,
   id: info.id,

@@ -5,11 +5,11 @@ import type { RpcClient, RpcServer, RpcSink } from './rpc/index.js'
 import type { ReadPeers, ReadSource } from '../store/index.js'
 
 /*
- * The RPC transport for the store's read lease. Instead of a quorum read, a server can serve a consistent read by
- * fetching the current revision from the server that holds that lease.
+ * The RPC transport for the store's read lease. One server holds that lease and knows the latest revision, so the
+ * others can serve a consistent read by fetching the revision from it instead of making a quorum read.
  */
 
-/** RPCs that servers sharing a store use to exchange their current revision, for lease-based reads. */
+/** `current` returns a server's revision, or 0 unless it holds the lease. `watch` streams its revisions. */
 const readMethods = { current: 'reads/current', watch: 'reads/follow' } as const
 
 /** Timeout in ms for the lease holder. A quorum read is faster than waiting for a stuck holder. */

@@ -6,7 +6,7 @@ import type { ClusterKey } from './cluster-key.js'
 
 export interface RpcTokenResolver {
   /**
-   * `secret` is '' for a caller without a token.
+   * Resolves a token to its caller. `secret` is '' for a caller without a token.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; STORE_NO_LEADER while it cannot be resolved
    */
   of(secret: string): Caller | Promise<Caller>
@@ -40,6 +40,7 @@ export class RpcAccess implements RpcAuthorizer {
   admit(call: IncomingCall, { requires, filtersBy }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
     const { aclsEnabled, key } = this.#deps
     if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing secret')) return unrestrictedCaller
+    // Servers may make any RPC. Only those meant for servers also pass while the cluster key is not known yet.
     if (requires === 'server' ? this.isServer(call) : key.verify(call.proof, call.method, call.body))
       return unrestrictedCaller
     const found = this.#resolver.of(call.token)

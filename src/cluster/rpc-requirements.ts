@@ -3,7 +3,8 @@ import type { RpcRequirements } from './rpc/index.js'
 import { text } from '../lib/data/field-values.js'
 
 /*
- * Common access requirements, passed to `RpcServer.handle` when an RPC method is registered.
+ * Common access requirements, passed to `RpcServer.handle`. `from` restricts callers by TLS identity, `requires` is the
+ * ACL permission that they need, and `filtersBy` names the ACL resources by which the response is filtered.
  */
 
 /** For RPCs that any agent may call without an ACL token. They change nothing and reveal no more than `/v1/status`. */

@@ -11,7 +11,15 @@ import { renameKeys } from '../lib/data/plain-data.js'
 /** Maximum servers in a message or known to a server: about ten times a practical Raft cluster. */
 export const maxServers = 64
 
-/** The RPCs with which agents find each other and servers form and manage their Raft cluster. */
+/**
+ * The RPCs with which agents find each other and servers form and manage their Raft cluster.
+ *
+ * - `requestVote`, `verifyVote`: elect the one server that bootstraps the cluster, and check that a vote still applies.
+ * - `joinRaft`, `joinStatus`: request Raft membership, and check that a server's attempt to join is still running.
+ * - `left`: the sender has left the cluster.
+ * - `recovery`: compare log positions during a recovery from `raft/peers.json`.
+ * - `security`, `setSecurity`: read and change the TLS keys of a server's etcd peer port.
+ */
 export const methods = {
   hello: 'join/hello',
   requestVote: 'servers/promise',
@@ -49,8 +57,8 @@ export interface CatalogSummary {
 
 /**
  * Any agent's response to `join/hello`. `expect` is the number of servers it waits for before bootstrapping (0: it
- * never bootstraps). `hasCatalog` means that it has a catalog to seed the cluster with. Earlier releases send no
- * `catalog`.
+ * never bootstraps). `hasCatalog` (`carries` on the wire) means that it has a catalog to seed the cluster with. Earlier
+ * releases send no `catalog`.
  */
 export interface HelloResponse {
   readonly self: AgentInfo
@@ -71,8 +79,8 @@ export type RaftJoinResponse =
   | { readonly cluster: string; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
 
 /**
- * A server's current status according to its own etcd. `lastContact` is the time in ms since it last saw a Raft leader,
- * or -1 if it never has.
+ * A server's status according to its own etcd. `id` is its node ID; `cluster`, `member` and `leader` are etcd's IDs.
+ * `lastContact` is the time in ms since it last saw a Raft leader, or -1 if it never has.
  */
 export interface ServerRaftStatus {
   readonly id: string

@@ -5,7 +5,6 @@ import type { Revision } from '../store/index.js'
  * The interfaces through which the rest of an agent uses the cluster: members, readiness and operator actions.
  */
 
-/** Catalog types used throughout the cluster code. */
 export type { AgentInfo, AutopilotConfiguration, MemberStatus }
 
 /** An agent as `/v1/agent/members` lists it. */
@@ -58,7 +57,7 @@ export interface LostContact {
   readonly reachable: readonly string[]
 }
 
-/** Whether writes through an agent can succeed. */
+/** Reports whether an agent is in contact with its cluster and can serve writes. */
 export interface ReadinessSource {
   /** Never rejects. Takes up to about two seconds if it has to query another agent. */
   readiness(): Promise<ClusterReadiness>

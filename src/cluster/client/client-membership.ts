@@ -292,6 +292,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
     if (newServers.length > 0) this.#addServersIfTrusted(newServers, authorize)
     this.#heartbeats.sendSoon()
+    // `expect` and `hasCatalog` matter only to servers that bootstrap a cluster.
     return { self: local, datacenter: local.datacenter, expect: 0, hasCatalog: false, servers: pool.servers() }
   }
 
@@ -389,7 +390,6 @@ const wrongDatacenter = (other: AgentInfo): MusterError =>
     hint: 'a client agent belongs to the datacenter of its servers: set datacenter (-datacenter)',
   })
 
-/** Converts an agent to a member with status `alive`. */
 const memberOf = ({ id, name, address, ports }: AgentInfo): Omit<Member, 'tags'> => ({
   id,
   name,

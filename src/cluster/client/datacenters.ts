@@ -28,7 +28,7 @@ const timingMs = { ttl: 10_000, forget: 60_000 }
 export class KnownDatacenters {
   readonly #pool: Pick<ServerPool, 'call'>
   readonly #clock: Clock
-  /** Since when each has been missing from the servers' lists; Infinity if it is listed. */
+  /** By name, when a datacenter was first missing from a server's list, in monotonic ms; Infinity if it is listed. */
   readonly #missingSince = new Map<string, number>()
   #fetchedAt = -Infinity
   #fetching: Promise<void> | undefined
@@ -51,7 +51,7 @@ export class KnownDatacenters {
     this.#missingSince.set(name, Infinity)
   }
 
-  /** Fetches the list, or returns undefined if it is current. Never rejects. */
+  /** Fetches the list unless it is current, in which case it returns undefined. Never rejects. */
   refresh(): Promise<void> | undefined {
     if (this.isCurrent) return undefined
     return (this.#fetching ??= this.#fetch()

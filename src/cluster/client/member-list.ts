@@ -23,6 +23,7 @@ export class MemberListCache {
   readonly #clock: Clock
   readonly #self: () => Member
   #members: readonly Member[] | undefined
+  /** The revision of the cached list; -1 forces a fetch. */
   #revision = -1
   #latestRevision = 0
   #fetchedAt = -Infinity

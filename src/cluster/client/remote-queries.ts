@@ -59,8 +59,8 @@ export function registerQueryHandler(
 /** Maximum results cached for an outage. */
 const maxCached = 256
 /**
- * In ms. If its cached result is at most `recent` old, a lookup waits only `wait` for a server before it uses that
- * result. By the time a result is older, an outage has been detected and lookups do not wait at all.
+ * In ms. A lookup whose cached result is at most `recent` old waits only `wait` for a server, then uses that result.
+ * Older results need no such limit: by then an outage has been detected, and lookups use the cache without waiting.
  */
 const fallbackMs = { wait: 1000, recent: 60_000 }
 
@@ -75,8 +75,8 @@ interface ClientQueriesDeps {
 }
 
 /**
- * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup. If no server responds, it returns
- * the last result if that is at most `maxAge` ms old, and rejects otherwise.
+ * Resolves prepared queries for a client agent's DNS server, with one RPC per lookup; undefined means no such query. If
+ * the RPC fails, it returns the last result if that is at most `maxAge` ms old, and rejects otherwise.
  */
 export function remoteQueries(deps: ClientQueriesDeps): {
   resolve(nameOrId: string, client: QueryClient, maxAge: number): Promise<QueryResolution>

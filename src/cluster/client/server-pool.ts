@@ -30,6 +30,7 @@ interface PoolEntry {
   readonly info: ServerInfo
   readonly address: string
   readonly rank: number
+  /** When the server was last unreachable, in monotonic ms; -Infinity if it has not failed, or has responded since. */
   failedAt: number
 }
 
@@ -60,10 +61,10 @@ export class ServerPool {
     return this.#monitor?.isDown === true
   }
 
-  /** Checks the servers in use until the result is closed. `members` returns the size of the datacenter. */
+  /** Starts periodic health checks of the servers in use. `members` returns the size of the datacenter. */
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    // Switching servers then takes at most 5 s in a small cluster, and half a member's TTL in others.
+    // A switch of servers takes at most 5 s in a small cluster, and otherwise half the time until this agent fails.
     const interval = (): number => Math.max(1000, leaseTtl(members()) / 2 - 4000)
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()

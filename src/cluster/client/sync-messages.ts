@@ -50,8 +50,8 @@ export function readChanges(body: unknown): SyncRequest {
 }
 
 /**
- * Parses the response to `sync/read`; `node` is null if the catalog has no such node. The entries are not validated
- * again, since they come from the store of a server in the same cluster.
+ * Parses the response to `sync/read`. `node` is null if there is no such node, and `leftOut` means that ACLs hid some
+ * entries. The entries are not validated again, since they come from the store of a server in the same cluster.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readRemoteNode(body: unknown): NodeContents {
@@ -90,7 +90,7 @@ function readService(value: unknown): ServiceData {
 
 const readCheck = (value: unknown): CheckData => readRecord(checkFields, value, 'a check', ['node', 'status', 'type'])
 
-/** Requires each field to have its type. The `labels` must also be short and printable. */
+/** Parses a catalog record and checks the types of its fields. Those in `printableFields` must also be short. */
 function readRecord<Data extends object>(
   table: FieldTable<Data>,
   value: unknown,

@@ -83,6 +83,7 @@ function* batches({ put, remove, ...nodeFields }: SyncRequest, size: number): It
     current.add(service, checks)
   }
   const removals = [...remove.services.map(id => ({ service: id })), ...remove.checks.map(id => ({ check: id }))]
+  // Runs at least once, because the first batch of removals also carries the last services and checks.
   for (let at = 0; at === 0 || at < removals.length; at += size) {
     const chunk = removals.slice(at, at + size)
     yield {
@@ -97,7 +98,8 @@ function* batches({ put, remove, ...nodeFields }: SyncRequest, size: number): It
 }
 
 /**
- * Yields the node checks, then each service with its checks, then the checks of services that are not in the request.
+ * Yields the node checks (service ID ''), then each service with its checks, then the checks of services that are not
+ * in the request. The first and the last kind come without a service.
  */
 function* groupByService({
   services,

@@ -31,7 +31,7 @@ const tokenAccess: RpcRequirements = {
   filtersBy: 'nothing secret',
   anyServer: true,
 }
-/** More policy parts than any token has. */
+/** Far more rule sets than any token has. */
 const maxParts = 10_000
 
 /** Registers the RPC that returns the calling token's permissions to client agents. */
@@ -90,7 +90,7 @@ export class RemoteTokenResolver {
     this.#deps = deps
   }
 
-  /** Whether the down policy extends the last verdict on a token. */
+  /** Whether the down policy continues to use a token's last verdict while no server responds. */
   get extendsCache(): boolean {
     return this.#deps.downPolicy === 'extend-cache' || this.#deps.downPolicy === 'async-cache'
   }
@@ -113,8 +113,7 @@ export class RemoteTokenResolver {
   }
 
   /**
-   * Ensures that {@link RemoteTokenResolver.known} has a result, which may be "not found". Returns undefined if it
-   * already has one.
+   * Loads a token into the cache for {@link known}. Returns undefined if there is nothing to wait for. Never rejects.
    */
   prefetch(secret: string): Promise<void> | undefined {
     const settled = (): void => undefined
@@ -171,7 +170,7 @@ export class RemoteTokenResolver {
     this.#startLookup(secret)
   }
 
-  /** Returns how long a request waits for a lookup, in ms. */
+  /** Returns how long a request waits for a lookup before the down policy decides, in ms; Infinity: until it ends. */
   #maxWait(cached: CachedToken | undefined): number {
     const { pool, downPolicy } = this.#deps
     if (pool.isDown === true) return cached === undefined ? maxWaitMs : 0

@@ -22,8 +22,8 @@ export interface UpstreamCandidates {
 const maxTries = 5
 
 /**
- * An attempt that lasted longer than this, in ms, counts as a blocking query that the agent had accepted. Detecting a
- * silent agent also takes seconds, so the threshold is higher while all agents may be silent.
+ * An attempt that failed only after this many ms counts as a blocking query that the agent had been serving. `up`
+ * applies if some agent is known to respond. Otherwise all may be silent, and each attempt takes seconds to time out.
  */
 const acceptedAfterMs = { up: 500, unknown: 10_000 }
 
@@ -43,7 +43,7 @@ function* attempts(candidates: UpstreamCandidates, clock: Clock): Iterable<strin
   }
 }
 
-/** Forwards requests to the first reachable candidate. */
+/** Forwards requests to the first reachable candidate. If none is, `proxy` yields false and `request` undefined. */
 export function upstreams(rpc: RpcClient, candidates: UpstreamCandidates, clock: Clock = systemClock): RequestRoute {
   return {
     proxy: async (request, response, options) => {

@@ -65,7 +65,8 @@ export interface Coordinates {
 const pingMethod = 'coordinate/ping'
 
 /**
- * Times are in milliseconds. The first measurements are frequent so that a new agent has a coordinate within a minute.
+ * Times are in ms. The first `firstMeasures` measurements use the interval `first`, so that a new agent has a
+ * coordinate within a minute.
  */
 const measureTiming = { first: 1000, firstMeasures: 30, usual: 5000, timeout: 3000 }
 /** Above this many members, measurements become less frequent. */

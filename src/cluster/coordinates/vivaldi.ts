@@ -9,7 +9,8 @@ import {
 } from '../../model/catalog/coordinate.js'
 
 /*
- * The Vivaldi algorithm as Serf implements it: distances between network coordinates estimate round-trip times.
+ * The Vivaldi algorithm as Serf implements it: distances between network coordinates estimate round-trip times. A
+ * coordinate's `error` is its uncertainty, and its `adjustment` an offset for what the geometry cannot express.
  */
 
 /**
@@ -36,7 +37,6 @@ const maxRoundTripSeconds = 10
 /** Differences below this many seconds are ignored. */
 const zeroThreshold = 1e-6
 
-/** Whether the value is a valid round-trip time. */
 export const isRoundTrip = (seconds: number): boolean =>
   Number.isFinite(seconds) && seconds >= 0 && seconds <= maxRoundTripSeconds
 

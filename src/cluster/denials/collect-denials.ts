@@ -45,7 +45,7 @@ export async function collectDenials(
         return readDenialsByToken(response, clock.now())
       }
     } catch {
-      // The caller does not need the cause: it affects every request to that server.
+      // The server is listed as unresponsive below, whatever the cause.
     }
     unresponsive.push(info.name)
     return new Map()

@@ -6,12 +6,10 @@ import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
 
 /*
  * A denial records that a request was rejected because its ACL token lacked a permission. Servers collect denials so
- * that an operator can see what a token is missing.
+ * that an operator can see what a token is missing. On the wire, `holders` are tokens and `refused` their denials.
  */
 
-/**
- * A report counts only for the token that sends it. This is safe because its holder could cause the same denials here.
- */
+/** A report counts only for the token that sends it, whose owner could cause the same denials here anyway. */
 const reportAccess: RpcRequirements = {
   from: 'agents',
   requires: { decidedInside: 'only denials of the calling token are accepted' },

@@ -4,12 +4,11 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { invalidMessage, MessageReader } from '../rpc/index.js'
 
 /*
- * The wire format of ACL denials: which permission a token lacked, how often and when. A holder is one token.
+ * The wire format of ACL denials: which permission a token lacked, how often and when. The field `refused` lists the
+ * denials of one token, and `holders` has one such list for each token.
  */
 
-/**
- * `report`: a client agent reports denials for the calling token. `list`: returns the denials that a server knows of.
- */
+/** `report`: a client agent sends the calling token's denials. `list`: a server returns those that it knows of. */
 export const denialMethods = { report: 'refusals/report', list: 'refusals/list' } as const
 
 /** Maximum tokens per response; more than a server tracks. */

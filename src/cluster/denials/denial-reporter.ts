@@ -78,6 +78,7 @@ export class DenialReporter {
       const token = secretOf(accessor)
       if (token === undefined) continue
       try {
+        // `refused` is the wire name of the denials.
         const body = { refused: encodeDenials(denials, clock.now()) }
         if (isReachable) await pool.call(denialMethods.report, body, { token })
       } catch (error) {

@@ -87,10 +87,12 @@ export function serveEvents(
       if (typeof since !== 'number' || !Number.isSafeInteger(since) || since > catalog.revision)
         return { revision: catalog.revision, events: [] }
       const from = revision(since)
+      // In a large cluster, many polls end at the same moment, which saves wakeups.
       const pollMs = delayToSlot(timingMs.poll, clock.monotonic(), catalog.members.count)
       await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
       const caller = await authorize()
       const nodeName = typeof node === 'string' ? node : ''
+      // A caller with node:write counts as that node's agent and gets all events, as in Consul's gossip.
       const isAgent = caller.authorizer.allows('node', 'write', nodeName)
       if (aborted.aborted && isAgent) onDisconnect(nodeName)
       const aclFilter = isAgent ? unfiltered : AclFilter.of(caller, eventResources)
@@ -135,6 +137,7 @@ async function pollServer(
       const { revision: at, events } = fieldsOf(response)
       if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
       failures = 0
+      // Avoids a busy loop if the server returns at once without progress.
       if (since === at) await pause(clock, 10, closed)
       since = at
       // A server that lags behind the previous one repeats some events.

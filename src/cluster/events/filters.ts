@@ -51,7 +51,10 @@ export function newEvent({ name, payload, nodeFilter, serviceFilter, tagFilter }
   return { id: randomUUID(), name, payload: payload.toString('base64'), nodeFilter, serviceFilter, tagFilter }
 }
 
-/** Whether an event targets this agent: the node matches, and so does one of its services with one of its tags. */
+/**
+ * Whether an event targets this agent: the node matches, and so does one of its services with one of its tags. False if
+ * a filter is invalid or the filters exceed the cost limit.
+ */
 export function acceptsEvent(
   event: EventData,
   node: string,

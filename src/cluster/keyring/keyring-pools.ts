@@ -55,7 +55,7 @@ export function summarizePools(pools: readonly AgentPool[]): readonly KeyringPoo
 }
 
 /**
- * Throws if any agent would reject the change. Ignores agents that did not respond, since they may be gone permanently.
+ * Throws if any agent would reject the change, or failed to list its keys.
  * @throws MusterError KEYRING_FAILED
  */
 export function assertChangeAllowed(

@@ -73,7 +73,7 @@ export class Keyrings {
 
   /**
    * Lists the keys by pool (Consul's WAN and LAN pools). `localOnly` limits it to this datacenter.
-   * @throws MusterError KEYRING_CLEAR
+   * @throws MusterError KEYRING_CLEAR if RPCs are not encrypted
    */
   async list(localOnly: boolean): Promise<readonly KeyringPool[]> {
     this.#assertEncrypted()
@@ -84,7 +84,7 @@ export class Keyrings {
    * Changes the keys of all agents in all datacenters. Changes nothing if a preliminary check shows that an agent would
    * reject it, since that agent would be cut off.
    * @param text the key in the format of `encrypt`
-   * @throws MusterError KEYRING_CLEAR; KEYRING_FAILED naming the agents that failed
+   * @throws MusterError KEYRING_CLEAR if RPCs are not encrypted; KEYRING_FAILED naming the agents that failed
    */
   async change(kind: KeyChange['change'], text: string): Promise<void> {
     this.#assertEncrypted()
@@ -97,6 +97,7 @@ export class Keyrings {
     try {
       const key = readEncryptionKey(text)
       if (change !== 'install') return { change, id: key.id }
+      // Only a full key can sign server certificates.
       if (key.servers.issuer !== undefined) return { change, key: text }
       throw new MusterError(
         'ENCRYPT_KEY',

@@ -23,9 +23,7 @@ export interface MemberChange {
   readonly reason: string
 }
 
-/**
- * A leader change, by Raft address ('' for none). `node` names the new leader, or the old one if there is no new one.
- */
+/** A leader change, by Raft address ('' for none). `node` names the new leader, or else the old one. */
 export interface LeaderChange {
   readonly node: string
   readonly old: string

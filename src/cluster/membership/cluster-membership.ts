@@ -34,8 +34,8 @@ import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 
 /**
- * A server's membership. Members are catalog records, alive while heartbeats renew their leases. The store is `own`
- * (single server), `raft` (an etcd member per server, managed by `formation`) or `shared` (an external etcd).
+ * A server's membership. Members are catalog records, alive while heartbeats renew their leases. With the `raft` store
+ * each server runs an etcd member, and `formation` bootstraps, joins and leaves that etcd cluster.
  */
 export class ClusterMembership implements Membership {
   readonly operator: ClusterOperator
@@ -104,7 +104,7 @@ export class ClusterMembership implements Membership {
     if (options.calls !== undefined) this.#registerHandlers(options.calls.server)
   }
 
-  /** Whether this server is the leader, which runs the leader tasks. */
+  /** Whether this server runs the leader tasks, such as failure detection and session expiry. */
   get isTaskLeader(): boolean {
     return this.#leaderTasks.active
   }
@@ -185,7 +185,7 @@ export class ClusterMembership implements Membership {
       })
     }
     const { info, state, absence } = record
-    // A live member would refute a forced leave, so do nothing.
+    // As in Consul, a live member refutes a forced leave. A client agent only shows as leaving for a moment.
     if (info.id === self().id || state === 'leaving') return
     if (state === 'alive' && absence === undefined) {
       // Do not change a server's status, since other datacenters use it to choose servers.
@@ -194,6 +194,7 @@ export class ClusterMembership implements Membership {
     }
     if (info.server) await formation?.remove(info.id)
     if (state === 'left' && !prune) return
+    // Without a TTL, the member is removed at once instead of being listed as left.
     await this.#catalog.execute(memberLeft(info.id, prune ? undefined : forgetAfter))
   }
 
@@ -298,7 +299,7 @@ export class ClusterMembership implements Membership {
     await this.#catalog.execute(memberLeft(id, forgetAfter))
   }
 
-  /** This server counts as alive regardless of the catalog, because it is serving this request. */
+  /** Lists this server with its own status, whatever its record has. Omits left members whose name was reused. */
   #list(records: readonly MemberRecord[]): readonly Member[] {
     const self = this.#heartbeat()
     const visible = records.filter(

@@ -18,13 +18,12 @@ import { PollPacer } from '../../lib/async/poll-pacer.js'
  * and expiring sessions. There is one implementation for each kind of store.
  */
 export interface Election {
-  /** Whether this server is the elected one. */
   readonly self: boolean
-  /** Whether the result can never change. */
+  /** Whether the leader can never change. */
   readonly isFinal: boolean
-  /** Returns the elected server's cluster address, or '' if there is none. */
+  /** Returns the cluster address of the server that runs the leader tasks, or '' if there is none. */
   address(): string
-  /** Returns the leader's Raft address, or '' if there is none. */
+  /** Returns the Raft address that `/v1/status/leader` reports, or '' if there is no leader. */
   leader(): string
   start(): void
   close(): Promise<void>
@@ -146,7 +145,8 @@ export class LeaseElection implements Election {
     const { signal } = this.#closed
     const pacer = new PollPacer(clock, leaderTtl / 6)
     while (!signal.aborted) {
-      // Waits return immediately on a closed catalog, and a lost election may not be visible yet.
+      // The index of `ends` advances when a lease ends. The pacer prevents a busy loop, since waits return immediately
+      // on a closed catalog, and a lost election may not be visible yet.
       await pacer.next(String(catalog.leaderLease.topics.ends().index), signal)
       if (this.#closed.signal.aborted) return
       const at = catalog.leaderLease.topics.ends().index

@@ -9,8 +9,9 @@ import type { AgentInfo } from '../types.js'
 export interface LanJoinDeps {
   readonly self: AgentInfo
   readonly isMember: (id: string) => boolean
+  /** If undefined, every address but this server's own is rejected. */
   readonly client: RpcClient | undefined
-  /** Whether a server that has no cluster yet can join. */
+  /** Whether the address may be that of a server that has no cluster yet. */
   readonly acceptsServers?: boolean
   /** The error for an address that may not be joined. */
   readonly rejection: MusterError
@@ -39,7 +40,8 @@ export function joinMembers(
           { hint: 'join other datacenters with -wan' },
         )
       }
-      // A server without a cluster requests to join after the handshake.
+      // A server without a cluster requests to join after the handshake. A client agent has none if it knows no other
+      // server.
       const hasNoCluster = response.self.server
         ? acceptsServers && response.cluster === undefined
         : response.servers.every(({ id }) => id === self.id)

@@ -19,7 +19,6 @@ export class LeaderTasks {
   #active: { close(): void }[] | undefined
   #timer: Timer | undefined
 
-  /** @param deps `ready` returns whether the catalog is loaded */
   constructor(deps: {
     readonly election: Election
     readonly leaderTasks: readonly LeaderTask[]

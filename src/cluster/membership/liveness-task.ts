@@ -68,7 +68,7 @@ class Liveness {
   readonly #deps: LivenessDeps
   readonly #signal: AbortSignal
   readonly #log: DeduplicatingLog
-  /** The live members that had no marker at the last scan, including those that are restarting. */
+  /** IDs of the live members without a marker, including restarting ones. A scan starts again from all members. */
   #lapsed: readonly string[] = []
   readonly #suspects = new Map<string, Suspect>()
   #investigationsInFlight = 0
@@ -82,6 +82,7 @@ class Liveness {
   async run(): Promise<void> {
     const { catalog, clock, respondingSince } = this.#deps
     const signal = this.#signal
+    // Its index advances when a marker is deleted.
     const topic = catalog.livenessMarkers.topics.ends()
     const ready = respondingSince() + markerTtl(leaseTtl(catalog.members.count))
     await pause(clock, Math.max(0, ready - clock.monotonic()), signal)
@@ -90,7 +91,7 @@ class Liveness {
       const isScanDue = scanned.index !== topic.index || clock.monotonic() - scanned.at >= scanIntervalMs
       if (isScanDue) scanned = { index: topic.index, at: clock.monotonic() }
       await this.#pass(isScanDue)
-      // Also because waits return immediately on a closed catalog.
+      // Always pause, since waits return immediately on a closed catalog.
       await pause(clock, tickMs, signal)
       if (this.#lapsed.length === 0) await catalog.wait(topic, scanned.index, scanIntervalMs, signal)
     }
@@ -193,13 +194,14 @@ class Liveness {
     }
     for (const id of ids.left) {
       const leave = memberLeft(id, forgetAfter)
-      // The agent may return at the last moment.
+      // Write nothing if the agent has returned at the last moment, which clears `absence`.
       await catalog.execute(state =>
         state.members.get(id)?.absence === undefined ? { when: [], then: [], result: false } : leave(state),
       )
     }
   }
 
+  /** Removes members that failed or left long ago. Until that time, each has an expiring key in `reapMarks`. */
   async #reap(): Promise<void> {
     const { catalog, log } = this.#deps
     const reapable = catalog.members

@@ -13,7 +13,6 @@ export interface MembershipStatsDeps {
   readonly self: ServerInfo
   /** `bootstrap_expect`. */
   readonly expect: number
-  /** `own`: a single server. `raft`: each server runs an etcd member. `shared`: an external etcd. */
   readonly store: 'own' | 'raft' | 'shared'
   readonly encrypted: boolean
 }

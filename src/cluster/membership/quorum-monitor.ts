@@ -30,7 +30,7 @@ export class QuorumMonitor {
     return this.#lastContactAt === undefined ? undefined : this.#deps.clock.monotonic() - this.#lastContactAt
   }
 
-  /** Milliseconds since this server's catalog was last known to be current; 0 while a majority responds. */
+  /** Milliseconds since this server's catalog was known to be current; 0 while a majority responds, or none has yet. */
   get age(): number {
     const { msSinceContact = 0 } = this
     return msSinceContact < staleAfterMs ? 0 : msSinceContact

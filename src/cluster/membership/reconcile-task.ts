@@ -67,7 +67,6 @@ async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   }
 }
 
-/** Runs one reconciliation pass. */
 export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, log } = deps
   for (const [at, { info }] of catalog.members.all().entries()) {
@@ -95,7 +94,7 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
   const nonMembers = [...catalog.nodes.all()].filter(
     ({ node, origin }) =>
       !names.has(node.toLowerCase())
-      // The agents of a mirrored Consul cluster are members of that cluster.
+      // Nodes with an `origin` were copied from a mirrored Consul cluster. Retain them while the mirror is set.
       && (origin === undefined || catalog.mirror.get() === undefined)
       && catalog.checks.get(node, serfHealthCheckId) !== undefined,
   )
@@ -131,6 +130,7 @@ async function reconcileMember(
         const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval
         return now === 'alive' && !isRestarting ? alive(current) : { when: [], then: [], result: false }
       }
+      // A dry run: execute the command only if it has writes (`then`) or would be rejected.
       const plan = command(catalog)
       if (!('result' in plan) || plan.then.length > 0) await catalog.execute(command)
       return

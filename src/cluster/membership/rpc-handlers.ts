@@ -44,9 +44,7 @@ const operatorAccess: RpcRequirements = {
   filtersBy: 'nothing secret',
 }
 
-/**
- * Registers a server's membership RPCs: heartbeat, list, leave, restart, force-leave, session renewal and handshake.
- */
+/** Registers a server's RPCs for heartbeat, list, leave, restart, force-leave, session renewal and handshake. */
 export function registerMembershipHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, members, heartbeats, catalog, hasLeft, self, leave, restart, log } = deps
   const revision = (): number => catalog.members.topics.all().index
@@ -122,6 +120,7 @@ function registerHelloHandler(
 ): void {
   server.handle(methods.hello, openToAgents, body => {
     readHello(body)
+    // This server does not bootstrap with others: it reports a cluster of its own, named by its node ID.
     const response = encodeHelloResponse({
       self: self(),
       datacenter: self().datacenter,

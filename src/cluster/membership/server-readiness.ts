@@ -56,6 +56,7 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
       hint: 'start the other servers and point each at one of them with -retry-join or "muster join"',
     }
   }
+  // `forming` is bootstrapping or recovering a cluster, and `entering` is joining one.
   if (state?.phase === 'forming' || state?.phase === 'entering')
     return {
       ...notWritable,
@@ -115,6 +116,7 @@ const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean 
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
+/** `heard` is the wire name of `reachable`. */
 export const encodeServerReadiness = (readiness: ClusterReadiness): object =>
   readiness.writable ? readiness : renameKeys(readiness, { reachable: 'heard' })
 

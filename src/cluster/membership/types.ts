@@ -28,15 +28,15 @@ export interface MembershipOptions {
   /** Number of servers needed to bootstrap the cluster: 1 for a single server, 0 if unset. */
   readonly expect: number
   /**
-   * `own`: an in-process store, so this is a single server that is alive as long as it runs. `raft`: each server runs
-   * an etcd member; see `formation`. `shared`: an external etcd, in which the servers also elect the leader.
+   * `single-server`: an in-process store, and this server is alive as long as it runs. `raft`: each server runs an etcd
+   * member; see `formation`. `external-etcd`: the servers share an etcd, in which they also elect the leader.
    */
   readonly store: 'own' | 'raft' | 'shared'
   readonly catalog: Catalog
   /** Bootstraps or joins the Raft cluster and manages this server's etcd member. Required with `raft`. */
   readonly formation?: Formation
   readonly wan?: WanMembership
-  /** Incoming and outgoing RPCs. Without them there are no client agents. */
+  /** The RPC server, and a client that reaches servers. Without them there are no client agents. */
   readonly calls?: {
     readonly server: RpcServer
     readonly client: RpcClient
@@ -45,7 +45,7 @@ export interface MembershipOptions {
   }
   /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string
-  /** Whether the host at a cluster address accepts or refuses a connection. Never rejects. */
+  /** Whether a host is up: true if a TCP connection succeeds or gets ECONNREFUSED. Never rejects. */
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   /** How long a failed member stays listed. */
   readonly reconnectTimeout: Duration

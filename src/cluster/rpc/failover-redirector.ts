@@ -4,8 +4,8 @@ import { headers } from './protocol.js'
 import type { Failover } from './types.js'
 
 /**
- * Sends callers to another server while this one cannot reach its store. The failover is active while that is so and
- * another server can. It never interrupts a write.
+ * Sends callers to another server during a failover, that is, while this server cannot reach its store and another one
+ * can. When a failover starts, it closes the reads and streams in flight, but never a write.
  */
 export class FailoverRedirector {
   readonly #failover: Failover
@@ -19,9 +19,7 @@ export class FailoverRedirector {
     })
   }
 
-  /**
-   * For a forwarded API request: runs `serve`, or responds that nothing was done and another server should be tried.
-   */
+  /** Runs `serve` for a forwarded API request, or during a failover responds that another server should be tried. */
   serveOrRedirect(response: ServerResponse, isWrite: boolean, serve: () => void): void {
     const decide = (isDiverted: boolean): void => {
       if (isDiverted) redirectElsewhere(response)

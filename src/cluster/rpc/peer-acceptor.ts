@@ -105,7 +105,7 @@ export class PeerAcceptor {
   #closeUntrusted(): void {
     const keyIds = this.#deps.identity.keyring?.keys.map(({ id }) => id) ?? []
     const isRemoved = (key = ''): boolean => key !== '' && !keyIds.includes(key)
-    // A peer with a file-based certificate has no key.
+    // The `key` of a peer with a file-based certificate is '', and no key removal affects it.
     for (const [socket, { peer, localKey }] of this.#peers)
       if (peer.key !== '' && (isRemoved(peer.key) || isRemoved(localKey))) socket.destroy()
   }

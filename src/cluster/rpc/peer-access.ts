@@ -7,9 +7,9 @@ import type { RpcRequirements } from './types.js'
  */
 
 /**
- * Whether this peer may call the method.
- * @param peer undefined if the caller presented no credentials, as over plaintext; only `proven servers` methods reject
- * that
+ * Whether this peer may call the method. A peer is `proven` if its certificate shows what kind of agent it is; without
+ * `verify_server_hostname`, any certificate from a file passes as a server's, unproven.
+ * @param peer undefined if the caller presented no credentials, as over plaintext; only `verified servers` rejects that
  */
 export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {
   if (from === 'proven servers') return peer?.kind === 'server' && peer.proven

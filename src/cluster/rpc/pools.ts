@@ -10,7 +10,7 @@ import { secureConnector, type RpcSecurity } from './secure-connector.js'
 
 /**
  * A lane is a separate connection pool to one address: `short` for quick RPCs, `long` for slow RPCs, streams and API
- * requests, and `waiting` for blocking queries. That way a thousand blocking queries delay neither heartbeats nor
+ * requests, and `blocking` for blocking queries. That way a thousand blocking queries delay neither heartbeats nor
  * writes.
  */
 export type Lane = 'short' | 'long' | 'waiting'
@@ -25,7 +25,7 @@ export type RequestKind = Lane | 'continuous'
 
 /** `borrowed` is the number of short-lane connections that long requests may borrow. */
 const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, borrowed: 8, inFlight: 4096 }
-/** Milliseconds. An address is dropped if it does not respond to a ping within `ping`. */
+/** In ms. An address is dropped if it does not respond to a ping within `ping`, or has been unused for `forget`. */
 const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
 /** Bounds on how long an address may be silent before it is pinged, in milliseconds. */
 const silenceMs = { min: 3000, max: 15_000 }

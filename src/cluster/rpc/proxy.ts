@@ -11,8 +11,8 @@ import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
 /**
  * Forwards an HTTP API request to another agent and streams the response back. Resolves to false if it is safe to try
  * another agent: nothing was written, and the request was not sent, has no effect (a GET without a body), or was
- * rejected by an agent that is shutting down. Resolves to true if a response was written or the client connection was
- * closed mid-response.
+ * rejected by an agent that is stopping or has lost its etcd. Resolves to true if a response was written or the client
+ * connection was closed.
  */
 export function proxy(
   pools: Pools,
@@ -95,7 +95,6 @@ class ReplayableBody {
     this.#request = request
   }
 
-  /** Whether the body is too large to replay. */
   get isTooLargeToReplay(): boolean {
     return this.#size > maxReplayBytes
   }

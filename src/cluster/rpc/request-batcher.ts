@@ -17,7 +17,7 @@ const maxLength = 4096
 /** How many unbatchable targets and agents to remember, and for how many milliseconds. */
 const unbatchableLimits = { entries: 1024, ms: 10_000 }
 
-/** `unreachable`: it is safe to try another agent. `unbatched`: the request must be forwarded separately. */
+/** `done`: the client has a response or is gone. `unreachable`: try another agent. `unbatched`: send it separately. */
 type BatchOutcome = 'responded' | 'unreachable' | 'unbatched'
 
 interface QueuedRequest {
@@ -72,6 +72,7 @@ export class RequestBatcher {
   #enqueue(address: string, one: QueuedRequest): void {
     const queue = this.#queues.get(address)
     if (queue !== undefined) queue.push(one)
+    // The first queue of this turn schedules the sending of all.
     else if (this.#queues.set(address, [one]).size === 1) setImmediate(this.#sendAll)
   }
 

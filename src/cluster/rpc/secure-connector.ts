@@ -27,6 +27,7 @@ export const secureConnector =
   (deps: SecureConnectorDeps): buildConnector.connector =>
   (options, callback) => {
     const to = addressOf(options)
+    // With `auto_encrypt`, this agent may have to fetch its certificate first.
     const preparing = deps.identity.prepare?.(hostPort(to.host, to.port))
     if (preparing === undefined) open(deps, to, callback)
     else

@@ -111,7 +111,7 @@ class ClusterPort implements RpcServer {
     options.metrics.counter('cluster.calls', 'RPCs received from other agents', () => this.#calls)
   }
 
-  /** Cached: every response looks up the leader, and querying the OS for the ports would dominate that lookup. */
+  /** Cached, because every API response looks up the leader's address, and querying the OS for ports is slow. */
   get ports(): { readonly lan: number; readonly wan: number } {
     return this.#ports
   }
@@ -251,7 +251,7 @@ class ClusterPort implements RpcServer {
     this.#rejectionLog.log('warn', 'rejected agent connection', code, fields)
   }
 
-  /** Rejects an agent without a certificate, which may call only public methods. */
+  /** Rejects an agent without a certificate. `auto_encrypt` lets it connect, but only to request one. */
   #requireCertificate(portName: RpcPort, { socket }: IncomingMessage): void {
     if (this.#open.get(portName)?.acceptor?.peerOf(socket)?.kind !== 'applicant') return
     const reason = noCertificateError()

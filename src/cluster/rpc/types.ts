@@ -25,10 +25,11 @@ export interface RpcCaller {
 /**
  * Access requirements of an RPC method. Every method must declare them, so none is left open by accident.
  *
- * - `from`: the allowed peers. `servers` rejects peers that authenticated as anything else, `proven servers` also
- *   rejects plaintext, and `anyone` requires no authentication.
- * - `requires`: `server` requires a server of this cluster or operator:write; with `decidedInside` the handler
- *   authorizes the caller.
+ * - `from`: the allowed peers. `anyone` includes an agent that connects to request its first certificate, and `agents`
+ *   does not. `servers` also rejects peers whose certificate is a client agent's. `verified servers` accepts only a
+ *   certificate that is known to be a server's, so it also rejects plaintext.
+ * - `requires`: the ACL permission. `server` requires a server of this cluster or operator:write; with
+ *   `checkedByHandler` the handler authorizes the caller, and the string explains how.
  * - `filtersBy`: the ACL resources by which the response is filtered.
  * - `wan`: also available on the WAN port.
  * - `bodyLimit`: in bytes.
@@ -39,7 +40,7 @@ export interface RpcRequirements {
   readonly filtersBy: ResultFilter
   readonly wan?: boolean
   readonly bodyLimit?: number
-  /** The call needs the store, and its callers try the next server: it is rejected during a {@link Failover}. */
+  /** For an RPC that needs the store and whose callers try the next server. See {@link Failover}. */
   readonly anyServer?: boolean
 }
 
@@ -72,9 +73,7 @@ export interface RpcAuthorizer {
 /** The port for agents of this datacenter, or the one for other datacenters. */
 export type RpcPort = 'lan' | 'wan'
 
-/**
- * Handles an API request on a cluster port. The sender may be an agent or any other process that speaks the protocol.
- */
+/** Handles an API request on a cluster port. The sender may be any process that speaks the protocol. */
 export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
 
 /** One request of a forwarded batch. `headers` is a flat list of lowercase names and values. */
@@ -129,17 +128,13 @@ export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink)
  */
 export interface RpcServer {
   handle(method: string, requirements: RpcRequirements, handler: RpcHandler): void
-  /**
-   * Registers a streaming method. `send` writes one JSON value and returns false on backpressure; `drained` resolves
-   * once the caller has caught up. The stream ends when the handler's promise settles.
-   */
   handleStream(method: string, requirements: RpcRequirements, handler: RpcStreamHandler): void
   /**
    * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed.
    * `batchHandler` handles batched requests; without it they are resent one by one.
    */
   serveApi(listener: ApiListener, batchHandler?: BatchHandler): void
-  /** Rejects forwarded requests and `anyServer` calls while the failover is active. */
+  /** While the failover is active, rejects forwarded requests and RPCs with `rejectDuringFailover`. */
   setFailover(failover: Failover): void
   /**
    * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes

@@ -27,8 +27,8 @@ export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${
 export type WanUpdateSource = 'self' | 'other' | 'store'
 
 /**
- * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again.
- * `rejected`: the list is full.
+ * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again. `same`:
+ * nothing to persist, also if the update was ignored. `rejected`: the list is full.
  */
 export type LearnResult = 'new' | 'changed' | 'same' | 'rejected'
 
@@ -46,7 +46,6 @@ export class KnownServers {
     this.#servers.delete(id)
   }
 
-  /** Returns the servers of one datacenter. */
   of(datacenter: string): readonly KnownServer[] {
     return this.all().filter(({ info }) => sameName(info.datacenter, datacenter))
   }

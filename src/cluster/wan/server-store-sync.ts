@@ -31,6 +31,7 @@ export class ServerStoreSync {
   readonly #pendingWrites = new Map<string, () => Promise<void>>()
   /** When each record was last seen or written, for scheduling renewals. */
   readonly #refreshedAt = new Map<string, number>()
+  /** The stored records by node ID, as last read; undefined before the first read. */
   #recorded: ReadonlyMap<string, ServerInfo> | undefined
   #subscription: { close(): void } | undefined
   #timer: Timer | undefined

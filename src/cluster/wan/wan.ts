@@ -26,7 +26,7 @@ const timingMs = { exchange: 30_000, maintain: 1000, leave: 2000 }
 
 /**
  * Creates a server's part in WAN federation: it tracks the servers of all datacenters and routes requests to them. It
- * handles RPCs immediately but sends none before {@link Wan.start}.
+ * handles RPCs immediately but sends none before {@link Wan.start}. A WAN port of 0 means that the WAN is disabled.
  */
 export const createWan = (options: WanOptions): Wan => new WanNode(options)
 
@@ -239,7 +239,6 @@ class WanNode implements Wan {
     return !sameName(info.datacenter, this.#options.self().datacenter)
   }
 
-  /** Pings a server and returns whether it responded. */
   async #respondsToPing(server: KnownServer): Promise<boolean> {
     const before = this.#options.clock.monotonic()
     await this.#pings.pingNow(server)
@@ -291,7 +290,7 @@ class WanNode implements Wan {
     const isDue = now - this.#exchangedAt >= timingMs.exchange
     if (isDue) this.#exchangedAt = now
     this.#discovery.exchange(isDue ? this.datacenters().slice(1) : [])
-    // A lookup may have found only the servers of this datacenter.
+    // Auto-join may have found only the servers of this datacenter so far.
     if (isDue && this.datacenters().length === 1) this.#joiner.repeatAutoJoin()
   }
 

@@ -6,8 +6,8 @@ import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows
 
 /*
  * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. A state is a version number of its content: 1 after the first build, and one more after each change. A line
- * is one JSON message of the stream.
+ * a stream. A row is one of its entries, and a line is one JSON message of the stream. Its version is 0 before the
+ * first build and grows by one with each change.
  */
 
 export const viewResources = ['node', 'service'] as const
@@ -15,7 +15,7 @@ export const viewResources = ['node', 'service'] as const
 /** Maximum changes retained for readers that are more than one change behind. */
 const maxChanges = 16
 
-/** An encoded change that leads from `state` to the next state. */
+/** An encoded change that leads from `version` to the next one. */
 interface EncodedChange {
   readonly state: number
   readonly line: Buffer
@@ -23,7 +23,7 @@ interface EncodedChange {
 
 /**
  * The server side of a view, shared by all streams that watch it. The rows, the full snapshot line and the change line
- * are each built once per state, regardless of the number of streams.
+ * are each built once per version, regardless of the number of streams.
  */
 export class LiveView {
   readonly id: ViewId
@@ -31,7 +31,6 @@ export class LiveView {
   #isFiltered = false
   #rows: EncodedRows = new Map()
   #index = 0
-  /** Number of states built so far. */
   #state = 0
   #snapshot: Buffer | undefined
   #changes: EncodedChange[] = []
@@ -55,6 +54,7 @@ export class LiveView {
     const aclFilter = new AclFilter(this.#authorizer, viewResources)
     const rows = rowsOf(catalog, this.id, aclFilter)
     const { put, remove } = difference(this.#rows, rows)
+    // HTTP API views (`isExact`) report the catalog index, so for them a new index is a change even with the same rows.
     const hasChanged =
       (isExact(this.id.kind) && topic.index !== this.#index) || aclFilter.hasFiltered !== this.#isFiltered
     this.#isFiltered = aclFilter.hasFiltered
@@ -80,7 +80,7 @@ export class LiveView {
   }
 
   /**
-   * Returns the lines that bring a reader from `state` (0: empty) up to date: the changes if they are retained,
+   * Returns the lines that bring a reader from `version` (0: empty) up to date: the changes if they are retained,
    * otherwise the full snapshot.
    */
   linesAfter(state: number): readonly Buffer[] {

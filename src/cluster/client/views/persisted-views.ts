@@ -44,8 +44,9 @@ export class PersistedViews {
   readonly #failures: DeduplicatingLog
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
-  /** The state in the file, when it was written, and the earliest time for the next write. */
+  /** The content version in the file ('': unknown), when it was written, and the earliest time for the next write. */
   #written = { state: '', at: 0, nextAt: 0 }
+  /** The verdict that was read from the file, and when it was current, in Unix ms. */
   #restored: { readonly verdict: unknown; readonly at: number } | undefined
   #isDiscarded = false
 
@@ -66,7 +67,7 @@ export class PersistedViews {
     this.#running = this.#run()
   }
 
-  /** Deletes the file from now on. An agent that has left may join another cluster next. */
+  /** Makes all later writes delete the file instead. An agent that has left may join another cluster next. */
   discard(): void {
     this.#isDiscarded = true
   }
@@ -99,14 +100,14 @@ export class PersistedViews {
       if (signal.aborted) return
       const [state, now] = [this.#contentVersion(), clock.monotonic()]
       const isDue = now - this.#written.at >= intervalMs.unchanged
-      // The agent's own services need the token too, even if DNS has had no query yet.
+      // DNS also needs the token to answer for this agent's own services, so resolve it even before the first query.
       if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.prefetch(dnsToken())
       if (state === this.#written.state ? isDue : state === 'none' || now >= this.#written.nextAt)
         await this.#write(state)
     }
   }
 
-  /** Returns a string that changes with the content. `none`: there must be no file. `unresolved`: it is unknown. */
+  /** Returns a string that changes with the content, or `no-file` if none may exist, or `token-unresolved`. */
   #contentVersion(): string {
     const { permissions, dnsToken, views } = this.#deps
     const verdict = permissions?.lastVerdict(dnsToken())

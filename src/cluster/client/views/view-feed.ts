@@ -32,8 +32,8 @@ import type { ViewsOptions } from './views-types.js'
 export const timeoutMs = 2000
 const retryMs = { min: 100, max: 3000 }
 /**
- * A stream is closed after this many status intervals without a line. The limit doubles after a stream that stalled at
- * its start, because a large view on a slow link takes longer.
+ * A stream is closed after this many status intervals without a line. The limit doubles if a stream stalls within its
+ * first three status lines, because a large view on a slow link takes longer, and is reset by a fourth.
  */
 const silenceLimit = { min: 2.5, max: 40 }
 
@@ -42,7 +42,7 @@ export interface FeedTarget {
   /** The requests for all views. */
   requests(): readonly ViewSubscriptionRequest[]
   isEmpty(): boolean
-  /** Returns false if it ignored the update, because it has newer data than a stale server. */
+  /** Returns false if the cache ignored the update because it came from a stale server and is older than the cache. */
   apply(update: ViewUpdate, isServerStale: boolean): boolean
   /** Called when a stream has ended or no server could be reached, before the retry delay. */
   onDisconnected(): void
@@ -56,7 +56,7 @@ interface FeedStream {
   statusCount: number
   status: StreamStatus
   lastLineAt: number
-  /** Whether the cache has ignored data from it. */
+  /** Whether the cache has ignored an update. The stream is then reopened once its server is current again. */
   hasIgnoredData: boolean
   /** Whether a search for a server with current data is running. */
   isSearching: boolean
@@ -85,6 +85,7 @@ export class ViewFeed {
   #flushing = false
   #failures = 0
   #triedAt = -Infinity
+  /** Aborted to end the retry delay early. */
   #wake = new AbortController()
   #barriers = 0
   #lastBarrier: Promise<boolean> = Promise.resolve(true)
@@ -129,7 +130,7 @@ export class ViewFeed {
     this.#stream?.controller.abort()
   }
 
-  /** See {@link Views.barrier}. Callers that arrive during one barrier share the next. */
+  /** Resolves to whether the server confirmed a barrier. Callers that arrive during one barrier share the next. */
   barrier(): Promise<boolean> {
     this.#nextBarrier ??= this.#lastBarrier.then(() => {
       this.#nextBarrier = undefined
@@ -194,7 +195,8 @@ export class ViewFeed {
         if (isUnreachable(error) || controller.signal.reason === serverSilentError) servers.failed?.(address)
       }
     }
-    // An older server sends no status, so its data counts as current until the stream ends.
+    // An older server sends no regular status (`next` is Infinity), so its data counts as current until the stream
+    // ends.
     if (this.age === 0 && stream.status.next === Infinity) this.#currentAt = clock.monotonic()
     stream.watchdog.cancel()
     for (const barrier of stream.barriers.values()) barrier.resolve(false)
@@ -206,6 +208,7 @@ export class ViewFeed {
     const now = this.#options.clock.monotonic()
     const wasCurrent = this.age === 0
     stream.lastLineAt = now
+    // On the wire, the field `hello` marks a status line.
     if ('hello' in fieldsOf(line)) {
       this.#onStatus(stream, readStatus(line), now)
       return
@@ -230,6 +233,7 @@ export class ViewFeed {
     if (!isFirst || isOlderServer) this.#failures = 0
     if (stream.statusCount > 3) this.#silenceLimit = silenceLimit.min
     if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
+    // After the first status, the stream is open. After the second, all views have arrived.
     if (isFirst) {
       stream.watchdog.cancel()
       if (!isOlderServer) this.#armWatchdog(stream)

@@ -27,8 +27,9 @@ import {
 
 /*
  * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. This file serves those streams. Agents with the same permissions share one view, which is built once. A
- * barrier is a request to confirm on the stream that all earlier changes have been sent.
+ * a stream. This file serves those streams. Exact views hold whole entries for the HTTP API; reduced ones hold only
+ * what DNS needs. Agents with the same permissions share one view, which is built once. A barrier is a request to
+ * confirm on the stream that all earlier changes have been sent.
  */
 
 export interface ViewHubOptions {
@@ -56,9 +57,9 @@ export interface ViewHubOptions {
 const maxStreams = 20_000
 /** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
 const minRebuildIntervalMs = 1000
-/** Views backed by a remote catalog are requested again regularly, so that they are not evicted. */
+/** Longest wait for a change, in ms. A view of another datacenter is loaded again after it, to stay in the cache. */
 const maxWait = { local: 600_000, remote: 30_000 }
-/** Status lines (keepalives with the age of the data) per member TTL. An agent leaves a stream after missing two. */
+/** Status lines (keepalives with the age of the data) per member TTL, the time in which a silent agent fails. */
 const statusesPerLease = 8
 const requestBodyLimit = 8 * 1024 * 1024
 
@@ -78,10 +79,7 @@ interface Visibility {
   readonly caller: Caller | undefined
 }
 
-/**
- * The server side of `Views`. Sends each stream a full snapshot of a view, then its changes. A slow stream gets several
- * changes at once, or a new snapshot.
- */
+/** Sends each stream a snapshot of a view, then its changes. A slow one gets several at once, or a new snapshot. */
 export class ViewHub {
   readonly #options: ViewHubOptions
   readonly #sharedViews = new Map<string, SharedView>()
@@ -91,7 +89,7 @@ export class ViewHub {
   constructor(options: ViewHubOptions) {
     this.#options = options
     const { callerOf, catalog, clock, ready } = options
-    // A catalog of views has no ACL tables.
+    // The cache of another datacenter has no ACL tables to watch.
     this.#permissions =
       callerOf && new PermissionWatch({ callerOf, clock, catalog: ready === undefined ? catalog : undefined })
   }
@@ -252,7 +250,7 @@ export class ViewHub {
     const { callerOf } = this.#options
     if (callerOf === undefined) return request.fingerprint === noFingerprint ? unfiltered : undefined
     const visibilityFor = (caller: Caller): Visibility | undefined => {
-      // An empty view would look like a service without instances.
+      // The down policy may hide all services. Fail instead, since DNS would report that they have no instances.
       if (caller.unresolved === true && !isExact(request.kind) && !caller.authorizer.allowsSome('service', 'read'))
         throw new MusterError('CLUSTER_TOKEN_UNRESOLVED', 'the primary datacenter cannot resolve the token of a view')
       const aclFilter = caller.authorizer.view(...viewResources)
@@ -268,7 +266,7 @@ export class ViewHub {
     }
   }
 
-  /** Undefined if the token no longer sees this view; the stream then gets another view or a denial. */
+  /** Returns undefined if the token no longer sees this view; the stream then gets another view or a denial. */
   async #reauthorize(shared: SharedView, stream: ViewStream, token: string): Promise<Visibility | undefined> {
     if (this.#options.callerOf === undefined) return unfiltered
     const request = { ...shared.view.id, index: 0, token }
@@ -300,6 +298,7 @@ export class ViewHub {
     return shared
   }
 
+  /** Rebuilds a view on each change while it has subscribers. `first` is undefined if it has not been built yet. */
   async #watch(shared: SharedView, first: Topic | undefined): Promise<void> {
     const { catalog, clock, ready } = this.#options
     const { signal } = shared.closed

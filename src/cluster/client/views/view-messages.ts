@@ -9,6 +9,10 @@ import type { RateLimit } from '../../../lib/async/token-bucket.js'
  * Exact views hold whole entries for the HTTP API; the others hold only what DNS needs.
  */
 
+/**
+ * `stream` opens a stream, `update` adds and removes its views, `barrier` requests a status line once all earlier
+ * changes have been sent, and `datacenters` lists the other datacenters.
+ */
 export const viewMethods = {
   stream: 'view/entries',
   update: 'view/wanted',
@@ -20,7 +24,7 @@ export const viewMethods = {
 export interface ViewProtocol {
   readonly stream: string
   readonly update: string
-  /** The lines that bring an agent from version `state` of a view (0: nothing) to its current version. */
+  /** The lines that bring an agent from `version` of a view (0: nothing) to its current version. */
   lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
 }
 
@@ -97,13 +101,13 @@ export interface ViewStreamRequest {
 }
 
 /**
- * A line of the stream with the field `hello`. The first one opens the stream, the second follows the requested views,
- * and then they are regular. An older server sends only the first, without these fields.
+ * A keepalive line, marked on the wire by the field `hello`. The first one opens the stream, the second follows the
+ * requested views, and then they are regular. An older server sends only the first, without these fields.
  */
 export interface StreamStatus {
   /** Milliseconds since the server's data was last known to be current. */
   readonly age: number
-  /** Milliseconds until the next status. */
+  /** Milliseconds until the next status; Infinity from an older server. */
   readonly next: number
   /** Set in reply to `view/barrier`: the stream has delivered all changes from before that call. */
   readonly barrier?: number
@@ -122,7 +126,7 @@ export function readStatus(value: unknown): StreamStatus {
 /** Whether views of this kind contain whole entries with their revisions. */
 export const isExact = (kind: ViewKind | ExactKind): kind is ExactKind => exactKinds.some(one => one === kind)
 
-/** Without a `datacenter`, the request is for the server's own. */
+/** Applies the wire names `rights` and `pace`. Without a `datacenter`, the request is for the server's own. */
 export function encodeViewStreamRequest(
   request: Omit<ViewStreamRequest, 'datacenter'> & { readonly datacenter?: string },
 ): object {

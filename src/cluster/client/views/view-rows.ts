@@ -33,9 +33,7 @@ interface ViewEntries {
   readonly checks: readonly Check[]
 }
 
-/**
- * Returns the current rows of a view that pass the result filter. An unchanged entry yields the same string instance.
- */
+/** Returns the current rows of a view that the ACL filter allows. An unchanged entry yields the same string. */
 export function rowsOf(
   catalog: CatalogReads,
   { kind, name }: Pick<ViewId, 'kind' | 'name'>,
@@ -92,8 +90,8 @@ function entriesOf(
 }
 
 /**
- * Returns the catalog topic to wait on for changes to a view. Addresses have no topics of their own, so those views use
- * the whole tables.
+ * Returns the catalog topic (what a blocking query waits on) whose index advances when a view changes. Addresses have
+ * no topics of their own, so those views use the whole tables.
  */
 export function topicOf(catalog: CatalogReads, { kind, name }: Pick<ViewId, 'kind' | 'name'>): Topic {
   switch (kind) {
@@ -152,7 +150,7 @@ const filteredText = (isFiltered: boolean): string => (isFiltered ? ',"filtered"
 const idText = ({ kind, name, fingerprint }: ViewId): string =>
   `"kind":${JSON.stringify(kind)},"name":${JSON.stringify(name)}${fingerprint === noFingerprint ? '' : `,"rights":${JSON.stringify(fingerprint)}`}`
 
-/** Returns the rows that changed between two states of a view, and the keys that were removed. */
+/** Returns the rows that changed between two versions of a view, and the keys that were removed. */
 export function difference(
   before: EncodedRows,
   after: EncodedRows,
@@ -212,8 +210,8 @@ const reduced = {
 }
 
 /**
- * Encodes a service name and its tags as one instance on the invalid node name '', which yields the same service list
- * on the client.
+ * Encodes an entry of the `names` view (the service list) as a placeholder instance on the invalid node name ''. From
+ * those, the receiving agent's catalog computes the same list.
  */
 const namesRow = memoizedEncoder<ReturnType<CatalogReads['services']['names']>[number]>(
   ({ name }) => serviceKey('', name),

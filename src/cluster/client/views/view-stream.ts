@@ -7,8 +7,8 @@ import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
 /*
  * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. A view's state is the version number of its content. Status lines report the age of the server's data and
- * serve as keepalives. A barrier is the agent's request to confirm that all earlier changes have been sent.
+ * a stream. Status lines report the age of the server's data and serve as keepalives. A barrier is the agent's request
+ * to confirm that all earlier changes have been sent.
  */
 
 /** Delay in ms before retrying a change whose token could not be resolved. */
@@ -26,7 +26,7 @@ export interface SharedView {
 
 interface ViewSubscription {
   readonly token: string
-  /** The view state that the agent has; 0: none. */
+  /** The version of the view that the agent has; 0: none. */
   state: number
   /** Set if the stream is rate limited. */
   readonly rateLimiter: TokenBucket | undefined
@@ -86,7 +86,7 @@ export class ViewStream {
     return this.#byName.get(viewKey(viewId))
   }
 
-  /** Subscribes to a view. `state` is the state the agent already has; 0: none. */
+  /** Subscribes to a view. `version` is the one that the agent already has; 0: none. */
   subscribe(shared: SharedView, state: number, token: string): void {
     const rateLimiter = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
     this.views.set(shared, { state, rateLimiter, token })
@@ -101,7 +101,7 @@ export class ViewStream {
     if (this.#byName.get(name) === shared) this.#byName.delete(name)
   }
 
-  /** Sends a view's latest state as soon as backpressure and the rate limit allow. */
+  /** Sends a view's latest version as soon as backpressure and the rate limit allow. */
   offer(shared: SharedView): void {
     const subscription = this.views.get(shared)
     if (subscription === undefined || subscription.retryTimer !== undefined || subscription.state === shared.view.state)

@@ -14,8 +14,8 @@ import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type View
  */
 
 /**
- * Idle lifetimes in ms. An empty view outlives any cached answer built from it. A view in use is looked up at least
- * once a minute.
+ * In ms: how long an idle view is retained if it has rows (`used`) or none (`empty`), and the interval of the sweep
+ * that drops idle views. Both lifetimes exceed that of a cached DNS answer, which is served without using its view.
  */
 const lifetime = { used: 600_000, empty: 120_000, sweep: 15_000 }
 /** A query requests a denied view again after this many ms, since its token may have been created by then. */
@@ -31,7 +31,7 @@ interface View extends ViewId {
   index: number
   /** Where its content came from, if it has any. */
   source: 'server' | 'disk' | undefined
-  /** When the last request for it was denied, in monotonic ms. */
+  /** When the last request for it was denied, in monotonic ms; -Infinity allows a retry at once. */
   deniedAt: number | undefined
   /** A token with the view's fingerprint; undefined means {@link ViewsOptions.token}. */
   token: string | undefined
@@ -40,7 +40,6 @@ interface View extends ViewId {
   readonly waiters: Set<() => void>
 }
 
-/** A view with its own catalog; the others share {@link Views.store}. */
 interface CachedExactView extends View {
   readonly catalog: ViewedCatalog
 }

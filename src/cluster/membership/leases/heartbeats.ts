@@ -27,7 +27,7 @@ import type { Heartbeat } from '../types.js'
 
 export interface HeartbeatDeps {
   readonly catalog: Catalog
-  /** Whether a member counts as alive without a lease. */
+  /** Whether a member counts as alive without a lease, as a single server does. */
   readonly countsAsAlive: (id: string) => boolean
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
@@ -125,6 +125,7 @@ export class HeartbeatProcessor {
     const isRenewed = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
     if (isRenewed && this.#isStillInSync(beat)) return ttl
     const arrival = this.#arrival(beat)
+    // A dry run of the catalog command: it yields the writes (`then`) or a rejection.
     const plan = memberAlive(arrival)(catalog)
     if (isRenewed && 'result' in plan && plan.then.length === 0) {
       if (known !== undefined) this.#inSyncAt.set(known, catalog.revision)

@@ -122,7 +122,7 @@ export class LeaseGroups {
     return creating
   }
 
-  /** If this fails, each member's next heartbeat writes its marker. */
+  /** Writes the markers of a lost lease under a new one. If this fails, each member's next heartbeat does it. */
   async #restore(ids: readonly string[], ttl: Duration): Promise<void> {
     const { catalog, holder, log } = this.#deps
     log.warn('the store lost the lease of live client agents; restoring it', { agents: ids.length })
@@ -149,8 +149,8 @@ const renewalsPerTtl = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const batchDelay = 100
 /**
- * Heartbeats succeed without a renewal while the last one is younger than this fraction of the TTL. An agent that is
- * rejected after that still has time to reach a server that is not partitioned.
+ * A heartbeat is accepted without contacting the store if the lease was renewed within this fraction of the TTL. After
+ * that it needs a renewal, so a partitioned server rejects it while the agent still has time to reach another.
  */
 const renewalFreeFraction = 1 / 4
 /** Number of liveness markers deleted or restored per transaction. */

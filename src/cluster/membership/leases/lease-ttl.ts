@@ -1,7 +1,7 @@
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
 
 /*
- * The timing of failure detection. A member fails after `leaseTtl` without a heartbeat. That time has two parts:
+ * The timing of failure detection. A member fails after `memberTtl` without a heartbeat. That time has two parts:
  * `markerTtl`, after which its liveness marker (a leased store key) is gone, and then `suspicionMs`, in which the
  * leader probes it.
  */

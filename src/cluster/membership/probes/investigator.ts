@@ -68,6 +68,7 @@ export class Investigator {
       members.map(async ({ info }): Promise<Finding> => {
         if (all.some(evidence => evidence.heartbeating.includes(info.id))) return 'heartbeating'
         if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
+        // If no client agent and not even the suspect's host is reachable, the servers' own network may be broken.
         return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'cut off'
       }),
     )
@@ -126,7 +127,7 @@ export class Investigator {
     return isProof(member, nonce, await probe(anyAgent, lanAddress(member.info), nonce))
   }
 
-  /** Returns what a witness received from each member, or undefined if the witness does not respond. */
+  /** Returns the proof that a witness got from each member; none after an error, undefined if it is unreachable. */
   async #probeThrough(
     { info, probeKey = '' }: MemberRecord,
     members: readonly MemberRecord[],

@@ -17,7 +17,7 @@ export const probeMethods = {
   probe: 'member/probe',
 } as const
 
-/** Timeouts in milliseconds. Each RPC makes the next one, and all finish before a suspect's TTL expires. */
+/** Timeouts in ms. Each RPC waits for the next one in this list, and all finish before the suspect is due to fail. */
 export const probeTimeoutMs = { investigate: 1800, witness: 1600, probe: 1400 } as const
 
 /** Maximum members per request. */
@@ -25,10 +25,7 @@ export const maxProbed = 32
 
 /** The response to `member/investigate`. */
 export interface Evidence {
-  /**
-   * The members from which the server still receives heartbeats. Only their leased keys were lost, and it restores
-   * those.
-   */
+  /** The members whose heartbeats the server still receives. The store lost their leases, which the server restores. */
   readonly heartbeating: readonly string[]
   /** The members that responded to the server or to one of its witnesses. */
   readonly reached: readonly string[]
@@ -50,6 +47,7 @@ export const proofOfServer = (probeKey: string, nonce: string, ids: readonly str
 export const readIds = (message: MessageReader, name: string): readonly string[] =>
   message.list(name, maxProbed, id => (typeof id === 'string' ? id : ''))
 
+/** `heard` is the wire name of `heartbeating`. */
 export const encodeEvidence = (evidence: Evidence): object => renameKeys(evidence, { heartbeating: 'heard' })
 
 /** @throws MusterError CLUSTER_MESSAGE */

@@ -11,11 +11,11 @@ import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
 
 /**
  * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
- * probe. `cut off`: it did not, but the servers reach no other client agent either. `dead`: none of these.
+ * probe. `inconclusive`: it did not, but the servers reach no other client agent either. `dead`: none of these.
  */
 export type Finding = 'heartbeating' | 'reached' | 'cut off' | 'dead'
 
-/** The longest hold, in milliseconds. A hold defers failures while the servers can reach no client agent. */
+/** How long `inconclusive` findings can defer a failure, in milliseconds. */
 const maxHoldMs = 60_000
 /** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
 const listAfterMs = 2 * suspicionMs
@@ -25,8 +25,9 @@ export interface Suspect {
   readonly since: number
   /** When it fails, unless it shows a sign of life. */
   readonly deadline: number
-  /** The latest deadline that a hold can give it. */
+  /** The latest deadline that `inconclusive` findings can give it. */
   readonly holdLimit: number
+  /** Undefined until the first investigation has ended. */
   readonly finding: Finding | undefined
   /** When the next investigation is due; Infinity during one. */
   readonly dueAt: number
@@ -43,7 +44,7 @@ export const newSuspect = (since: number): Suspect => ({
 
 /**
  * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a TTL, like a
- * heartbeat. So does `cut off`, up to `holdLimit`, so that all agents have a full TTL to return when the network
+ * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full TTL to return when the network
  * recovers.
  */
 export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl: Duration): Suspect {
@@ -73,7 +74,7 @@ export function verdict(
   if (finding !== 'reached' && now.monotonic >= deadline)
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'
   if (absence?.reason === 'silent') return now.unix - absence.since >= maxAbsenceMs ? 'failed' : undefined
-  // `cut off` must not replace an announced restart, which records whether the member is to be marked as left.
+  // `inconclusive` must not replace an announced restart, which records whether the member is to be marked as left.
   const isSilent = finding === 'reached' || (finding === 'cut off' && absence === undefined)
   return isSilent && now.monotonic - since >= listAfterMs ? 'silent' : undefined
 }
