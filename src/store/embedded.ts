@@ -63,8 +63,8 @@ export interface EmbeddedOptions {
 }
 
 /**
- * A load runs between batches, so the watch that follows is at most one batch behind. A history of thousands would
- * retain changes until only a full GC can free them, causing one every second under load.
+ * A short history suffices: `load` runs between write batches, so a watch that starts from it is at most one batch
+ * behind. Thousands of retained changes would reach V8's old generation and cause a full GC every second under load.
  */
 const shortHistory: HistoryLimits = { ...defaultHistory, changes: 256 }
 

@@ -120,14 +120,15 @@ export interface Store {
    *
    * Rejects with STORE_FULL, STORE_TOO_LARGE, STORE_CLOSED, STORE_DISPLACED (its files were moved), STORE_FAILED,
    * STORE_LEASE_LOST (a lease has expired or was revoked) or STORE_INVALID (a contract violation). In those cases
-   * nothing was applied.
+   * nothing was applied. The etcd store also rejects with STORE_NO_LEADER (not applied) or STORE_UNCERTAIN (unknown).
    */
   commit(transaction: Transaction): Promise<Committed>
   /**
-   * Linearizable read barrier: resolves to the latest committed revision once watchers can see it. `requireQuorum`
-   * queries an etcd quorum even while a server holds the read lease, which lets that server skip the quorum.
+   * Linearizable read barrier: resolves to the latest committed revision once watchers can see it. On etcd, one server
+   * may hold a "read lease" that lets it skip the quorum for this; `requireQuorum` queries the quorum regardless.
    */
   barrier(options?: { readonly requireQuorum?: boolean }): Promise<Revision>
+  /** Grants a new lease. */
   lease(ttl: Duration): Promise<Lease>
   /**
    * Returns a handle for a lease granted to another process, such as another server. Any process that knows the ID may

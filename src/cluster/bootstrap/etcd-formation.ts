@@ -14,7 +14,7 @@ import type { Formation, FormationState } from './types.js'
 import { jobEffects } from './state-machine/jobs.js'
 import { stepEffects } from './state-machine/steps.js'
 
-/** Phases in which a server is leaving or stopping. The loss of its store may be noticed some time later. */
+/** Phases in which a server is leaving or stopping, or has done so, and its store is expected to go away. */
 const leavingPhases: ReadonlySet<string> = new Set(['leaving-raft', 'leaving', 'left', 'closing', 'closed'])
 
 /** `started` resolves once etcd is running again (if this server was a member) and the initial joins are done. */
@@ -156,7 +156,10 @@ export class EtcdFormation implements OpenedFormation {
   }
 }
 
-/** The state machine's side effects: steps are synchronous and jobs asynchronous. They share etcd's stop promise. */
+/**
+ * Builds the state machine's side effects: "steps" are synchronous and "jobs" asynchronous. A step starts etcd's
+ * shutdown and stores its promise in `stop`, which a job later awaits.
+ */
 function formationEffects(deps: EffectDeps): Effects {
   const stop = { promise: Promise.resolve() }
   return { steps: stepEffects(deps, stop), jobs: jobEffects(deps, stop) }

@@ -51,8 +51,8 @@ export interface FormationDeps {
   readonly raft: RaftOperator
   readonly leaderTasks: RaftLeaderTasks
   /**
-   * Updates etcd with the other servers' current addresses. This overrides the Raft member list, which cannot change
-   * without a quorum.
+   * Passes the other servers' current addresses to the etcd supervisor, which routes peer traffic to them while the
+   * Raft member list is outdated. That list cannot change without a quorum.
    */
   readonly updatePeerAddresses: () => void
 }
@@ -123,7 +123,7 @@ const createMemberContext = (
   onBootstrapFailed: options.onBootstrapFailed,
 })
 
-/** Builds the cluster-wide operations, which run automatically on the leader and at an operator's request elsewhere. */
+/** Builds the Raft operator API, which any server serves, and the periodic tasks that only the leader runs. */
 function createRaftOperations(
   options: FormationOptions,
   context: MemberContext,

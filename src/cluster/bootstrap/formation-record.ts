@@ -11,7 +11,7 @@ import { renameKeys } from '../../lib/data/plain-data.js'
 
 /** The formation state that a server persists across restarts and crashes. */
 export interface FormationData {
-  /** The cluster that the server belongs to, or did when it last ran. Undefined before joining and after leaving. */
+  /** The ID of the server's cluster. Undefined before joining and after leaving. */
   readonly cluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
@@ -33,7 +33,7 @@ export type RecordChange = { readonly [Name in keyof FormationData]?: FormationD
 /** Relative to the data directory. */
 const recordFile = 'servers.json'
 
-/** Returns the cluster in which the server is a voter, or was when it last ran. */
+/** Returns the ID of the cluster in which the server is a voter, or was when it last ran. */
 export const voterClusterOf = ({ cluster, joining, left }: FormationData): string | undefined =>
   joining === true || left === true ? undefined : cluster
 

@@ -11,7 +11,7 @@ import type { FormationRecord } from './formation-record.js'
 import type { SingleServerCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
 
-/** What a server needs to bootstrap, join or recover an etcd cluster ("cluster formation"). */
+/** The dependencies of the functions that bootstrap, join, leave or recover an etcd cluster on this server. */
 export interface MemberContext {
   /** This server. */
   readonly self: ServerInfo

@@ -102,6 +102,7 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
     context.member.expectChange()
     return admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
   })
+  // A callback from the cluster. `entering` is whether this server is joining with the given attempt ID.
   group.handle(methods.joinStatus, openToServers, body =>
     Promise.resolve({ entering: joinAttemptId() === new MessageReader(body, 'a join status query').text('token') }),
   )
@@ -118,8 +119,9 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
 }
 
 /**
- * A joining server receives the entire catalog, including token secrets. Known servers (bootstrap participants and
- * previous members) need no ACL token, since none exists before ACLs are bootstrapped.
+ * Access requirements of a join request; the handler authorizes the caller itself. The response holds nothing secret,
+ * but Raft then replicates the entire catalog, token secrets included, so a new server needs acl:write. Known servers
+ * (bootstrap participants and previous members) need no ACL token, since none exists before ACLs are bootstrapped.
  */
 export const joinRequirements: RpcRequirements = {
   from: 'servers',

@@ -51,7 +51,7 @@ export interface FormationOptions {
   readonly configuration: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
-  /** Set if this server has a single-server catalog. The bootstrap server imports it into the new cluster. */
+  /** Set if this server has such a catalog. It is imported only if this server bootstraps the cluster. */
   readonly singleServerCatalog?: SingleServerCatalog
   /** Called after each failed attempt to bootstrap, once its etcd has stopped and its data is gone. */
   readonly onBootstrapFailed?: (error: unknown) => void

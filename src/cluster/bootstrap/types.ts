@@ -42,8 +42,8 @@ export interface Formation {
   /** Raft addresses of the voters as last seen. */
   peers(): readonly string[]
   /**
-   * Resolves with the number of addresses that responded. Each is `host[:port]`, and a host may resolve to several.
-   * Rejects with CLUSTER_JOIN_FAILED, listing each failure.
+   * Contacts the agents at these addresses, as `muster join` does, and resolves with the number that responded. Each is
+   * `host[:port]`, and a host may resolve to several. Rejects with CLUSTER_JOIN_FAILED, listing each failure.
    */
   join(addresses: readonly string[]): Promise<number>
   /** Leaves the cluster permanently and moves the data aside. The other servers keep their quorum. */

@@ -176,8 +176,8 @@ class LmdbEngine implements StorageEngine {
   }
 
   /**
-   * Recovery is reported here rather than on the first successful write, since writes may alternately succeed and fail
-   * on a nearly full disk.
+   * Checks the data file periodically. The end of a failure is reported here rather than on the first successful write,
+   * since writes may alternately succeed and fail on a nearly full disk.
    */
   #scheduleCheck(): void {
     this.#timer = this.#deps.clock.after(fileCheckIntervalMs, () => {

@@ -49,6 +49,7 @@ export function hasPreviousFormat(database: Database, directory: string): boolea
   const found = database.get(formatKey)?.toString()
   if (found === format || found === previousFormat) return found === previousFormat
   const foreign = foreignFormat(directory, found)
+  // A database that has any key but no known format is not ours to initialize.
   for (const _ of database.getKeys({ limit: 1 })) if (foreign !== undefined) throw foreign
   initializeStore(database)
   return false
@@ -80,7 +81,10 @@ export const damagedRecord = (directory: string, databaseKey: Buffer): MusterErr
     `; or create the empty file ${dropDamagedFile(directory)} and restart to continue without the damaged records`,
   )
 
-/** Quotes a record's key for messages. Clients choose keys, so control characters must not reach a terminal. */
+/**
+ * Names a record for messages: by its key (type byte `k`, 0x6b), or by the hash under which a long key is stored.
+ * Clients choose keys, so a key is quoted: control characters must not reach a terminal.
+ */
 export const recordName = (databaseKey: Buffer): string =>
   databaseKey[0] === 0x6b
     ? JSON.stringify(databaseKey.toString('utf8', 1, 200))

@@ -11,6 +11,7 @@ export interface AutopilotOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly configuration: ConfigurationStore
+  /** Returns the Raft members. `id` is a node ID, or '' for a member whose etcd has never started. */
   readonly servers: () => readonly RaftServer[]
   /** Returns a server's description by node ID. */
   readonly knownServer: (id: string) => ServerInfo | undefined
@@ -35,8 +36,9 @@ const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: 15_000 }
 /** The result of a server's last health check. Times are in monotonic milliseconds. */
 interface HealthRecord {
   readonly health: ServerHealth
-  /** -Infinity if the server has been healthy since its first check. */
+  /** When `health.healthy` last changed; -Infinity if the server has been healthy since its first check. */
   readonly healthChangedAt: number
+  /** The last status that the server reported, possibly in an earlier check. */
   readonly raftStatus: ServerRaftStatus | undefined
   readonly lastContactAt: number | undefined
   readonly responded: boolean
@@ -62,7 +64,7 @@ export class Autopilot {
 
   /**
    * Runs the work that is due. `leadingSince` is when this server became leader, in monotonic milliseconds, or
-   * undefined if it is not the leader. A change discards all results.
+   * undefined if it is not the leader. If it differs from the last call's, all health results are discarded.
    */
   async tick(leadingSince: number | undefined): Promise<void> {
     if (leadingSince !== this.#leadingSince) {
@@ -107,7 +109,7 @@ export class Autopilot {
 
   /**
    * Whether a learner may be promoted to voter: immediately while the leader is new, otherwise as soon as it is
-   * healthy. A learner that has been unhealthy since it joined must first stay healthy for the stabilization time.
+   * healthy. A learner that an earlier check found unhealthy must first stay healthy for the stabilization time.
    */
   canPromote(id: string): boolean {
     const now = this.#options.clock.monotonic()

@@ -10,7 +10,7 @@ import type { StoreEntry, Snapshot, Store } from '../../../store/index.js'
 /** Limits per import transaction, well below etcd's. */
 const maxPerTransaction = { writes: 100, bytes: 512 * 1024 }
 
-/** How long a new etcd may take to start, and again to elect itself. */
+/** How long a new etcd may take to start. It then has as long again to elect itself leader. */
 const startTimeoutMs = 20_000
 
 /**
@@ -50,7 +50,7 @@ async function importEntries(entries: readonly StoreEntry[], store: Store): Prom
 export async function bootstrapCluster(context: MemberContext): Promise<string> {
   const { etcdProcess, member, log, signal } = context
   if (etcdProcess.hasData) {
-    // The etcd of a killed agent may still be running. Adopt it first, since only then can it be stopped.
+    // The etcd of a killed agent may still be running. A start takes it over, and only then can it be stopped.
     await startEtcd(context, { how: 'restart' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })

@@ -7,15 +7,15 @@ import type { CatalogSummary } from '../../server-messages.js'
  *
  * A server gives its bootstrap vote to one candidate at a time and persists it across restarts. A vote is for a token,
  * a random ID of one candidacy (not an ACL token). Only the candidate can abandon its token, and an abandoned token is
- * never valid again. A candidate decides once it holds enough votes for its current token, including its own, and never
- * abandons a decided token. No vote can therefore count for two bootstraps, even if messages are lost, duplicated or
+ * never valid again. A candidate wins once it holds enough votes for its current token, including its own, and never
+ * abandons a winning token. No vote can therefore count for two bootstraps, even if messages are lost, duplicated or
  * delayed.
  */
 
-/** The persisted vote. `vote.to` is a node ID: the server's own while it is a candidate. */
+/** The persisted part of the election. `vote.to` is the candidate's node ID, which may be this server's own. */
 export interface BootstrapRecord {
   readonly vote?: { readonly to: string; readonly token: string }
-  /** This server holds enough votes and is bootstrapping, or has bootstrapped, the cluster. */
+  /** Set once this server has won the election. It is then bootstrapping, or has bootstrapped, the cluster. */
   readonly decided?: true
 }
 
@@ -30,8 +30,8 @@ export interface BootstrapState {
 }
 
 /**
- * A server that currently responds. `cluster` is set if it belongs to one. `expect` is 0 if it has no
- * `bootstrap_expect`.
+ * A server that currently responds. `cluster` is the ID of its cluster, if it has one. `expect` is its
+ * `bootstrap_expect`, or 0 if that is not set.
  */
 export interface ReachableServer {
   readonly id: string
@@ -57,8 +57,10 @@ export type BootstrapAction =
   /** Checks with the candidate that this server voted for whether its token is still valid. */
   | { readonly do: 'verify'; readonly id: string; readonly token: string }
   | { readonly do: 'bootstrap' }
+  /** Joins an existing cluster through the server with this node ID. */
   | { readonly do: 'join'; readonly id: string; readonly cluster: string }
 
+/** In a denial, `to` is the candidate that holds the vote, or '' if the server cannot vote. */
 export type VoteResponse = { readonly granted: true } | { readonly granted: false; readonly to: string }
 
 export const initialBootstrapState = (self: string, records: number, record: BootstrapRecord): BootstrapState => ({
@@ -143,7 +145,10 @@ export function withdrawVote(state: BootstrapState, to: string, token: string): 
     : state
 }
 
-/** Whether this server should be the candidate: enough servers respond, and no eligible one takes precedence. */
+/**
+ * Whether this server should be the candidate: enough servers respond, and none has a larger catalog or otherwise takes
+ * precedence. A server with neither `bootstrap_expect` nor a catalog does not compete.
+ */
 function shouldBeCandidate(state: BootstrapState, peers: PeerSnapshot): boolean {
   const { self, catalogSize } = state
   const { reachable, known } = peers
@@ -168,8 +173,8 @@ const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
   reachable.every(({ catalog }) => catalog !== undefined)
 
 /**
- * A server with data but no `bootstrap_expect` uses the highest value of the others, which would otherwise bootstrap
- * without its data.
+ * Returns the `bootstrap_expect` in effect. A server that has a catalog but no such setting uses the highest value of
+ * the others, which would otherwise bootstrap without its catalog.
  */
 const expectedServers = ({ catalogSize }: BootstrapState, peers: PeerSnapshot): number =>
   peers.expect === 0 && catalogSize > 0 && allReportCatalogs(peers)

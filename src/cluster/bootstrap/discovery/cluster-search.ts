@@ -56,12 +56,12 @@ export class ClusterSearch {
     this.#conflicts.log('error', 'cannot bootstrap the cluster', message, { error: message, hint })
   }
 
-  /** Resets the state from the persisted record. */
+  /** Reloads this server's own vote from `servers.json`, and forgets the votes that it has received. */
   reset(): void {
     this.#bootstrap = this.#load()
   }
 
-  /** Updates the state, persisting a changed record before it returns. */
+  /** Replaces the election state. A changed vote is persisted before this returns. */
   update(state: BootstrapState): void {
     if (state.record !== this.#bootstrap.record) this.#context.record.set({ bootstrap: state.record })
     this.#bootstrap = state
@@ -72,6 +72,7 @@ export class ClusterSearch {
     const { knownServers, signal, record, newId } = this.#context
     await knownServers.handshakeAll(signal)
     if (++this.#rounds % roundsPerProgressLog === 0) this.#logProgress()
+    // A server that was removed from a cluster may only join one; it never takes part in an election.
     if (record.data.removed === true) {
       const clusterMember = knownServers.responding().find(({ cluster }) => cluster !== undefined)
       return clusterMember?.cluster === undefined

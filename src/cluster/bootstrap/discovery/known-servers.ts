@@ -133,8 +133,8 @@ export class KnownLanServers {
   }
 
   /**
-   * Handles `join/hello`. Once a cluster exists, only information from its servers is trusted; other callers just
-   * receive the server list.
+   * Handles `join/hello`. Every caller receives the server list, but what it reports is recorded only if `isTrusted`:
+   * once a cluster exists, that holds only for the cluster's servers.
    * @throws MusterError CLUSTER_WRONG_DATACENTER, CLUSTER_ID_CONFLICT, CLUSTER_DIFFERENT
    */
   readonly handleHello = (body: unknown, isTrusted: boolean): HelloResponse => {
@@ -320,7 +320,10 @@ export class KnownLanServers {
     }
   }
 
-  /** Adds or updates a server. After a direct contact from the server, its address is known to be current. */
+  /**
+   * Adds a server, or notes a new address of a known one for the next handshakes to try. `isDirectContact` means that
+   * the server itself sent `info`. Returns undefined if the list is full.
+   */
   #upsert(info: ServerInfo, isDirectContact = false): KnownServerEntry | undefined {
     const known = this.#entries.get(info.id)
     if (known === undefined) {

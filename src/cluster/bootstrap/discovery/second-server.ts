@@ -29,8 +29,8 @@ export function registerSecondServerHandler(
 }
 
 /**
- * Persists a won bootstrap election, so that this server bootstraps a cluster at its next start with etcd without the
- * votes of other servers.
+ * Records this server as the winner of the bootstrap election (`decided`), although no other server has voted. It then
+ * bootstraps a cluster as soon as it runs with etcd.
  * @throws the system error if `servers.json` cannot be written
  */
 export function decideToBootstrap(dataDir: string, nodeId: string): void {
@@ -56,8 +56,8 @@ export function isBootstrapping(dataDir: string): boolean {
 }
 
 /**
- * Withdraws the decision for an incomplete bootstrap, on a server that runs as a single server instead. It would
- * otherwise bootstrap without votes when it is next configured for a cluster.
+ * Undoes {@link decideToBootstrap} if the bootstrap never completed and the server continues as a single server. It
+ * would otherwise bootstrap without votes when it is next configured for a cluster.
  * @throws MusterError CLUSTER_RECORD, or the system error
  */
 export function abandonBootstrap(dataDir: string): void {

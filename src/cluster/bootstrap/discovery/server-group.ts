@@ -24,7 +24,10 @@ export class ServerGroup {
   readonly #options: FormationOptions
   readonly #stopped = new AbortController()
 
-  /** @throws MusterError CLUSTER_RECORD */
+  /**
+   * @param onChange called when the set of known servers or one of their addresses changes
+   * @throws MusterError CLUSTER_RECORD
+   */
   constructor(options: FormationOptions, handshakeInfo: () => HandshakeInfo, onChange: () => void) {
     this.#options = options
     const { self, client, anyAgent = client, clock, log } = options
@@ -74,6 +77,7 @@ export class ServerGroup {
     })
   }
 
+  /** Handshakes with the agents at these addresses, and resolves with the number that responded. */
   join(addresses: readonly string[]): Promise<number> {
     const { self, resolve } = this.#options
     return joinAddresses(addresses, {
@@ -113,8 +117,8 @@ export class ServerGroup {
   }
 
   /**
-   * Repeats the lookups of `retry_join` whenever `isLeaderless`, until the server stops. One successful join is not
-   * enough: a lookup may have found only this server, or only some of the others, and servers get replaced.
+   * Repeats the auto-join lookups of `retry_join` whenever `isLeaderless`, until the server stops. One successful
+   * join is not enough: a lookup may have found only this server, or only some of the others, and servers get replaced.
    */
   async rejoinWhile(isLeaderless: () => boolean): Promise<void> {
     const { retryJoin: retry, clock } = this.#options

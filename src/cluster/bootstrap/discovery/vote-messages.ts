@@ -33,7 +33,7 @@ export function readVoteRequest(body: unknown): VoteRequest {
 export const encodeVoteResponse = (response: VoteResponse): object => renameKeys(response, { granted: 'promised' })
 
 /**
- * A server that already belongs to a cluster responds with the cluster's ID instead of a vote.
+ * Whether a response grants the vote. A server that already belongs to a cluster sends the cluster's ID instead.
  * @throws MusterError CLUSTER_MESSAGE
  */
 export function readVoteGranted(body: unknown): boolean {

@@ -57,7 +57,7 @@ export class PeerSecurityUpdater {
     }
   }
 
-  /** There is nothing to change if the servers have never had a key. */
+  /** False if this server neither has nor needs a key, and no member has an https peer URL. */
   #isNeeded(): boolean {
     const { etcdProcess, member } = this.#deps.context
     const { current, target } = etcdProcess.security

@@ -6,9 +6,9 @@ import { quorum } from '../autopilot/index.js'
 
 /** How a server secures its etcd peer connections. */
 export interface ServerSecurity {
-  /** The state that its etcd currently runs with. */
+  /** The settings that its etcd currently runs with. */
   readonly current: PeerSecurity
-  /** The target state according to its keys. */
+  /** The settings that its keyring calls for. */
   readonly target: PeerSecurity
 }
 

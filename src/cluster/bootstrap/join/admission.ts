@@ -54,7 +54,10 @@ export class Admission {
     }
   }
 
-  /** Processes requests serially. */
+  /**
+   * Adds a server as a learner to the cluster with this ID, one request at a time. Responds with the member list for
+   * the server's etcd, or with `wait`, the reason why the server must retry.
+   */
   admit(joining: JoiningServer, cluster: string): Promise<RaftJoinResponse> {
     const result = this.#queue.then(() => this.#addAsLearner(joining, cluster))
     this.#queue = result.catch(() => undefined)

@@ -10,7 +10,7 @@ const timingMs = { announce: 1500, call: 2000, retry: 200 }
 /**
  * Has another server update this server's changed peer URL in the Raft member list before the local etcd starts, so
  * that the others can reach it immediately. Requires them to have a quorum. Returns true on success, after persisting
- * the URL in `record` (`servers.json`).
+ * the URL in `record` (`servers.json`), and false if no server has done it in time.
  */
 export async function announceAddress({
   self,

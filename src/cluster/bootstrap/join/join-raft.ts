@@ -1,5 +1,5 @@
-// The joining server's side of entering an existing etcd cluster, and queries to other servers about its membership. In
-// the context, `member` polls the local etcd's Raft status and `record` is the state persisted in `servers.json`.
+// Joins this server to an existing etcd cluster, and queries other servers about its membership. In `MemberContext`,
+// `member` polls the local etcd's Raft status and `record` is the state persisted in `servers.json`.
 
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { ServerInfo } from '../../types.js'

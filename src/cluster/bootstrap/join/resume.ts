@@ -6,7 +6,10 @@ import { becomeVoter, othersHaveLeader, wasRemoved } from './join-raft.js'
 import type { JobOutcome } from '../state-machine/event.js'
 import type { MemberContext } from '../member-context.js'
 
-/** Starts etcd as the existing member. Rejects with etcd's error if it fails to start and its data is still needed. */
+/**
+ * Starts etcd as the existing member. If that fails, resolves with `membership-lost` if the server can rejoin without
+ * its data, and otherwise rejects with etcd's error.
+ */
 export async function resume(context: MemberContext): Promise<JobOutcome> {
   const { etcdProcess, member, clock } = context
   try {

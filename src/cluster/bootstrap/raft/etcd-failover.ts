@@ -55,8 +55,8 @@ export class EtcdFailover implements Failover {
   }
 
   /**
-   * Returns whether to send a write to another server. A write that has reached a frozen etcd cannot be retried, so the
-   * result is a promise of a new probe unless the last one is recent.
+   * Returns true if a write must go to another server. A write that has reached a frozen etcd cannot be retried, so
+   * unless the last probe is recent, this probes again and returns a promise of the result.
    */
   check(): boolean | Promise<boolean> {
     const { clock, etcdProcess } = this.#options

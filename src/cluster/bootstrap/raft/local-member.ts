@@ -109,7 +109,7 @@ export class LocalEtcdMember {
       })
   }
 
-  /** Polls immediately. Never rejects. */
+  /** Polls immediately, or shares the poll in flight. Never rejects. */
   poll(): Promise<void> {
     this.#polling ??= this.#fetchState().finally(() => {
       this.#polling = undefined

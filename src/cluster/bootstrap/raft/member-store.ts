@@ -37,6 +37,7 @@ export class MemberStore {
     )
   }
 
+  /** Rejects the promise at shutdown, unless the store is already open. */
   rejectWaiters(): void {
     this.#store.reject(
       new MusterError('CLUSTER_CLOSED', 'the server stopped before it was part of a cluster', { status: 503 }),

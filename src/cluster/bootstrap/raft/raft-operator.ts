@@ -100,7 +100,7 @@ export class RaftOperator implements ClusterOperator {
     await this.#catchUp(() => member.leaderNodeId !== before)
   }
 
-  /** Transfers leadership. Works only on the leader's etcd. */
+  /** Makes the local etcd, which must be the leader, transfer leadership to the server with this node ID. */
   async moveLeader(to: string): Promise<void> {
     const { member, admin } = this.#options
     await member.refresh()
@@ -190,8 +190,8 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /**
-   * Updates the cached Raft state with every change that was committed before the call. Repeats that for up to the hold
-   * timeout, until there is a leader and `done` returns true.
+   * Updates the cached Raft state with every change that was committed before the call. Repeats that until there is a
+   * leader and `done` returns true, and rejects with STORE_NO_LEADER after `holdTimeout`.
    */
   async #catchUp(done = (): boolean => true): Promise<void> {
     const { admin, member, clock, holdTimeout } = this.#options

@@ -11,7 +11,7 @@ import type { SurvivingServer } from './recovery-file.js'
 import { MessageReader } from '../../rpc/index.js'
 
 /**
- * Recovers from the loss of a majority, as a last resort. The surviving servers, `listed` by the operator in
+ * Recovers from the loss of a majority, as a last resort. The surviving servers, which the operator lists in
  * `raft/peers.json`, agree on which has the most complete log. That one continues as a single-member cluster, and the
  * others rejoin from scratch. Resolves with `recovered-here` if this server continued, `recovered-elsewhere` if another
  * did, or `has-quorum` if no recovery was needed.
@@ -81,6 +81,7 @@ async function electSurvivor(
   throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
 }
 
+/** Returns another survivor's Raft log position, or undefined if it is not up or not recovering yet. */
 async function fetchPosition(
   { self, knownServers, rpc, signal }: MemberContext,
   other: SurvivingServer,
@@ -95,7 +96,6 @@ async function fetchPosition(
     )
     return { id: response.text('id'), term: response.number('term'), index: response.number('index') }
   } catch {
-    // The server is not up yet, or not recovering. Retry later.
     return undefined
   }
 }

@@ -9,7 +9,7 @@ import { skipString, skipTrivia } from '../../../lib/json/skip.js'
 import { isObject } from '../../../lib/data/plain-data.js'
 import { LineMap } from '../../../lib/syntax/line-map.js'
 
-/** A server listed in `raft/peers.json`. `id` is '' in the short form. */
+/** A server listed in `raft/peers.json`. `id` is its node ID, or '' if the file gives only its address. */
 export interface SurvivingServer {
   readonly id: string
   /** Raft address `ip:port`. */

@@ -5,13 +5,13 @@ import type { RecordChange } from '../formation-record.js'
 import type { SurvivingServer } from '../recovery/recovery-file.js'
 import type { ReportedPhase } from './state.js'
 
-/** An asynchronous action. Each completes with one event, which is `failed` if it rejects. */
+/** An asynchronous action ("job"). Each completes with one event, which is `failed` if it rejects. */
 export type FormationJob =
-  /** Reads the persisted state. */
+  /** Reads the record and `raft/peers.json`, and checks whether etcd has data. */
   | { readonly do: 'read-disk' }
   /** Agrees with the servers listed in `raft/peers.json` on which of them continues as the only member. */
   | { readonly do: 'recover'; readonly recoveryPeers: readonly SurvivingServer[] }
-  /** Notifies the other servers of the new address. */
+  /** Has another server store this server's changed address in the Raft member list. Best effort. */
   | { readonly do: 'announce-address' }
   /** Starts etcd from its existing data. */
   | { readonly do: 'resume' }
@@ -19,11 +19,11 @@ export type FormationJob =
   | { readonly do: 'search' }
   /** Bootstraps a new cluster with this server as its only member. */
   | { readonly do: 'bootstrap' }
-  /** Joins Raft through the server whose node ID is `through`, and waits to become a voter. */
+  /** Joins Raft through the server whose node ID is `viaServerId`, and waits to become a voter. */
   | { readonly do: 'join'; readonly viaServerId: string; readonly attemptId: string }
   /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-promotion' }
-  /** Runs a member's periodic maintenance. `since` is when it became a voter. */
+  /** Handshakes with the other servers and checks that this one, a voter, is still a Raft member. */
   | { readonly do: 'maintain'; readonly since: number }
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
@@ -40,8 +40,8 @@ export type FormationJob =
 export type JobName = FormationJob['do']
 
 /**
- * A synchronous action. Steps run in order. If one throws, the state is unchanged and the preceding job counts as
- * failed.
+ * A synchronous action ("step"). Steps run in order. If one throws, the state is unchanged and the preceding job counts
+ * as failed.
  */
 export type FormationStep =
   /** Updates the formation record in `servers.json`. */
@@ -55,11 +55,11 @@ export type FormationStep =
   | { readonly do: 'reload-bootstrap-vote' }
   /** Deletes `raft/peers.json`. */
   | { readonly do: 'delete-recovery-file' }
-  /** Updates etcd with the current addresses of the other servers. */
+  /** Passes the current addresses of the other servers to the etcd supervisor. */
   | { readonly do: 'update-peer-addresses' }
   /** Persists that this server is a voter in the cluster with this ID. */
   | { readonly do: 'persist-membership'; readonly cluster: string }
-  /** Moves the single-server store aside if the cluster was bootstrapped from it. */
+  /** Moves aside the store that this server used without etcd, if it has imported that store into the cluster. */
   | { readonly do: 'archive-imported-store' }
   /** Opens the key-value store on the local etcd. */
   | { readonly do: 'open-store' }
@@ -67,7 +67,7 @@ export type FormationStep =
   | { readonly do: 'reject-store-waiters' }
   /** Aborts the running job and stops serving RPCs. */
   | { readonly do: 'abort-job-and-rpcs' }
-  /** Starts stopping etcd. */
+  /** Starts etcd's shutdown without waiting for it. */
   | { readonly do: 'request-etcd-stop' }
   /** Resolves the promise of the pending start, leave or close call, or rejects it if `error` is set. */
   | { readonly do: 'complete-call'; readonly call: 'start' | 'leave' | 'close'; readonly error?: unknown }

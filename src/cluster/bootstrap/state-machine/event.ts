@@ -19,28 +19,30 @@ export interface DiskState {
   readonly addressChanged: boolean
 }
 
-/** The result of a job. `at` is in monotonic milliseconds. */
+/** The result of a job. `cluster` is a cluster ID, and `at` is the time of the result in monotonic milliseconds. */
 export type JobOutcome =
   | { readonly type: 'disk-read'; readonly disk: DiskState }
-  /** The server continues after `raft/peers.json` recovery, either alone or because a quorum exists. */
+  /** `raft/peers.json` recovery is over and this server is a voter: the only one, or in a quorum that still exists. */
   | { readonly type: 'recovered'; readonly cluster: string; readonly at: number }
-  /** Another server performed the recovery. */
+  /** Another server continued as the only member, so this one must rejoin without its data. */
   | { readonly type: 'recovered-elsewhere' }
+  /** The attempt to announce this server's changed address is over, whether or not it succeeded. */
   | { readonly type: 'address-announced' }
   /** etcd has restarted from its existing data. */
   | { readonly type: 'resumed'; readonly at: number }
   /** The server was removed from Raft or its etcd data is damaged, so it must join again as a new member. */
   | { readonly type: 'membership-lost'; readonly reason: string }
+  /** A search round found no cluster to join, and this server has not won the bootstrap election. */
   | { readonly type: 'nothing-discovered' }
-  /** This server has won the bootstrap election. */
   | { readonly type: 'may-bootstrap' }
-  /** The server with node ID `through` belongs to a cluster. `attemptId` is a random ID for the join that follows. */
+  /** The server with node ID `viaServerId` belongs to a cluster. `attemptId` is a random ID for the coming join. */
   | { readonly type: 'cluster-discovered'; readonly viaServerId: string; readonly attemptId: string }
   | { readonly type: 'bootstrapped'; readonly cluster: string; readonly at: number }
   /** The server became a voter. */
   | { readonly type: 'joined'; readonly cluster: string; readonly at: number }
+  /** The server did not become a voter, for example because the attempt timed out. */
   | { readonly type: 'not-joined' }
-  /** A voter's periodic check found that it is still a member. */
+  /** A voter's periodic check found no sign that it has lost its membership. */
   | { readonly type: 'maintained'; readonly at: number }
   | { readonly type: 'paused' }
   | { readonly type: 'data-discarded' }
@@ -53,6 +55,7 @@ export type JobOutcome =
 /** An input to the state machine: a job's outcome or progress, or a request to leave or stop. */
 export type FormationEvent =
   | JobOutcome
+  /** The running recovery has read the term and index of the last entry in this server's Raft log. */
   | { readonly type: 'position-known'; readonly position: RaftPosition }
   | { readonly type: 'leave' }
   | { readonly type: 'close' }

@@ -18,8 +18,8 @@ import type { DiskState, JobOutcome } from './event.js'
 const nonMemberTimeoutMs = 60_000
 
 /**
- * Runs a voter's periodic maintenance: handshakes with the other servers and checks that it is still a Raft member.
- * `since` is when it became a voter, in monotonic milliseconds.
+ * A voter's periodic job: handshakes with the other servers and checks that this one is still a Raft member. `member`
+ * caches the local etcd's Raft status, and `voterSince` is in monotonic milliseconds.
  */
 async function maintainMembership(context: MemberContext, since: number): Promise<JobOutcome> {
   const { knownServers, member, clock, signal, etcdProcess } = context
@@ -116,7 +116,7 @@ const shutdownJobs = (
     await leaveCluster(context, raft)
     return { type: 'left-raft' }
   },
-  // A best-effort removal of this server's etcd member, after a failed leave or an unfinished join.
+  // A best-effort removal of this server's etcd member, when a leave has interrupted its join.
   'release-membership': async ({ when }) => {
     if (when === 'always' || context.record.data.joining === true) await releaseMembership(context)
     return { type: 'membership-released' }

@@ -27,8 +27,8 @@ import type { FormationPhase, FormationPhaseState, StateOf } from './state.js'
 import type { FormationStep, FormationJob } from './action.js'
 
 /**
- * Depends on the persisted state: a member resumes, an elected bootstrap server bootstraps, and any other server
- * searches for a cluster.
+ * A server with etcd data restarts etcd from it, or recovers if `raft/peers.json` exists. Any other server searches for
+ * a cluster; if it has already won the bootstrap election, the search leads straight to the bootstrap.
  */
 const starting: FormationPhaseHandlers<'starting'> = {
   'disk-read': (_, { disk: { hasData, recoveryPeers, cluster, wonBootstrapElection, addressChanged } }) => {
@@ -108,8 +108,8 @@ const searching: FormationPhaseHandlers<'searching'> = {
 
 const bootstrapping: FormationPhaseHandlers<'bootstrapping'> = {
   bootstrapped: (_, event) => serve(event),
-  // Search again. The record marks this server as the bootstrap server, so the search leads back here. No other server
-  // can bootstrap while it holds their votes.
+  // The record shows that this server won the election, so the search leads back here. No other server can bootstrap
+  // while this one holds their votes.
   failed: searchAgain,
   leave,
   close: closeAfterJob,

@@ -7,7 +7,7 @@ import type { RaftPosition } from '../recovery/position.js'
 export type FormationPhaseState =
   /** Reading the persisted state. */
   | { readonly phase: 'starting' }
-  /** Recovering from `raft/peers.json`. `position` is the end of the local log, once known. */
+  /** Recovering from a lost quorum with `raft/peers.json`. `position` is the end of the local Raft log, once known. */
   | { readonly phase: 'recovering'; readonly position: RaftPosition | undefined }
   /** Announcing a new address before etcd starts. `cluster` is as in `resuming`. */
   | { readonly phase: 'announcing-address'; readonly cluster: string | undefined }
@@ -22,15 +22,15 @@ export type FormationPhaseState =
   /** Added to Raft before this start, and not yet promoted to voter. */
   | { readonly phase: 'awaiting-promotion' }
   /**
-   * Moving unusable data aside. With `atStart`, the start is still pending and fails if this does. `recovered` means
-   * that this results from `raft/peers.json` recovery.
+   * Moving unusable etcd data aside in order to rejoin. With `isStartPending`, a failure also fails the server's start.
+   * With `isAfterRecovery`, `raft/peers.json` is deleted afterward.
    */
   | { readonly phase: 'discarding-data'; readonly atStart: boolean; readonly recovered: boolean }
-  /** A voter since `since`, in monotonic milliseconds. */
+  /** A voter in normal operation. `voterSince` is in monotonic milliseconds. */
   | { readonly phase: 'serving'; readonly cluster: string; readonly since: number }
   /** A voter that has requested its removal from Raft. */
   | { readonly phase: 'leaving-raft'; readonly cluster: string; readonly since: number }
-  /** Leaving. The step is `awaiting-job` until the previous job has finished. */
+  /** Leaving, after `leaving-raft` or without being a voter. The stages run in the order listed. */
   | {
       readonly phase: 'leaving'
       readonly step: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'discarding-data'
@@ -45,7 +45,10 @@ export type FormationPhaseState =
 export type FormationPhase = FormationPhaseState['phase']
 export type StateOf<Name extends FormationPhase> = Extract<FormationPhaseState, { readonly phase: Name }>
 
-/** The coarser phase for status and logs. `forming` is bootstrapping or recovering, and `entering` is joining. */
+/**
+ * The coarser phase that status and logs show: `waiting` (starting up, or searching for servers), `forming`
+ * (bootstrapping or recovering a cluster), `entering` (joining one, until promoted), `member` (a voter) or `left`.
+ */
 export type ReportedPhase = 'waiting' | 'forming' | 'entering' | 'member' | 'left'
 
 const reportedPhases = {
@@ -69,7 +72,7 @@ const reportedPhases = {
 export const reportedPhase = (state: FormationPhaseState): ReportedPhase =>
   state.phase === 'closing' || state.phase === 'closed' ? reportedPhase(state.previous) : reportedPhases[state.phase]
 
-/** Returns the cluster in which this server considers itself a voter, if any. */
+/** Returns the ID of the cluster in which this server considers itself a voter, if any. */
 export const clusterOf = (state: FormationPhaseState): string | undefined =>
   state.phase === 'serving' || state.phase === 'leaving-raft'
     ? state.cluster

@@ -73,7 +73,7 @@ function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps):
       deleteRecoveryFile(context)
     },
     'update-peer-addresses': updatePeerAddresses,
-    // Only the server that won the bootstrap election imported the catalog from its time as a single server.
+    // Only the winner of the bootstrap election (`decided`) imported the catalog from its time as a single server.
     'archive-imported-store': () => {
       if (record.data.bootstrap.decided !== true) return
       try {

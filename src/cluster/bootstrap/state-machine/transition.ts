@@ -21,7 +21,10 @@ export type FormationPhaseHandlers<Name extends FormationPhase> = {
   ) => FormationTransition
 }
 
-/** Maps job outcomes other than failure to one handler, for phases that only wait for the job to finish. */
+/**
+ * For the phases that only wait for an interrupted job to finish: maps such a job's outcomes to one handler. Those
+ * phases handle `failed` and `data-discarded` themselves.
+ */
 export const onAnyOutcome = <From>(handler: (state: From, event: JobOutcome) => FormationTransition) => ({
   'disk-read': handler,
   'recovered': handler,
@@ -40,8 +43,8 @@ export const onAnyOutcome = <From>(handler: (state: From, event: JobOutcome) => 
 })
 
 /**
- * Delays in milliseconds: between searches, between handshake rounds as a member and as a new member, and after a
- * failure.
+ * Delays in milliseconds. `search`: between search rounds. `member`, `newMember`: between a voter's membership checks,
+ * normally and just after it became one. `failure`: before the retry of a failed job.
  */
 export const delays = { search: 300, member: 2000, newMember: 500, failure: 1000 }
 
@@ -62,7 +65,7 @@ export const stoppingError = (): MusterError =>
   new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
 /**
- * Transitions to `serving` as a voter. `extraSteps` run after the membership is set up and before maintenance starts.
+ * Transitions to `serving` as a voter. `extraSteps` run after the store is opened and before the first job starts.
  */
 export const serve = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
@@ -80,8 +83,8 @@ export const serve = (
   )
 
 /**
- * Moves unusable data aside and rejoins the cluster from scratch. The server never bootstraps another cluster in
- * between.
+ * Moves unusable data aside and rejoins the cluster from scratch. Persisting `removed` prevents the server from
+ * bootstrapping another cluster in between. state.ts describes the options, under `discarding-data`.
  */
 export const rejoinFromScratch = (
   reason: string,

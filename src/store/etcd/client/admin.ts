@@ -29,6 +29,7 @@ class Admin implements EtcdAdmin {
   async status(): Promise<EtcdStatus> {
     const { endpoint } = this.#channel
     const status = await this.#call(methods.status, {})
+    // A leader ID of 0 means that this member has no leader, so the next call tries another endpoint.
     if (status.leader === '0') this.#channel.failOver(endpoint)
     return {
       member: hexadecimal(status.header.memberId),

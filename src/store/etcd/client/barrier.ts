@@ -8,12 +8,12 @@ import { methods } from './protocol/methods.js'
 import type { ReadLease } from './read-lease/read-lease.js'
 
 /**
- * Maximum reads in flight. One starts per event loop turn, so no caller waits for an earlier read as long as etcd
- * responds within this many turns. If etcd does not respond, this bounds the backlog.
+ * Maximum reads in flight, which bounds the backlog while etcd does not respond. At most one read starts per event loop
+ * turn, so the limit delays no caller as long as etcd responds within this many turns.
  */
 const maxInFlight = 16
 
-/** `lease` is the read lease; undefined if there are no other servers. */
+/** `feed` is the watch on etcd, and `feedSync` waits for it. `readLease` is undefined if the store has no peers. */
 interface BarrierDeps {
   readonly client: EtcdClient
   readonly feed: WatchFeed

@@ -21,12 +21,11 @@ const maxRetryDelayMs = 100
 /** Timeout per attempt. etcd's own timeout is 7 seconds, which would be wasted on a dead leader. */
 const attemptTimeoutMs = 1500
 
-/** An event to log, with a hint if it is actionable. */
+/** An event of the etcd store for the agent to log, with a hint if it is actionable. */
 export interface EtcdStoreEvent {
   /**
-   * `lost`, `resumed`, `compacted`: the watch on etcd broke, recovered, or must reload. `full`, `writable`: etcd
-   * reached its quota, or has space again. `limit`: its transaction limit was detected. `lease`, `lease-broken`: this
-   * server acquired or released the read lease (which lets it serve reads without a quorum), or had it revoked.
+   * `full` and `writable`: etcd reached its quota, or has space again. The read lease lets one server serve reads
+   * without a quorum; it has "changed" when this server acquired or released it.
    */
   readonly kind: 'lost' | 'resumed' | 'compacted' | 'full' | 'writable' | 'limit' | 'lease' | 'lease-broken'
   readonly message: string
@@ -36,6 +35,7 @@ export interface EtcdStoreEvent {
 export interface RetryOptions {
   /** How long to retry while there is no Raft leader. */
   readonly holdTimeoutMs?: number
+  /** Converts an error that is not retried. */
   readonly mapError?: (error: unknown) => MusterError
   /** Timeout per attempt, for a large response. An attempt that starts within `holdTimeoutMs` gets all of it. */
   readonly timeoutMs?: number

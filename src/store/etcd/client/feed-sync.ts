@@ -7,8 +7,8 @@ import type { Keyspace } from './keyspace.js'
 import { methods } from './protocol/methods.js'
 
 /**
- * Changes normally arrive within this many milliseconds of the response. After that, the revision may belong to another
- * prefix.
+ * A revision's changes normally reach the watch within this many milliseconds of etcd's response. If they take longer,
+ * the revision may be that of a write outside the store's key prefix.
  */
 const expectedDelayMs = 25
 
@@ -37,7 +37,7 @@ export class FeedSync {
     const { published } = this.#feed
     if (published.revision >= revision) return
     await this.#waitUntilReceived(revision)
-    // Received changes are withheld until the server that holds the read lease has them too, or its lease expires.
+    // A server that holds the read lease serves reads from memory, so changes are withheld until it has them too.
     await published.waitFor(revision)
   }
 

@@ -11,6 +11,7 @@ const stalledAfterMs = 800
  * Detects a write that will get no response: a proposal for a dead or unreachable leader is lost, and etcd reports that
  * only after 7 seconds. Calls `onChange` once, when there is a leader in a later term, or when the channel has failed
  * over because the endpoint has no leader or has stalled. Returns a function that stops the polling.
+ * @param sentInTerm the Raft term in which the write was sent, or 0 if unknown
  */
 export function detectLeaderChange(client: EtcdClient, sentInTerm: number, onChange: () => void): () => void {
   const { channel, clock } = client

@@ -14,6 +14,7 @@ const timeoutMs = 30_000
 interface EtcdLoadOptions {
   readonly after?: number
   readonly at?: number
+  /** How long to retry while there is no Raft leader. */
   readonly holdTimeoutMs?: number
   /** Read the member's local state, which works without a leader. */
   readonly local?: boolean

@@ -72,6 +72,7 @@ export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore
 
 /** The components created after the first load. */
 interface Components {
+  /** The store's one watch on etcd. */
   readonly feed: WatchFeed
   readonly batcher: CommitBatcher
   /** etcd's leases, which expire keys. Unrelated to the read lease. */

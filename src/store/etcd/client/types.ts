@@ -25,7 +25,7 @@ export interface EtcdMember {
   readonly learner: boolean
 }
 
-/** The status that one etcd process reports. `leader` is a member ID, or '' if there is no leader. */
+/** The status that one etcd process reports. `member`, `cluster` and `leader` ('' for none) are hexadecimal IDs. */
 export interface EtcdStatus {
   readonly member: string
   readonly cluster: string
@@ -59,6 +59,7 @@ export interface EtcdAdmin {
   /** Rejects with STORE_REFUSED until the learner has caught up. */
   promote(id: string): Promise<void>
   remove(id: string): Promise<void>
+  /** Replaces a member's peer URLs. */
   update(id: string, peerUrls: readonly string[]): Promise<void>
   /** Must be sent to the Raft leader. */
   moveLeader(to: string): Promise<void>

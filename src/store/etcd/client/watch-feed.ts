@@ -45,7 +45,6 @@ export class WatchFeed {
   readonly received: RevisionTracker
   readonly #client: EtcdClient
   readonly #keys: Keyspace
-  /** The last modified revision of each key. */
   readonly #index = new Map<string, number>()
   /** Milliseconds of silence before a progress request. After twice as long, the watch is restarted. */
   readonly #silenceTimeoutMs: number
@@ -68,7 +67,7 @@ export class WatchFeed {
       readonly history?: HistoryLimits | undefined
       readonly silenceTimeoutMs: number
       readonly format: FormatGuard
-      /** Gates what watchers may see; absent means everything. */
+      /** Decides when watchers may see a change. Without it, they see every change immediately. */
       readonly lease?: ReadLease | undefined
     },
   ) {

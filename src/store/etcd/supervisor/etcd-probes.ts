@@ -25,7 +25,7 @@ export interface EtcdProbesDeps {
   readonly compactor: EtcdCompactor
 }
 
-/** Probes the supervised etcd and keeps its peer URL up to date. */
+/** Probes the etcd process that this server runs, persists its member list and keeps its peer URL up to date. */
 export class EtcdProbes {
   readonly #deps: EtcdProbesDeps
 
@@ -34,8 +34,8 @@ export class EtcdProbes {
   }
 
   /**
-   * Whether etcd responds to peers or clients. A process that a previous agent started (`isAdopted`) is queried on its
-   * peer port, since that agent consumed the log line that shows its readiness.
+   * Whether etcd responds to peers or clients. A process that a previous agent started is queried on its peer port,
+   * since that agent consumed the log line that shows its readiness.
    */
   async isUp({ isAdopted }: SupervisedProcess): Promise<boolean> {
     const servesPeers = isAdopted
@@ -50,8 +50,8 @@ export class EtcdProbes {
 
   /**
    * Reads the members through the client API, persists them if `isCurrent` returns true (no newer probe has started),
-   * and corrects this member's peer URL in the cluster. Returns true if the cluster has a leader and no stored address
-   * is known to be outdated. Never rejects.
+   * and corrects this member's peer URL in the cluster. Also passes etcd's status to the compactor. Returns true if the
+   * cluster has a leader and no stored address is known to be outdated. Never rejects.
    */
   async syncMembers(isCurrent: () => boolean): Promise<boolean> {
     const { admin, compactor, members, relocation, options } = this.#deps

@@ -128,6 +128,7 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
   }
 
   servesClients(): Promise<boolean> {
+    // This probe runs periodically, so it also drives the renewal of etcd's peer certificate.
     this.#deps.credentials.renew()
     return this.#deps.probes.servesClients()
   }

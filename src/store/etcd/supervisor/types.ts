@@ -4,7 +4,7 @@ import type { EntryPosition } from './data/wal-records.js'
 
 /** How to start an etcd member: as a new cluster, as a new member of an existing one, or from its own data. */
 export type EtcdStart =
-  /** The cluster's first write gets a higher revision than `revision`. */
+  /** If `revision` is set, the new cluster's revisions continue from there instead of 1. */
   | { readonly how: 'bootstrap'; readonly revision?: number }
   | { readonly how: 'join'; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
   | { readonly how: 'restart' }
@@ -35,8 +35,8 @@ export interface EtcdProcess {
   readonly peerUrl: string
   readonly admin: EtcdAdmin
   /**
-   * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD or
-   * ETCD_FAILED, each with a hint.
+   * Resolves when the process is up, possibly still without a quorum. Rejects with ETCD_MISSING, ETCD_TOO_OLD,
+   * ETCD_LOCKED (another agent uses the directory), ETCD_REMOVED or ETCD_FAILED.
    */
   start(start: EtcdStart): Promise<void>
   /** The version of the etcd program, such as `3.5.16`. Rejects ETCD_MISSING, ETCD_TOO_OLD or ETCD_FAILED. */
@@ -77,8 +77,8 @@ export interface EtcdProcess {
 }
 
 /**
- * A last known member of the cluster. `previousUrls` are its previous URLs, newest last, which a member that was down,
- * or was stopped before replaying its log, may still use.
+ * A member of the cluster as last seen; `name` is its node ID. `previousUrls` are its earlier peer URLs, newest last.
+ * Another member that was down, or was stopped before replaying its log, may still dial them.
  */
 export interface KnownPeer {
   readonly name: string

@@ -184,6 +184,7 @@ export class CommitBatcher {
   }
 
   async #commitBatch(batch: CommitBatch): Promise<void> {
+    // The fence's version and the watchers' revision before sending, to determine later whether the batch was applied.
     const sent = { fence: this.#fence.version, published: this.#feed.published.revision }
     const endpoint = this.#client.channel.endpoint
     const onResponse = this.#batchDelay.onSend()

@@ -11,7 +11,7 @@ import { methods } from '../protocol/methods.js'
 export class Fence {
   /** The version that new batches use; 0 if the fence was never raised. */
   version = 0
-  /** The revision at which it was last raised. */
+  /** The etcd revision of the last raise that this process saw succeed. */
   revision = 0
   readonly #client: EtcdClient
   readonly #key: Buffer

@@ -32,7 +32,10 @@ export class TransactionLimits {
     this.#keys = keys
   }
 
-  /** Finds the operation limit by binary search, using transactions that contain only conditions. */
+  /**
+   * Lowers the operation limit after etcd rejected a batch of this size. The first call finds etcd's limit by binary
+   * search, using transactions that contain only conditions.
+   */
   async lowerOperationLimit(rejectedSize: number): Promise<void> {
     if (this.#probed) {
       this.operations = Math.min(this.operations, Math.max(minOperations, rejectedSize - 1))

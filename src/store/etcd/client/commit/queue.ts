@@ -44,7 +44,7 @@ export class CommitQueue {
         !commits.some(({ footprint }) => inFlight.some(batchFootprint => batchFootprint.conflictsWith(footprint))),
     )
     if (split >= 0) return batchOf(this.#splitBatches.splice(split, 1)[0] ?? [])
-    // Split batches came first, so nothing may overtake them.
+    // Split batches were submitted first, so no conflicting transaction may overtake them.
     const blocked = new BatchFootprint()
     for (const commits of this.#splitBatches) for (const { footprint } of commits) blocked.add(footprint)
     const batchFootprint = new BatchFootprint()

@@ -22,6 +22,7 @@ import { ProtobufReader } from '../../../../lib/data/protobuf.js'
 
 /*
  * Protobuf decoders for the responses of etcd's gRPC API. Field numbers are from etcd's `rpc.proto` and `kv.proto`.
+ * The reader's `id` and `signedId` return any 64-bit integer, not only an ID, as a decimal string.
  */
 
 /** Reads all fields of a response. */

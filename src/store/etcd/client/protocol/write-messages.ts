@@ -22,7 +22,7 @@ import type {
 import { ProtobufWriter } from '../../../../lib/data/protobuf.js'
 
 // Protobuf encoders for the requests of etcd's gRPC API. Field numbers are from etcd's `rpc.proto`. The writer fills
-// its buffer backward, so fields are written in reverse order.
+// its buffer backward, so fields are written in reverse order. Its `alternative` writes a oneof field, even if 0.
 
 /** Writes the fields of a request. */
 export type MessageEncoder<Request> = (writer: ProtobufWriter, request: Request) => void

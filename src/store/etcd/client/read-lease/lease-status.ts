@@ -39,6 +39,7 @@ export function nextLeaseStatus(
   if (record.instance === self.instance)
     // A previous run of this server cannot be serving reads.
     return record.state === 'held' && runId === self.runId ? { kind: 'own' } : { kind: 'free' }
+  // A broken (revoked) lease is not extended, but its holder may serve reads until it expires.
   if (record.state === 'broken' && before.kind === 'other' && before.runId === runId) return before
   return { kind: 'other', runId, address, until: now + honorMs }
 }

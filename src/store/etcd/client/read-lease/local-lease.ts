@@ -15,6 +15,7 @@ const brokenPauseMs = 30_000
 
 interface LocalLeaseDeps {
   readonly clock: Clock
+  /** Who holds the lease, according to the last record seen in etcd. */
   readonly status: () => ReadLeaseStatus
   /** Whether others can reach this server. */
   readonly isReachable: () => boolean

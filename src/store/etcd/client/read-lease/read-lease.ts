@@ -80,12 +80,11 @@ export class ReadLease implements ReadSource {
     this.#deps.peers.serve(this)
   }
 
-  /** Whether this is the key of the lease record. */
   isRecord(key: Buffer): boolean {
     return key.equals(this.#key)
   }
 
-  /** Applies a lease record from the watch feed. */
+  /** Applies a lease record from the watch feed. `value` is undefined if the key was deleted or does not exist. */
   observe(value: Uint8Array | undefined, revision: number): void {
     if (revision <= this.#recordRevision) return
     this.#recordRevision = revision
@@ -136,7 +135,7 @@ export class ReadLease implements ReadSource {
     for (const on of this.#subscribers) on(revision)
   }
 
-  /** Returns the published revision if this server holds the lease. Also counts as a read toward acquiring it. */
+  /** Returns the watchers' revision if this server holds the lease. Each call counts toward acquiring the lease. */
   readRevision(): number | undefined {
     this.#localLease.recordRead()
     return this.#localLease.isValid ? this.#feed?.published.revision : undefined
@@ -176,7 +175,7 @@ export class ReadLease implements ReadSource {
     if (this.#record?.state === 'held') await this.#put({ ...this.#record, state: 'broken' })
   }
 
-  /** Replaces the last seen record. Returns undefined on a conflict or if etcd does not respond in time. */
+  /** Replaces the last seen record. Returns the write's revision, or undefined on a conflict, error or timeout. */
   async #put(record: LeaseRecord): Promise<number | undefined> {
     try {
       const { header, succeeded } = await this.#deps.client.channel.call(

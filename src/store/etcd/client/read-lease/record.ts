@@ -17,6 +17,7 @@ export interface ServerRun {
  */
 export interface LeaseRecord extends ServerRun {
   readonly state: 'held' | 'released' | 'broken'
+  /** Where the other servers reach the holder. */
   readonly address: string
 }
 

@@ -19,7 +19,7 @@ import { startsAtSnapshot } from './wal-recovery.js'
 
 const snapshotFolder = (directory: string): string => join(dataFolder(directory), 'member', 'snap')
 
-/** Prepares the database of a new member: none, or one that starts at `revision`. Call only while no etcd runs. */
+/** Seeds a new member's database at `revision`; without one, etcd creates its own. Call only while no etcd runs. */
 export async function prepareDatabase(directory: string, revision: number | undefined): Promise<void> {
   if (hasEtcdData(directory)) return
   const file = join(snapshotFolder(directory), 'db')

@@ -38,8 +38,8 @@ export function writeMembers(directory: string, members: readonly KnownPeer[]): 
 const maxPreviousUrls = 4
 
 /**
- * Returns the current members, each with its previous peer URLs. `self` has this member's current URL, which the others
- * may learn before it appears in the list.
+ * Returns the current members, each with its previous peer URLs. While the list lacks the URL that this member (`self`)
+ * now advertises, that URL is retained among them too, since the others may already dial it.
  */
 export function withPreviousUrls(
   before: readonly KnownPeer[],

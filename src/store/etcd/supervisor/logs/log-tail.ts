@@ -45,6 +45,7 @@ export class LogTail {
 
   constructor(directory: string, clock: Clock, onLine: (line: EtcdLine) => void) {
     this.#file = openSync(logFile(directory), 'a+', 0o600)
+    // Create the position file if it is missing, then reopen it: append mode cannot overwrite.
     this.#positionFile = openSync(positionFile(directory), 'a+', 0o600)
     closeSync(this.#positionFile)
     this.#positionFile = openSync(positionFile(directory), 'r+')

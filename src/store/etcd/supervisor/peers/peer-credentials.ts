@@ -40,8 +40,8 @@ interface MemberCertificate {
 }
 
 /**
- * Fractions of a certificate's lifetime. It is renewed above `max`, and also below `min`, which means that the clock
- * was set back.
+ * A certificate's acceptable age, as fractions of its lifetime. It is renewed above `max`, and also below `min`: a new
+ * certificate is backdated, so such an age means that the clock was set back.
  */
 const validAge = { min: 1 / 8, max: 1 / 2 } as const
 
@@ -170,7 +170,7 @@ export class PeerCredentials {
     return this.#keys.find(({ id }) => id === this.#certificate?.signerKeyId) ?? this.#keys[0]
   }
 
-  /** The keys that can sign certificates, which a client agent's key cannot. */
+  /** The keyring's keys that can sign server certificates. The kind of key that client agents are given cannot. */
   get #keys(): readonly EncryptionKey[] {
     return (this.#deps.options.identity?.keyring.keys ?? []).filter(({ servers }) => servers.issuer !== undefined)
   }

@@ -36,7 +36,7 @@ export class PeerRelocation {
     this.#current.set(own.name, own.advertiseAddress)
   }
 
-  /** Whether any stored address is known to be outdated. */
+  /** Whether the cluster stores an address for any member that differs from that member's current one. */
   get isNeeded(): boolean {
     return this.#stored.some(({ name, peerUrls }) => {
       const address = this.#current.get(name)
@@ -83,7 +83,7 @@ export class PeerRelocation {
     return { previousUrls, proxyPort: this.#proxy.port }
   }
 
-  /** Reopens the proxy for an etcd that a previous agent started with one. Returns false if its port is in use. */
+  /** Reopens the proxy of an etcd that a previous agent started, if it had one. Returns false only if that fails. */
   async adopt(proxyPort: number | undefined): Promise<boolean> {
     if (proxyPort === undefined) return true
     try {

@@ -29,7 +29,7 @@ export type SupervisorAction =
   /** Results in `timer`. Replaces any running timer. */
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
-  /** Releases the directory lock, the log tail and the proxy for servers that have moved. */
+  /** Releases the directory lock, the log tail and the proxy to members whose addresses have changed. */
   | { readonly do: 'release' }
   /** Increments the `etcd.restarts` metric. */
   | { readonly do: 'count-restart' }
@@ -67,6 +67,7 @@ export type LifecycleReport =
       readonly lines: readonly EtcdLine[]
       readonly delayMs: number
     }
+  /** An automatic restart could not spawn etcd. */
   | { readonly what: 'not-launched'; readonly error: unknown }
 
 /** Why a pending `start` call fails. */

@@ -1,7 +1,7 @@
 import type { FoundEtcd } from '../etcd-processes.js'
 import type { EtcdStart, EtcdState } from '../types.js'
 
-/** A supervised etcd process. `isAdopted` is whether a previous agent started it. */
+/** An etcd process that the supervisor monitors or is stopping. */
 export interface SupervisedProcess {
   readonly pid: number
   /** The process start time, which distinguishes it from a later process with the same PID. */
@@ -29,7 +29,7 @@ export type SupervisorPhase =
   | { readonly kind: 'launching'; readonly start: EtcdStart }
   /** First start: the process runs but does not respond to peers or clients yet. */
   | { readonly kind: 'booting'; readonly child: SupervisedProcess }
-  /** Started. `hasServed` is whether it has served clients since; `since` is monotonic milliseconds. */
+  /** Started, at `since` in monotonic milliseconds. `hasServed` is whether this process has served clients yet. */
   | {
       readonly kind: 'up'
       readonly child: SupervisedProcess
@@ -51,8 +51,8 @@ export type SupervisorPhase =
   /** The process is being restarted. */
   | { readonly kind: 'relaunching'; readonly reportedState: EtcdState; readonly backOffMs: number }
   /**
-   * A stop was requested during an action that cannot be interrupted. `isStarting` is whether a `start` call is pending
-   * and must fail.
+   * A stop was requested during an action that cannot be interrupted. With `isStartPending`, the pending `start` call
+   * must fail.
    */
   | {
       readonly kind: 'cancelling'
@@ -65,7 +65,7 @@ export type SupervisorPhase =
 
 /** What to do once a signaled process has exited. */
 export type AfterExit =
-  /** `isStarting` is whether a pending start must fail. `found` lists other processes to stop. */
+  /** Finish stopping, and fail the `start` call if `isStartPending`. `found` lists other processes to stop first. */
   | { readonly do: 'stop'; readonly isStarting: boolean; readonly found: readonly FoundEtcd[] }
   /** Continue the first start. `found` lists other processes to stop first. */
   | { readonly do: 'continue-start'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }

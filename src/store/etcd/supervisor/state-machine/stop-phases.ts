@@ -15,7 +15,7 @@ import { handleExit, relaunchAfterChange } from './up-phases.js'
 
 /**
  * Event handlers for the `terminating` phase of the state machine that supervises the etcd child process: etcd was sent
- * SIGTERM, and gets SIGKILL when the timer fires. The phase's `then` specifies what follows the exit, and `found` lists
+ * SIGTERM, and gets SIGKILL when the timer fires. The phase's `afterExit` specifies what follows, and its `found` lists
  * further etcd processes to stop, which a previous agent left running.
  */
 export const terminating: PhaseHandlers<'terminating'> = {

@@ -6,7 +6,7 @@
 export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
 
 /**
- * Restart backoff after a crash: the initial delay, the maximum delay (also used after a failed start), and the uptime
+ * Restart backoff after a crash: the initial delay, the maximum delay (also used if spawning fails), and the uptime
  * after which the backoff resets.
  */
 export const backOff = { firstMs: 100, maxMs: 10_000, resetAfterMs: 60_000 } as const

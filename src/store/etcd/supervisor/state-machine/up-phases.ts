@@ -48,7 +48,7 @@ export const up: PhaseHandlers<'up'> = {
   'stop': current => {
     const { child, hasServed } = current.phase
     if (!hasServed) return stopProcess(current, child, 'starting', { do: 'stop', isStarting: false, found: [] })
-    // The next start must use the current list of members.
+    // Persist the member list once more: the next start needs it before etcd runs.
     return probe(
       current,
       { kind: 'pre-stop', child },
@@ -158,8 +158,8 @@ const relaunch = (
   )
 
 /**
- * Restarts etcd with new settings: the proxy for servers that have moved, if it needs them for a quorum, or changed TLS
- * settings.
+ * Restarts etcd to apply changed TLS settings, or to give it the agent's proxy, through which it reaches members whose
+ * addresses have changed.
  */
 function restartWithChanges(current: StateIn<'up'>): SupervisorTransition {
   const { child, since, backOffMs } = current.phase
