@@ -139,7 +139,8 @@ const sources: Readonly<Record<string, string>> = {
   'Queries in flight to recursors': 'dns/recursors maxInFlight',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
-  'Time that failures are held while the servers reach no client agent': 'cluster/membership/probes/suspects maxHoldMs',
+  'Time that failures are held while the servers reach no client agent':
+    'cluster/membership/probes/suspects maxDeferralMs',
   'File with the DNS views of a client agent': 'cluster/client/views/views-file maxViewsFileBytes',
   'Age of the views in that file': 'cluster/client/views/views-types maxRestoredAgeMs',
   'Results of prepared queries that a client agent caches for an outage': 'cluster/client/remote-queries maxCached',

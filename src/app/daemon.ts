@@ -128,7 +128,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, deps, options)
   await startComponents(context, agent, servers, closers)
-  closers.add('requests forwarded by agents', () => rpc.server.retire())
+  closers.add('requests forwarded by agents', () => rpc.server.drain())
   return {
     agent,
     membership,

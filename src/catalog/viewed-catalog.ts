@@ -25,7 +25,7 @@ export class ViewedCatalog extends CatalogState {
   #epoch = 0
   #waiting = 0
   #wasUsed = true
-  #retired = false
+  #isInvalidated = false
 
   constructor(clock: Clock) {
     super(clock, () => undefined, tombstones)
@@ -56,14 +56,14 @@ export class ViewedCatalog extends CatalogState {
 
   /**
    * Returns a validity source for a cached response. Its index changes when the topic advances, the indexes are reset
-   * or the view is retired.
+   * or the view is invalidated.
    */
   source(topic: Topic): { readonly index: number } {
     const epoch = this.#epoch
     // An arrow function, because a getter in an object literal has its own `this`.
     const currentIndex = (): number => {
       this.#wasUsed = true
-      return this.#retired || this.#epoch !== epoch ? -1 : topic.index
+      return this.#isInvalidated || this.#epoch !== epoch ? -1 : topic.index
     }
     return {
       get index() {
@@ -80,8 +80,8 @@ export class ViewedCatalog extends CatalogState {
   }
 
   /** Marks the view as no longer updated. Ends all waits and invalidates cached responses. */
-  retire(): void {
-    this.#retired = true
+  invalidate(): void {
+    this.#isInvalidated = true
     this.release()
   }
 

@@ -34,7 +34,8 @@ export async function joinAddresses(
   const attempts = await Promise.all(
     addresses.map(async address => {
       const parsed = parseHostPort(address, port)
-      if (address.includes('=')) return [{ address: `${address.split('=')[0] ?? ''}=...`, error: lookupRejected() }]
+      if (address.includes('='))
+        return [{ address: `${address.split('=')[0] ?? ''}=...`, error: autoJoinNotAllowedError() }]
       if (parsed === undefined)
         return [{ address, error: new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]') }]
       try {
@@ -68,7 +69,7 @@ export async function joinAddresses(
   return all.length - failures.length
 }
 
-const lookupRejected = (): MusterError =>
+const autoJoinNotAllowedError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]', {
     hint: 'only retry_join and retry_join_wan accept provider= and exec=',
   })
@@ -96,7 +97,7 @@ export interface RetryJoin {
 }
 
 /** Names what a retried join contacts, for messages. */
-export const joinTargets = (addresses: readonly string[], autoJoin: AutoJoin | undefined): string =>
+export const describeTargets = (addresses: readonly string[], autoJoin: AutoJoin | undefined): string =>
   [...addresses, ...(autoJoin === undefined ? [] : ['the addresses from auto-join'])].join(', ')
 
 /**
@@ -131,7 +132,7 @@ export async function retryJoin(
       if (isAborted()) break
       if (maxAttempts > 0 && attempt >= maxAttempts) {
         throw new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join LAN retry exhausted, exiting', {
-          hint: `none of ${joinTargets(addresses, autoJoin)} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,
+          hint: `none of ${describeTargets(addresses, autoJoin)} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,
           cause: error,
         })
       }

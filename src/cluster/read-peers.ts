@@ -20,7 +20,7 @@ const currentTimeoutMs = 250
  * revision until the store calls `serve`.
  * @param address this server's advertised `ip:port`, or '' while it has none
  */
-export function readPeers(
+export function readLeaseTransport(
   { server, client }: { readonly server: RpcServer; readonly client: RpcClient },
   address: () => string,
 ): ReadPeers {
@@ -34,14 +34,14 @@ export function readPeers(
     serve: one => {
       source = one
     },
-    readRevision: async at => {
-      const response = await client.call(at, readMethods.current, {}, { timeout: currentTimeoutMs })
+    readRevision: async peer => {
+      const response = await client.call(peer, readMethods.current, {}, { timeout: currentTimeoutMs })
       const revision = revisionOf(response)
       return revision === 0 ? undefined : revision
     },
-    watch: (at, on, signal) =>
+    watch: (peer, on, signal) =>
       client.stream(
-        at,
+        peer,
         readMethods.watch,
         {},
         line => {
@@ -55,18 +55,18 @@ export function readPeers(
 /** Streams each new revision. A slow reader gets only the latest. */
 async function streamRevisions(source: ReadSource, sink: RpcSink, aborted: AbortSignalLike): Promise<void> {
   let isFull = false
-  let missed = 0
+  let unsentRevision = 0
   const send = (revision: number): void => {
-    missed = 0
+    unsentRevision = 0
     if (sink.send({ revision })) return
     isFull = true
     void sink.drained().then(() => {
       isFull = false
-      if (missed > 0 && !aborted.aborted) send(missed)
+      if (unsentRevision > 0 && !aborted.aborted) send(unsentRevision)
     })
   }
   const subscription = source.watch(revision => {
-    if (isFull) missed = revision
+    if (isFull) unsentRevision = revision
     else send(revision)
   })
   await untilAborted(aborted)

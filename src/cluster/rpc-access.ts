@@ -39,7 +39,7 @@ export class RpcAccess implements RpcAuthorizer {
   /** Returns the caller if it meets the requirements of the method, and throws or rejects otherwise. */
   admit(call: IncomingCall, { requires, filtersBy }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
     const { aclsEnabled, key } = this.#deps
-    if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing secret')) return unrestrictedCaller
+    if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
     // Servers may make any RPC. Only those meant for servers also pass while the cluster key is not known yet.
     if (requires === 'server' ? this.isServer(call) : key.verify(call.proof, call.method, call.body))
       return unrestrictedCaller

@@ -11,7 +11,7 @@ import { text } from '../lib/data/field-values.js'
 export const openToAgents = {
   from: 'agents',
   requires: 'nothing',
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 } as const satisfies RpcRequirements
 
 /**
@@ -24,7 +24,7 @@ export const openToServers = { ...openToAgents, from: 'servers' } as const satis
 export const serversOnly = {
   from: 'servers',
   requires: 'server',
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 } as const satisfies RpcRequirements
 
 /**
@@ -34,5 +34,5 @@ export const serversOnly = {
 export const requiresNodeWrite = {
   from: 'agents',
   requires: { resource: 'node', access: 'write', name: body => text(fieldsOf(body).node) },
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 } as const satisfies RpcRequirements

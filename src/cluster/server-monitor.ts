@@ -8,7 +8,7 @@ import { findCurrentServer, serverState } from './server-age.js'
 export interface ServerMonitorDeps {
   /** The servers of one datacenter in their usual order. */
   readonly ranked: () => readonly string[]
-  readonly rpc: Pick<RpcClient, 'call' | 'longPolls' | 'interrupt'>
+  readonly rpc: Pick<RpcClient, 'call' | 'longPollAddresses' | 'interruptLongPolls'>
   /** Returns the milliseconds between checks. */
   readonly interval: () => number
   readonly clock: Clock
@@ -66,7 +66,7 @@ export class ServerMonitor {
 
   async #check(): Promise<void> {
     const { ranked, rpc, log } = this.#deps
-    const [all, waiting] = [ranked(), rpc.longPolls()]
+    const [all, waiting] = [ranked(), rpc.longPollAddresses()]
     const inUse = all.filter((address, at) => at === 0 || address === this.#fallback || waiting.includes(address))
     const states = await Promise.all(inUse.map(address => serverState(this.#deps, address)))
     const notCurrent = inUse.filter((_, at) => states[at] !== 'current')
@@ -83,6 +83,6 @@ export class ServerMonitor {
     if (fallback !== undefined && this.#fallback === undefined)
       log.info('switching to another server', { from: all[0], to: fallback, reason: states[0] })
     this.#fallback = fallback
-    if (current !== undefined) for (const address of notCurrent) rpc.interrupt(address)
+    if (current !== undefined) for (const address of notCurrent) rpc.interruptLongPolls(address)
   }
 }

@@ -16,12 +16,12 @@ export class AclFilter {
   }
 
   static of({ authorizer, unrestricted }: Caller, filtersBy: ResultFilter): AclFilter {
-    return unrestricted || filtersBy === 'nothing secret' ? unfiltered : new AclFilter(authorizer, filtersBy)
+    return unrestricted || filtersBy === 'nothing' ? unfiltered : new AclFilter(authorizer, filtersBy)
   }
 
   /** Cache key, equal for all callers who get the same results. */
   get key(): string {
-    if (this.#authorizer === undefined || this.#filtersBy === 'nothing secret') return ''
+    if (this.#authorizer === undefined || this.#filtersBy === 'nothing') return ''
     const named = this.#filtersBy.filter(one => one !== 'secrets')
     return `${this.#filtersBy.includes('secrets') && this.canReadSecrets ? 'secrets ' : ''}${this.#authorizer.view(...named)}`
   }
@@ -72,4 +72,4 @@ export class AclFilter {
 }
 
 /** The filter for callers who can read everything. */
-export const unfiltered = new AclFilter(undefined, 'nothing secret')
+export const unfiltered = new AclFilter(undefined, 'nothing')

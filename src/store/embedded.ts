@@ -128,7 +128,7 @@ export class EmbeddedStore implements Store {
   }
 
   resumeLease(id: LeaseId, ttl: Duration): Lease {
-    return this.#leases.handle(id, ttl)
+    return this.#leases.handleFor(id, ttl)
   }
 
   async status(): Promise<StoreStatus> {
@@ -179,7 +179,7 @@ export class EmbeddedStore implements Store {
   /** @param state undefined deletes the key */
   #setState(key: string, state: KeyState | undefined): void {
     const indexed = this.#index.get(key)
-    this.#leases.move(key, indexed?.lease, state?.lease)
+    this.#leases.moveKey(key, indexed?.lease, state?.lease)
     if (state === undefined) {
       this.#index.delete(key)
       this.#sorted?.delete(key)

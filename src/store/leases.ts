@@ -43,11 +43,11 @@ export class Leases {
     if (!(ttl > 0)) throw invalidRequestError(`a lease's ttl must be above 0, not ${ttl}ms`)
     const id = this.#newId() as LeaseId
     this.resume(id, ttl)
-    return this.handle(id, ttl)
+    return this.handleFor(id, ttl)
   }
 
   /** Returns a handle for a lease. Any caller that knows the ID may use it. */
-  handle(id: LeaseId, ttl: Duration): Lease {
+  handleFor(id: LeaseId, ttl: Duration): Lease {
     return {
       id,
       ttl,
@@ -79,7 +79,7 @@ export class Leases {
   }
 
   /** Moves a key between leases; undefined means no lease. */
-  move(key: string, from: LeaseId | undefined, to: LeaseId | undefined): void {
+  moveKey(key: string, from: LeaseId | undefined, to: LeaseId | undefined): void {
     if (from === to) return
     if (from !== undefined) this.#leases.get(from)?.keys.delete(key)
     if (to !== undefined) this.#leases.get(to)?.keys.add(key)

@@ -91,7 +91,7 @@ export async function startNode(
   const membership = new ClusterMembership({
     self: () => self,
     expect: 1,
-    store: 'own',
+    store: 'single-server',
     catalog,
     reconnectTimeout: settings.cluster.reconnectTimeout,
     holdTimeout: settings.cluster.rpcHoldTimeout,

@@ -66,14 +66,14 @@ const call = (parts: Partial<IncomingCall> = {}): IncomingCall => ({
 const writesNode: RpcRequirements = {
   from: 'agents',
   requires: { resource: 'node', access: 'write', name: body => (body as { readonly node: string }).node },
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 }
 const inside: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'by its handler' },
+  requires: { checkedByHandler: 'by its handler' },
   filtersBy: ['service'],
 }
-const ofServers: RpcRequirements = { from: 'servers', requires: 'server', filtersBy: 'nothing secret' }
+const ofServers: RpcRequirements = { from: 'servers', requires: 'server', filtersBy: 'nothing' }
 
 void t.test(
   'an RPC is allowed only if its ACL token is valid and has the permission that the method requires',

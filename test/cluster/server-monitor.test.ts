@@ -1,6 +1,6 @@
 import t from 'tap'
 import { ServerMonitor } from '../../src/cluster/server-monitor.js'
-import { upstreams } from '../../src/cluster/index.js'
+import { upstreamRoute } from '../../src/cluster/index.js'
 import type { RpcClient } from '../../src/cluster/rpc/index.js'
 import { unreachable } from '../../src/cluster/rpc/unreachable.js'
 import { pause } from '../../src/lib/async/pause.js'
@@ -13,15 +13,15 @@ type State = 'current' | 'stale' | 'dark' | 'older'
 function monitored(states: Record<string, State>, waiting: readonly string[]) {
   const clock = new FakeClock()
   const interrupted = new Set<string>()
-  const rpc: Pick<RpcClient, 'call' | 'longPolls' | 'interrupt'> = {
+  const rpc: Pick<RpcClient, 'call' | 'longPollAddresses' | 'interruptLongPolls'> = {
     call: async (address, _method, _body, { timeout = 0 } = {}) => {
       if (states[address] === 'older') throw new MusterError('CLUSTER_UNKNOWN_METHOD', 'unknown')
       if (states[address] !== 'dark') return { age: states[address] === 'stale' ? 2000 : 0 }
       await pause(clock, timeout)
       throw unreachable(address, true, new Error('timeout'))
     },
-    longPolls: () => waiting,
-    interrupt: address => interrupted.add(address),
+    longPollAddresses: () => waiting,
+    interruptLongPolls: address => interrupted.add(address),
   }
   const monitor = new ServerMonitor({
     ranked: () => ['a', 'b', 'c'],
@@ -81,7 +81,7 @@ void t.test(
         await clock.advance(wait)
         throw unreachable(address, true, new Error('closed'))
       }
-      const route = upstreams({ request } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
+      const route = upstreamRoute({ request } as unknown as RpcClient, { addresses: () => ['a', 'b'], isDown }, clock)
       await route.request({ method: 'GET', target: '/v1/kv/a?index=1' }, new AbortController().signal)
       t.equal(tried.join(' '), expected)
     }

@@ -47,7 +47,11 @@ t.test(
 t.test('a leave request right after a join marks the agent as left on the server', async t => {
   const { cluster, server } = await startSingleServer(t)
   const agent = await (
-    await cluster.add({ name: 'brief', role: 'unconfigured', conf: { 'a.json': { performance: { leave_drain_time: '0s' } } } })
+    await cluster.add({
+      name: 'brief',
+      role: 'unconfigured',
+      conf: { 'a.json': { performance: { leave_drain_time: '0s' } } },
+    })
   ).start()
   await agent.put(`/v1/agent/join/${server.address}`)
   await agent.put('/v1/agent/leave')

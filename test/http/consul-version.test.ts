@@ -1,5 +1,5 @@
 import t from 'tap'
-import { upstreams } from '../../src/cluster/index.js'
+import { upstreamRoute } from '../../src/cluster/index.js'
 import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { consulVersionNames } from '../../src/consul-version.js'
@@ -238,7 +238,7 @@ void t.test("a request forwarded to another datacenter retains the client agent'
   t.teardown(() => {
     rpc.close()
   })
-  const route = upstreams(rpc, { addresses: () => [remote.address] })
+  const route = upstreamRoute(rpc, { addresses: () => [remote.address] })
   const local = await server(t, 0, { forward: { datacenter: () => route } })
   const current = await client(t, [local.address], { consulVersion: '1.21' })
   t.equal((await local.put('/v1/txn?dc=dc2', reads(100))).status, 413)

@@ -2,7 +2,7 @@ import type { Test } from 'tap'
 import t from 'tap'
 import { register } from '../../src/catalog/index.js'
 import { createRpcClient, type RpcClient } from '../../src/cluster/rpc/index.js'
-import { upstreams } from '../../src/cluster/index.js'
+import { upstreamRoute } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import type { Settings } from '../../src/config/index.js'
@@ -38,7 +38,7 @@ function calls(t: Test): RpcClient {
 }
 
 const to = (rpc: RpcClient, ...addresses: readonly string[]): Forwarding['servers'] & object =>
-  upstreams(rpc, { addresses: () => addresses })
+  upstreamRoute(rpc, { addresses: () => addresses })
 
 void t.test('a client agent forwards all but agent-local requests to a server', async t => {
   const s1 = await server(t, { http: { ...settingsWith().http, responseHeaders: { 'X-Where': 'server' } } })

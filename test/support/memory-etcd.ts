@@ -202,11 +202,11 @@ export class MemoryEtcd implements EtcdProcess {
     this.#setState('stopped')
   }
 
-  relocate(name: string, address: string): void {
+  setPeerAddress(name: string, address: string): void {
     this.#relocated.set(name, `http://${address}`)
   }
 
-  secure(next: PeerSecurity): Promise<void> {
+  changePeerSecurity(next: PeerSecurity): Promise<void> {
     this.security = { ...this.security, current: next }
     return Promise.resolve()
   }
@@ -223,7 +223,7 @@ export class MemoryEtcd implements EtcdProcess {
     return Promise.resolve(this.disk.data)
   }
 
-  discard(): void {
+  discardData(): void {
     if (this.state === 'running' || this.state === 'starting') throw new Error('it runs')
     this.disk.data = undefined
     this.disk.damaged = false

@@ -8,4 +8,4 @@ export const allowAllAuthorizer: RpcAuthorizer = { admit: () => unrestrictedCall
 export const unrestrictedPeer = { authorize: () => unrestrictedCaller, isServer: () => true, isClient: false } as const
 
 /** The requirements of an RPC method that any agent may call. */
-export const noRequirements: RpcRequirements = { from: 'agents', requires: 'nothing', filtersBy: 'nothing secret' }
+export const noRequirements: RpcRequirements = { from: 'agents', requires: 'nothing', filtersBy: 'nothing' }

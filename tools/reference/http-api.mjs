@@ -178,8 +178,8 @@ function sharedLine(parameters, group, meaning, fragment, others) {
 
 function requiredAcls({ requires, filtersBy }) {
   const needed =
-    requires === 'nothing' ? 'none' : (requires.decidedInside ?? code(`${requires.resource}:${requires.access}`))
-  if (filtersBy === 'nothing secret') return needed
+    requires === 'nothing' ? 'none' : (requires.checkedByHandler ?? code(`${requires.resource}:${requires.access}`))
+  if (filtersBy === 'nothing') return needed
   const seen = filtersBy.filter(one => one !== 'secrets').map(one => code(`${one}:read`))
   return `${needed}; results are filtered by ${seen.join(' and ')}`
 }

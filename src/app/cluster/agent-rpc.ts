@@ -54,7 +54,7 @@ export interface AgentRpc {
   /** Connects to servers in other datacenters. */
   readonly remote: RpcClient
   /** Connects to any agent. */
-  readonly anyAgent: RpcClient
+  readonly agentRpc: RpcClient
   /** Authorizes incoming RPCs. */
   readonly access: Pick<RpcAccess, 'setResolver'>
   /** The shared key with which servers authenticate to each other. */
@@ -96,7 +96,7 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
 function openClients(
   { clock, closers, identity }: AgentRpcDeps,
   prove: ClusterKey['prove'] | undefined,
-): Pick<AgentRpc, 'client' | 'remote' | 'anyAgent'> {
+): Pick<AgentRpc, 'client' | 'remote' | 'agentRpc'> {
   const open = (trusted: Trusted): RpcClient => {
     const client = createRpcClient({
       clock,
@@ -108,7 +108,7 @@ function openClients(
     })
     return client
   }
-  return { client: open('servers'), remote: open('remote-servers'), anyAgent: open('agents') }
+  return { client: open('servers'), remote: open('remote-servers'), agentRpc: open('agents') }
 }
 
 /** Maximum connections from one address to each cluster port; 0 means unlimited. */

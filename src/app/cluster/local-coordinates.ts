@@ -14,7 +14,7 @@ export function openCoordinates(
     node: settings.nodeName,
     members: () => membership.members(),
     server: rpc.server,
-    client: rpc.anyAgent,
+    client: rpc.agentRpc,
     send,
     clock,
     random,

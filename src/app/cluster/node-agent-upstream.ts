@@ -1,4 +1,4 @@
-import { upstreams, type Membership } from '../../cluster/index.js'
+import { upstreamRoute, type Membership } from '../../cluster/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { RpcClient } from '../../cluster/rpc/index.js'
@@ -10,5 +10,5 @@ export function nodeAgentUpstream(membership: Membership, client: RpcClient, nod
     .find(({ name, status }) => (status === 'alive' || status === 'leaving') && sameName(name, node))
   return member === undefined
     ? undefined
-    : upstreams(client, { addresses: () => [hostPort(member.address, member.port)] })
+    : upstreamRoute(client, { addresses: () => [hostPort(member.address, member.port)] })
 }

@@ -8,7 +8,7 @@ import {
   serverFeed,
   ServerPool,
   serversFile,
-  upstreams,
+  upstreamRoute,
 } from '../../cluster/index.js'
 import { savedJoinAddresses } from '../lifecycle/role-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
@@ -39,7 +39,7 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
   })
   const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions })
   const coordinates = openCoordinates(deps, membership, async update => {
-    await pool.call(coordinateUpdateMethod, update, { mayRepeat: true })
+    await pool.call(coordinateUpdateMethod, update, { mayRetry: true })
   })
   return {
     catalog,
@@ -50,9 +50,9 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
     isSingleServer: false,
     ...(permissions && { callers: permissions }),
     forward: {
-      servers: upstreams(rpc.client, pool, clock),
+      servers: upstreamRoute(rpc.client, pool, clock),
       views,
-      owner: node => nodeAgentUpstream(membership, rpc.anyAgent, node),
+      owner: node => nodeAgentUpstream(membership, rpc.agentRpc, node),
     },
     coordinates: {
       get local() {
@@ -61,7 +61,7 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
       ofDatacenters: () => [],
     },
     eventFeed: serverFeed({
-      call: (method, body, options) => pool.call(method, body, { ...options, mayRepeat: true }),
+      call: (method, body, options) => pool.call(method, body, { ...options, mayRetry: true }),
       node: settings.nodeName,
       clock,
       log: log.child('events'),
@@ -116,7 +116,7 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
     self,
     pool,
     probeKey: openProbeKey(deps),
-    anyAgent: rpc.anyAgent,
+    agentRpc: rpc.agentRpc,
     server: rpc.server,
     port: settings.ports.serfLan,
     startJoin: cluster.startJoin,

@@ -23,7 +23,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
   )
   const connection = {
     endpoints,
-    onOutcome: failures.observe.bind(failures),
+    onEndpointResult: failures.observe.bind(failures),
     ...(Object.keys(tls).length > 0 && { tls }),
     ...(user !== '' && { auth: { user, password } }),
   }
@@ -46,7 +46,7 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
     now: deps.clock.now(),
     reachable: [deps.nodeId],
   }))
-  return { store: 'shared', catalog, readiness, start: () => Promise.resolve(), lastContact: () => quorum.age }
+  return { store: 'external-etcd', catalog, readiness, start: () => Promise.resolve(), lastContact: () => quorum.age }
 }
 
 function readEtcdTls(files: TlsFiles): KeyMaterial {

@@ -3,7 +3,7 @@ import type { AutoJoin } from '../../auto-join/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Catalog } from '../../catalog/index.js'
 import {
-  catalogConfiguration,
+  catalogAutopilotStore,
   EtcdFailover,
   openFormation,
   type OpenedFormation,
@@ -56,7 +56,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   registerRaftMetrics(deps, formation)
   deps.problems.add(
     etcdProcessProblems(process),
-    quotaProblems(() => formation.size, deps.settings.etcd.quotaBytes),
+    quotaProblems(() => formation.databaseSize, deps.settings.etcd.quotaBytes),
   )
   startFailover(deps, formation, process)
   const quorum = openQuorum(deps, catalog)
@@ -90,7 +90,11 @@ function registerRaftMetrics({ metrics, settings }: RoleDeps, formation: OpenedF
   metrics.gauge('raft.is_leader', '1 if this server is the Raft leader, 0 otherwise', () =>
     Number(formation.leader.isSelf),
   )
-  metrics.gauge('etcd.size_bytes', 'Bytes of its quota that the local etcd uses', () => formation.size ?? Number.NaN)
+  metrics.gauge(
+    'etcd.size_bytes',
+    'Bytes of its quota that the local etcd uses',
+    () => formation.databaseSize ?? Number.NaN,
+  )
   const { quotaBytes } = settings.etcd
   metrics.gauge('etcd.quota_bytes', 'Quota of the local etcd in bytes (store.etcd.quota)', () => quotaBytes)
 }
@@ -139,10 +143,10 @@ function openRaftMembership(
     aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     server: rpc.server,
     client: rpc.client,
-    anyAgent: rpc.anyAgent,
+    agentRpc: rpc.agentRpc,
     clock,
     log: log.child('cluster'),
-    configuration: catalogConfiguration(catalog, cluster.autopilot),
+    autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     memberStatus: id => statusOf(catalog, id),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),

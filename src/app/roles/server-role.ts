@@ -48,7 +48,7 @@ import { warnAboutUnappliedAcls } from '../acl/unapplied-acl-warning.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerBackend {
-  readonly store: 'own' | 'raft' | 'shared'
+  readonly store: 'single-server' | 'raft' | 'external-etcd'
   readonly catalog: Catalog
   readonly formation?: Formation
   /** Joins the other servers. Rejects if the agent must exit. */
@@ -77,17 +77,17 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, backend, { membership, wan, views, queriesOf, permissions: callers })
-  if (backend.store !== 'own') monitorAcls(deps, catalog)
+  if (backend.store !== 'single-server') monitorAcls(deps, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
     readiness: backend.readiness,
     syncTarget: syncTargetOf(deps, backend, callers),
-    alwaysCurrent: backend.store === 'own',
-    isSingleServer: backend.store === 'own',
+    alwaysCurrent: backend.store === 'single-server',
+    isSingleServer: backend.store === 'single-server',
     forward: {
       datacenter: name => wan.route(name),
-      owner: node => nodeAgentUpstream(membership, deps.rpc.anyAgent, node),
+      owner: node => nodeAgentUpstream(membership, deps.rpc.agentRpc, node),
     },
     coordinates: {
       get local() {
@@ -104,14 +104,14 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       queries: queriesOf(settings.nodeName, () => deps.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
-      ...(backend.store !== 'own' && {
+      ...(backend.store !== 'single-server' && {
         freshness: { barrier: () => catalog.barrier(), age: backend.lastContact ?? (() => 0) },
       }),
     },
     ...(backend.lastContact !== undefined && { lastContact: backend.lastContact }),
     start: async () => {
       await backend.start()
-      if (backend.store === 'own') await membership.start()
+      if (backend.store === 'single-server') await membership.start()
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()
@@ -155,7 +155,7 @@ function syncTargetOf(
       onDenied: recordSyncDenial(denials),
     },
   )
-  if (store === 'own' || !settings.acl.enabled) return target
+  if (store === 'single-server' || !settings.acl.enabled) return target
   return {
     ...target,
     read: async (node, token) => {
@@ -193,7 +193,7 @@ const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissi
       try {
         return permissions.of(secret)
       } catch (error) {
-        if (store === 'own' || !(error instanceof MusterError) || error.code !== 'ACL_NOT_FOUND') throw error
+        if (store === 'single-server' || !(error instanceof MusterError) || error.code !== 'ACL_NOT_FOUND') throw error
         return afterBarrier(secret)
       }
     },
@@ -309,7 +309,7 @@ function registerHandlers(
   serveEvents(server, catalog, clock, node => {
     membership.connectionLost(node)
   })
-  server.handle(memberMethods.readiness, { ...openToAgents, anyServer: true }, () =>
+  server.handle(memberMethods.readiness, { ...openToAgents, rejectDuringFailover: true }, () =>
     readiness.readiness().then(encodeServerReadiness),
   )
   registerServerTimes(server, catalog, clock)

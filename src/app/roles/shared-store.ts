@@ -1,5 +1,5 @@
 import type { Catalog } from '../../catalog/index.js'
-import { lanAddress, readPeers } from '../../cluster/index.js'
+import { lanAddress, readLeaseTransport } from '../../cluster/index.js'
 import { milliseconds } from '../../lib/time/duration.js'
 import { allRespectReadLease } from '../../compat/read-lease.js'
 import {
@@ -35,7 +35,7 @@ export function openSharedStore(
     onIncompatible: onFatal,
     report: event => {
       if (event.kind === 'full' || event.kind === 'writable') quota.isExhausted = event.kind === 'full'
-      if (event.kind === 'lost' && isLeaving()) storeLog.debug(event.message)
+      if (event.kind === 'watch-lost' && isLeaving()) storeLog.debug(event.message)
       else logStoreEvent(event, storeLog, gauge)
     },
   })
@@ -46,21 +46,21 @@ export function openSharedStore(
  * if `performance.read_lease` allows it, its cluster port is bound and all servers respect the lease.
  */
 export const sharedPeers = ({ settings, nodeId, rpc }: RoleDeps, catalog: () => Catalog): ReadPeers =>
-  readPeers(rpc, () =>
+  readLeaseTransport(rpc, () =>
     settings.cluster.readLease && rpc.server.ports.lan > 0 && allRespectReadLease(catalog().members.servers())
       ? lanAddress(selfServer(settings, nodeId, rpc.server))
       : '',
   )
 
 const levels: Readonly<Record<EtcdStoreEvent['kind'], 'debug' | 'info' | 'warn' | 'error'>> = {
-  'lost': 'warn',
-  'resumed': 'info',
-  'compacted': 'info',
+  'watch-lost': 'warn',
+  'watch-resumed': 'info',
+  'watch-compacted': 'info',
   'full': 'error',
   'writable': 'info',
-  'limit': 'info',
-  'lease': 'debug',
-  'lease-broken': 'info',
+  'txn-limit-detected': 'info',
+  'read-lease-changed': 'debug',
+  'read-lease-revoked': 'info',
 }
 
 function logStoreEvent(

@@ -19,7 +19,7 @@ export async function singleServerBackend(
     catalog.close()
   })
   return {
-    store: 'own',
+    store: 'single-server',
     catalog,
     readiness: singleServerReadiness(store),
     start: () => initializeServerAcls({ settings, catalog, clock, log }),
@@ -42,7 +42,7 @@ export function openSingleServerStore(
   }
   return openLmdbStore({
     directory,
-    dropped: keys => {
+    onRecordsDropped: keys => {
       log.warn('dropped the damaged records of the store, as requested by drop-damaged', {
         records: keys.length,
         keys: keys.slice(0, 20).join(', '),

@@ -55,7 +55,7 @@ export function unassignedRoleMembership(inner: Membership, deps: UnassignedRole
       // Between a join and the restart, the servers already count this agent as a member.
       joined?.restartTimer.cancel()
       await joined?.pool
-        .call(memberMethods.leave, { id: deps.nodeId }, { timeout: leaveTimeoutMs, mayRepeat: true })
+        .call(memberMethods.leave, { id: deps.nodeId }, { timeout: leaveTimeoutMs, mayRetry: true })
         .catch((error: unknown) => {
           deps.log.warn('no server was notified of the leave; this agent will count as failed', {
             error: errorMessage(error),
@@ -90,7 +90,7 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
         datacenter,
         self: other,
         servers: known,
-      } = readHelloResponse(await rpc.anyAgent.call(address, serverMethods.hello, { from: self, known: [] }))
+      } = readHelloResponse(await rpc.agentRpc.call(address, serverMethods.hello, { from: self, known: [] }))
       if (datacenter !== settings.datacenter)
         throw new MusterError(
           'CLUSTER_WRONG_DATACENTER',

@@ -1,4 +1,4 @@
-import { coordinateError, type Coordinate } from '../../model/catalog/coordinate.js'
+import { invalidCoordinateReason, type Coordinate } from '../../model/catalog/coordinate.js'
 import type { StoreChange, StoreEntry, Revision } from '../../store/index.js'
 import { bytes, number, parse, text, unreadable } from '../fields.js'
 import { coordinateKey } from '../keys.js'
@@ -25,7 +25,7 @@ function decodeCoordinate(entry: StoreEntry): NodeCoordinate {
     adjustment: number(fields.adjustment, Number.NaN),
     height: number(fields.height, Number.NaN),
   }
-  const error = coordinateError(coordinate)
+  const error = invalidCoordinateReason(coordinate)
   if (error !== undefined) throw unreadable(entry.key, `is not a valid coordinate: ${error}`, undefined)
   return { node: text(fields.node), coordinate, created: entry.created, modified: entry.modified }
 }

@@ -76,7 +76,7 @@ export class EtcdFormation implements OpenedFormation {
   get leader(): { readonly address: string; readonly isSelf: boolean } {
     return this.#deps.context.member.leader
   }
-  get size(): number | undefined {
+  get databaseSize(): number | undefined {
     return this.#deps.context.member.status?.size
   }
   servers(): readonly ServerInfo[] {
@@ -138,7 +138,7 @@ export class EtcdFormation implements OpenedFormation {
       cluster: () => this.#cluster,
       bootstrapState: () => search.state,
       updateBootstrapState: bootstrapState => {
-        search.update(bootstrapState)
+        search.setElectionState(bootstrapState)
       },
       reportConflict: error => {
         search.reportConflict(error)

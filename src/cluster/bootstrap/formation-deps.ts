@@ -66,7 +66,7 @@ const callTimeoutMs = 2000
 export function createFormationDeps(options: FormationOptions, onPoll: () => void): FormationDeps {
   const { etcdProcess, clock } = options
   const updatePeerAddresses = (): void => {
-    for (const info of group.knownServers.others()) etcdProcess.relocate(info.id, raftAddress(info))
+    for (const info of group.knownServers.others()) etcdProcess.setPeerAddress(info.id, raftAddress(info))
   }
   const group: ServerGroup = new ServerGroup(
     options,
@@ -128,7 +128,11 @@ function createRaftOperations(
   options: FormationOptions,
   context: MemberContext,
 ): Pick<FormationDeps, 'raft' | 'leaderTasks'> {
-  const { configuration, holdTimeout, etcdResponds = address => options.etcdProcess.isPeerReachable(address) } = options
+  const {
+    autopilotStore,
+    holdTimeout,
+    etcdResponds = address => options.etcdProcess.isPeerReachable(address),
+  } = options
   const { self, admin, member, knownServers, rpc, clock, log } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(context) : readServerRaftStatus(await callStatusRpc(context, id))
@@ -136,7 +140,7 @@ function createRaftOperations(
   const autopilot: Autopilot = new Autopilot({
     clock,
     log,
-    configuration,
+    configurationStore: autopilotStore,
     servers: () => member.raftServers(),
     knownServer: id => knownServers.get(id),
     memberStatus: options.memberStatus ?? (() => undefined),
@@ -153,14 +157,14 @@ function createRaftOperations(
     rpc,
     clock,
     autopilot,
-    configuration,
+    autopilotStore,
     holdTimeout,
   })
   const learners = new Learners({ admin, clock, log, msSinceContact, canPromote: id => autopilot.canPromote(id) })
   const security = new PeerSecurityUpdater({
     context,
     raftStatus: fetchRaftStatus,
-    moveLeader: to => raft.moveLeader(to),
+    moveLeader: to => raft.transferLeaderFromHere(to),
   })
   return { raft, leaderTasks: new RaftLeaderTasks(autopilot, learners, security) }
 }

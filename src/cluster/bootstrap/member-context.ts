@@ -69,5 +69,5 @@ export async function stopAndDiscardData({
 }: Pick<MemberContext, 'etcdProcess' | 'member'>): Promise<void> {
   member.stop()
   await etcdProcess.stop()
-  if (etcdProcess.hasData) etcdProcess.discard()
+  if (etcdProcess.hasData) etcdProcess.discardData()
 }

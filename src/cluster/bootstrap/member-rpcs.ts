@@ -125,8 +125,8 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
  */
 export const joinRequirements: RpcRequirements = {
   from: 'servers',
-  requires: { decidedInside: 'a server that is known may, at the address where it is known; others need acl:write' },
-  filtersBy: 'nothing secret',
+  requires: { checkedByHandler: 'a known server may join from its known address; others need acl:write' },
+  filtersBy: 'nothing',
 }
 
 /** @throws MusterError CLUSTER_WRONG_DATACENTER */
@@ -156,13 +156,13 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, cluster
     return {}
   })
   group.handle(methods.moveLeader, serversOnly, async body => {
-    await operator.moveLeader(new MessageReader(body, 'a hand-over').text('to'))
+    await operator.transferLeaderFromHere(new MessageReader(body, 'a hand-over').text('to'))
     return {}
   })
   group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
   group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.etcdProcess.security)))
   group.handle(methods.setSecurity, serversOnly, async body => {
-    await context.etcdProcess.secure(readSecurity(body))
+    await context.etcdProcess.changePeerSecurity(readSecurity(body))
     context.member.expectChange()
     return {}
   })

@@ -44,11 +44,11 @@ export interface FormationOptions {
   readonly server: Pick<RpcServer, 'handle'>
   readonly client: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
-  readonly anyAgent?: Pick<RpcClient, 'call'>
+  readonly agentRpc?: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
   /** Where the autopilot configuration is stored. */
-  readonly configuration: ConfigurationStore
+  readonly autopilotStore: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
   /** Set if this server has such a catalog. It is imported only if this server bootstraps the cluster. */

@@ -54,6 +54,6 @@ export interface Formation {
   /** Returns the `raft` section of `muster info`. */
   stats(): Promise<Readonly<Record<string, string>>>
   /** Size of the local etcd database in bytes, or undefined while etcd does not respond. */
-  readonly size: number | undefined
+  readonly databaseSize: number | undefined
   close(): Promise<void>
 }

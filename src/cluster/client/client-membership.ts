@@ -8,7 +8,7 @@ import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
-import { registerProbeHandler, registerWitnessHandler } from '../membership/probes/probe.js'
+import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
 import { memberMethods } from '../membership/types.js'
 import { hostPort } from '../../lib/net/host-port.js'
@@ -38,7 +38,7 @@ export interface ClientMembershipOptions {
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
   /** RPC client for any agent, server or client. */
-  readonly anyAgent: Pick<RpcClient, 'call'>
+  readonly agentRpc: Pick<RpcClient, 'call'>
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
   /** Default cluster port for addresses without one. */
@@ -70,10 +70,10 @@ const statusTimeoutMs = 2000
 const handshakeAccess: RpcRequirements = {
   from: 'agents',
   requires: {
-    decidedInside:
+    checkedByHandler:
       'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission',
   },
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 }
 const joinHint = 'check that a server is running and reachable, or join one with "muster join ADDRESS"'
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
@@ -89,7 +89,7 @@ export class ClientMembership implements Membership, ReadinessSource {
   readonly operator: ClusterOperator | undefined = undefined
   readonly #options: ClientMembershipOptions
   readonly #heartbeats: HeartbeatSender
-  readonly #list: MemberListCache
+  readonly #memberList: MemberListCache
   readonly #closing = closingController()
   #leader = ''
   #peers: readonly string[] = []
@@ -100,10 +100,10 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, probeKey, anyAgent, server, clock, random, log } = options
+    const { pool, self, probeKey, agentRpc, server, clock, random, log } = options
     this.#ignoredServersLog = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
-    this.#list = new MemberListCache(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
+    this.#memberList = new MemberListCache(pool, clock, () => ({ ...memberOf(self()), tags: tags() }))
     this.#heartbeats = new HeartbeatSender({
       pool,
       message: () => ({ info: self(), tags: tags(), probeKey }),
@@ -114,7 +114,7 @@ export class ClientMembership implements Membership, ReadinessSource {
         this.#leader = response.leader
         this.#peers = response.peers
         this.#datacenters = response.datacenters
-        this.#list.setLatestRevision(response.membersRevision)
+        this.#memberList.setLatestRevision(response.membersRevision)
         if (reconnected) options.onConnected()
       },
       onFailure: failures => {
@@ -129,11 +129,11 @@ export class ClientMembership implements Membership, ReadinessSource {
       Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
     )
     registerProbeHandler(server, probeKey, () => this.#isLeaving)
-    registerWitnessHandler(server, { probeKey, members: () => this.members(), rpc: anyAgent })
+    registerIndirectProbeHandler(server, { probeKey, members: () => this.members(), rpc: agentRpc })
   }
 
   members(): readonly Member[] {
-    return this.#list.members
+    return this.#memberList.members
   }
   wanMembers(): readonly Member[] {
     return []
@@ -157,7 +157,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const since = this.#heartbeats.lastResponseAt
     try {
       const readiness = readServerReadiness(
-        await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRepeat: true }),
+        await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRetry: true }),
       )
       const { failure } = this.#heartbeats
       if (!readiness.writable || failure?.isDenied !== true) return readiness
@@ -221,9 +221,9 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
-    const options = { timeout: 10_000, mayRepeat: true, token }
+    const options = { timeout: 10_000, mayRetry: true, token }
     await this.#options.pool.call(memberMethods.forceLeave, { name, prune }, options)
-    this.#list.invalidate()
+    this.#memberList.invalidate()
   }
 
   /**
@@ -242,7 +242,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     await this.#heartbeats.stop()
     const { pool, self, log } = this.#options
     try {
-      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRepeat: true })
+      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRetry: true })
       this.#options.onLeft?.()
     } catch (error) {
       log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
@@ -254,12 +254,12 @@ export class ClientMembership implements Membership, ReadinessSource {
   async announceRestart(plan: RestartPlan): Promise<void> {
     await this.#heartbeats.stop()
     const { pool, self } = this.#options
-    await pool.call(memberMethods.restart, { id: self().id, ...plan }, { timeout: restartTimeoutMs, mayRepeat: true })
+    await pool.call(memberMethods.restart, { id: self().id, ...plan }, { timeout: restartTimeoutMs, mayRetry: true })
   }
 
   async close(): Promise<void> {
     this.#closing.abort()
-    this.#list.close()
+    this.#memberList.close()
     await this.#heartbeats.stop()
   }
 
@@ -268,10 +268,10 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   async #handshake(address: string): Promise<void> {
-    const { anyAgent, pool, self } = this.#options
+    const { agentRpc, pool, self } = this.#options
     const local = self()
     const response = readHelloResponse(
-      await anyAgent.call(address, methods.hello, { from: local, known: pool.servers() }, { timeout: 5000 }),
+      await agentRpc.call(address, methods.hello, { from: local, known: pool.servers() }, { timeout: 5000 }),
     )
     if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
     pool.add(
@@ -339,7 +339,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     try {
       const joined = await retryJoin(
         { addresses, autoJoin, interval: retryInterval, maxAttempts: retryMax },
-        some => this.join(some, false),
+        targets => this.join(targets, false),
         {
           clock,
           signal: this.#closing.signal,

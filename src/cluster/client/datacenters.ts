@@ -12,9 +12,9 @@ import { viewMethods } from './views/view-messages.js'
 const maxDatacenters = 1024
 
 /** Registers the RPC that lists the other datacenters whose catalogs client agents can query. */
-export function registerDatacenters(server: RpcServer, others: () => Promise<readonly string[]>): void {
+export function registerDatacenters(server: RpcServer, otherDatacenters: () => Promise<readonly string[]>): void {
   server.handle(viewMethods.datacenters, openToAgents, async () => ({
-    datacenters: (await others()).slice(0, maxDatacenters),
+    datacenters: (await otherDatacenters()).slice(0, maxDatacenters),
   }))
 }
 
@@ -61,7 +61,7 @@ export class KnownDatacenters {
   }
 
   async #fetch(): Promise<void> {
-    const response = await this.#pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRepeat: true })
+    const response = await this.#pool.call(viewMethods.datacenters, {}, { timeout: 2000, mayRetry: true })
     const listed = new MessageReader(response, 'a list of datacenters').list('datacenters', maxDatacenters, String)
     const now = (this.#fetchedAt = this.#clock.monotonic())
     for (const [name, since] of this.#missingSince) {

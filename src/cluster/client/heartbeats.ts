@@ -36,9 +36,9 @@ const retryMs = { min: 250, max: 3000 }
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions
   #timer: Timer | undefined
-  #misses = 0
+  #consecutiveFailures = 0
   #lastFailure: HeartbeatSender['failure']
-  #responses = 0
+  #responseCount = 0
   #lastResponseAt: number | undefined
   readonly #failureLog: DeduplicatingLog
   #membersRevision = 0
@@ -58,12 +58,12 @@ export class HeartbeatSender {
   /** Why the last heartbeat failed; undefined if it did not. */
   get failure():
     { readonly reason: string; readonly hint: string | undefined; readonly isDenied: boolean } | undefined {
-    return this.#misses === 0 ? undefined : this.#lastFailure
+    return this.#consecutiveFailures === 0 ? undefined : this.#lastFailure
   }
 
   /** Whether the last heartbeat succeeded. */
   get connected(): boolean {
-    return this.#responses > 0 && this.#misses === 0
+    return this.#responseCount > 0 && this.#consecutiveFailures === 0
   }
 
   /**
@@ -86,7 +86,7 @@ export class HeartbeatSender {
    * this agent's liveness. Jittered over one second, because a server that exits affects thousands of agents.
    */
   sendAfterDisconnect(): void {
-    if (this.#responses > 0) this.#schedule(this.#options.random() * 1000)
+    if (this.#responseCount > 0) this.#schedule(this.#options.random() * 1000)
   }
 
   /**
@@ -114,9 +114,9 @@ export class HeartbeatSender {
     let failure: unknown
     try {
       const response = await heartbeat(pool, message(), this.#membersRevision)
-      const reconnected = this.#misses > 0 || this.#responses === 0
-      this.#misses = 0
-      this.#responses++
+      const reconnected = this.#consecutiveFailures > 0 || this.#responseCount === 0
+      this.#consecutiveFailures = 0
+      this.#responseCount++
       this.#lastResponseAt = this.#options.clock.now()
       this.#failureLog.reset()
       this.#membersRevision = response.membersRevision
@@ -132,7 +132,7 @@ export class HeartbeatSender {
 
   #handleFailure(error: unknown): void {
     const { onFailure, random } = this.#options
-    this.#misses++
+    this.#consecutiveFailures++
     const text = errorMessage(error)
     const { status, hint: errorHint } = error instanceof MusterError ? error : {}
     const isDenied = status === 403
@@ -144,8 +144,8 @@ export class HeartbeatSender {
       ...(hint !== undefined && { hint }),
     })
     if (this.#stopped) return
-    onFailure(this.#misses)
-    this.#schedule(jittered(retryDelay(retryMs, this.#misses + 1), 0.25, random()))
+    onFailure(this.#consecutiveFailures)
+    this.#schedule(jittered(retryDelay(retryMs, this.#consecutiveFailures + 1), 0.25, random()))
   }
 
   #schedule(ms: number): void {
@@ -168,7 +168,7 @@ export async function heartbeat(pool: ServerPool, message: Heartbeat, membersRev
     await pool.call(
       memberMethods.heartbeat,
       { ...message, members: membersRevision },
-      { timeout: timeoutMs, mayRepeat: true },
+      { timeout: timeoutMs, mayRetry: true },
     ),
   )
 }

@@ -75,7 +75,7 @@ export class MemberListCache {
     this.#fetchedAt = this.#clock.monotonic()
     try {
       const response = new MessageReader(
-        await this.#pool.call(memberMethods.list, { node: this.#self().name }, { mayRepeat: true }),
+        await this.#pool.call(memberMethods.list, { node: this.#self().name }, { mayRetry: true }),
         'the list of members',
       )
       this.#members = response.list('members', maxMembers, readMember)

@@ -23,9 +23,9 @@ type QueryClient = Parameters<LocalQueries['resolve']>[1]
 
 const queryAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'results are filtered by the token of the caller or of the query' },
+  requires: { checkedByHandler: 'results are filtered by the token of the caller or of the query' },
   filtersBy: ['node', 'service'],
-  anyServer: true,
+  rejectDuringFailover: true,
 }
 
 /**
@@ -104,8 +104,8 @@ export function remoteQueries(deps: ClientQueriesDeps): {
       const key = `${token()} ${name}`
       const age = (): number => clock.monotonic() - (cache.get(key)?.at ?? -Infinity)
       const cached = () => (age() <= maxAge && mayUseCache() ? cache.get(key) : undefined)
-      const early = pool.isDown ? cached() : undefined
-      if (early !== undefined) return early.result
+      const duringOutage = pool.isDown ? cached() : undefined
+      if (duringOutage !== undefined) return duringOutage.result
       const fetching = fetchAndCache(key, name, client).catch((error: unknown) => {
         const last = cached()
         if (last === undefined) throw error
@@ -123,7 +123,7 @@ async function fetchResult(
   client: QueryClient,
 ): Promise<QueryResolution> {
   const response = new MessageReader(
-    await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRepeat: true, token: token() }),
+    await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRetry: true, token: token() }),
     'a prepared query result',
   )
   if (!response.flag('found')) return undefined

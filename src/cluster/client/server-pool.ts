@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
-import { leaseTtl } from '../membership/leases/lease-ttl.js'
+import { memberTtl } from '../membership/leases/lease-ttl.js'
 import { ServerMonitor } from '../server-monitor.js'
 
 /**
@@ -65,7 +65,7 @@ export class ServerPool {
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
     // A switch of servers takes at most 5 s in a small cluster, and otherwise half the time until this agent fails.
-    const interval = (): number => Math.max(1000, leaseTtl(members()) / 2 - 4000)
+    const interval = (): number => Math.max(1000, memberTtl(members()) / 2 - 4000)
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()
     return this.#monitor
@@ -112,7 +112,7 @@ export class ServerPool {
   }
 
   /**
-   * Calls the first reachable server. Fails over only if the request was definitely not sent, or if `mayRepeat` marks
+   * Calls the first reachable server. Fails over only if the request was definitely not sent, or if `mayRetry` marks
    * it as idempotent.
    * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or the server's error
    */
@@ -120,10 +120,10 @@ export class ServerPool {
     method: string,
     body: unknown,
     {
-      mayRepeat = false,
+      mayRetry = false,
       token = this.#options.token?.() ?? '',
       ...options
-    }: RpcCallOptions & { readonly mayRepeat?: boolean } = {},
+    }: RpcCallOptions & { readonly mayRetry?: boolean } = {},
   ): Promise<unknown> {
     let lastError: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
     for (const address of this.addresses()) {
@@ -135,7 +135,7 @@ export class ServerPool {
         if (!isUnreachable(error)) throw error
         this.failed(address)
         lastError = error
-        if (!mayRepeat && !wasNotSent(error)) break
+        if (!mayRetry && !wasNotSent(error)) break
       }
     }
     throw lastError

@@ -18,7 +18,7 @@ export interface ServersFile {
 }
 
 /** Delay before retrying a failed write, in ms. */
-const retryAfter = 10_000
+const retryMs = 10_000
 
 /** Uses `known-servers.json` in `directory`. */
 export function serversFile(directory: string, clock: Clock, log: Logger): ServersFile {
@@ -43,7 +43,7 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
       isFailing = true
       // A newer list, if one arrived meanwhile, replaces the retry.
       if (next === undefined)
-        retry = clock.after(retryAfter, () => {
+        retry = clock.after(retryMs, () => {
           write(servers)
         })
     }

@@ -95,10 +95,10 @@ function readRecord<Data extends object>(
   table: FieldTable<Data>,
   value: unknown,
   what: string,
-  labels: readonly (keyof Data & string)[],
+  printableFields: readonly (keyof Data & string)[],
 ): Data {
   const message = new MessageReader(value, what)
-  for (const label of labels) message.text(label)
+  for (const name of printableFields) message.text(name)
   const field = table.findInvalid(fieldsOf(value))
   if (field !== undefined) throw invalid(`${what} has no valid '${field}'`)
   return table.read(fieldsOf(value))

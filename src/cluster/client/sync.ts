@@ -20,7 +20,7 @@ import type { ServerPool } from './server-pool.js'
 
 /** Entries per RPC: enough to amortize the round trip, few enough that the server can serve others in between. */
 const batchSize = 1000
-const writeLimit = 16 * 1024 * 1024
+const writeBodyLimit = 16 * 1024 * 1024
 /** In ms; longer than a server waits for a leader. */
 const timeoutMs = 15_000
 
@@ -28,14 +28,14 @@ const timeoutMs = 15_000
 export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   return {
     read: async (node, token) =>
-      readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRepeat: true, token })),
+      readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRetry: true, token })),
     write: async (changes, token) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
       const denials: DeniedSyncEntry[] = []
       for (const batch of batches(changes, batchSize))
         denials.push(
           ...readSyncRejections(
-            await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRepeat: true, token }),
+            await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRetry: true, token }),
           ),
         )
       return denials
@@ -117,9 +117,9 @@ function* groupByService({
 
 const readAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'results are filtered by the permissions of the caller' },
+  requires: { checkedByHandler: 'results are filtered by the permissions of the caller' },
   filtersBy: ['node', 'service'],
-  anyServer: true,
+  rejectDuringFailover: true,
 }
 
 /** Registers the anti-entropy RPCs with which client agents read and update their catalog entries. */
@@ -139,12 +139,12 @@ export function registerSyncHandlers(
     {
       from: 'agents',
       requires: {
-        decidedInside:
+        checkedByHandler:
           'each entry needs the permission of its HTTP registration; node:write suffices for check updates',
       },
-      filtersBy: 'nothing secret',
-      bodyLimit: writeLimit,
-      anyServer: true,
+      filtersBy: 'nothing',
+      bodyLimit: writeBodyLimit,
+      rejectDuringFailover: true,
     },
     async (body, { authorize }) => {
       const { writes, revision, denials } = await pushNode(catalog, readChanges(body), undefined, await authorize())

@@ -27,9 +27,9 @@ export interface DescribedToken {
 const method = 'acl/token'
 const tokenAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'any token may query its own permissions' },
-  filtersBy: 'nothing secret',
-  anyServer: true,
+  requires: { checkedByHandler: 'any token may query its own permissions' },
+  filtersBy: 'nothing',
+  rejectDuringFailover: true,
 }
 /** Far more rule sets than any token has. */
 const maxParts = 10_000
@@ -226,7 +226,7 @@ export class RemoteTokenResolver {
     }
     try {
       const described = readDescribedToken(
-        await pool.call(method, {}, { timeout: timeoutMs, mayRepeat: true, token: secret }),
+        await pool.call(method, {}, { timeout: timeoutMs, mayRetry: true, token: secret }),
       )
       const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
       this.#store(

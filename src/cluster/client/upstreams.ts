@@ -44,7 +44,11 @@ function* attempts(candidates: UpstreamCandidates, clock: Clock): Iterable<strin
 }
 
 /** Forwards requests to the first reachable candidate. If none is, `proxy` yields false and `request` undefined. */
-export function upstreams(rpc: RpcClient, candidates: UpstreamCandidates, clock: Clock = systemClock): RequestRoute {
+export function upstreamRoute(
+  rpc: RpcClient,
+  candidates: UpstreamCandidates,
+  clock: Clock = systemClock,
+): RequestRoute {
   return {
     proxy: async (request, response, options) => {
       for (const address of attempts(candidates, clock)) {

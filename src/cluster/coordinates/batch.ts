@@ -80,8 +80,8 @@ export function createCoordinateBatch({ catalog, server, clock, log }: Coordinat
     updateMethod,
     {
       from: 'agents',
-      requires: { decidedInside: 'node:write, by the name of the node as it is registered' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: 'node:write, by the name of the node as it is registered' },
+      filtersBy: 'nothing',
       bodyLimit: 16 * 1024,
     },
     async (body, { authorize }) => {

@@ -24,7 +24,7 @@ const noiseFloor = 50e-6
  * Whether a coordinate differs from the last reported one by more than measurement noise: 2% of its magnitude, and at
  * least 50 µs.
  */
-export function movedEnough(reported: Coordinate, current: Coordinate): boolean {
+export function exceedsNoise(reported: Coordinate, current: Coordinate): boolean {
   const distance =
     rawRoundTrip(reported, current)
     - reported.height
@@ -87,7 +87,7 @@ class CoordinateTracker implements Coordinates {
   #timers: { measure?: Timer; report?: Timer } = {}
   #measurements = 0
   /** Member count at the last measurement. Cached because listing members is slow while thousands are joining. */
-  #members = 1
+  #memberCount = 1
   #sent: { readonly coordinate: Coordinate; readonly at: number } | undefined
 
   constructor(options: CoordinatesOptions) {
@@ -125,7 +125,7 @@ class CoordinateTracker implements Coordinates {
   #scheduleMeasurement(): void {
     if (this.#closed.signal.aborted) return
     const { clock, random } = this.#options
-    const usual = measureTiming.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#members) / largeClusterSize))
+    const usual = measureTiming.usual * Math.max(1, 1 + Math.log2(Math.max(1, this.#memberCount) / largeClusterSize))
     const delay = this.#measurements < measureTiming.firstMeasures ? measureTiming.first : usual
     this.#timers.measure = clock.after(jittered(delay, 0.25, random()), () => {
       void this.#measure().finally(() => {
@@ -137,7 +137,7 @@ class CoordinateTracker implements Coordinates {
   async #measure(): Promise<void> {
     const { client, clock, id, log, members } = this.#options
     const all = members()
-    this.#members = all.length
+    this.#memberCount = all.length
     const peer = this.#neighbors.next(all.filter(one => one.id !== id && one.status === 'alive' && one.port > 0))
     if (peer === undefined) return
     const ping = (): Promise<unknown> =>
@@ -178,7 +178,7 @@ class CoordinateTracker implements Coordinates {
     if (
       this.#sent !== undefined
       && now - this.#sent.at < report.maxMs
-      && !movedEnough(this.#sent.coordinate, coordinate)
+      && !exceedsNoise(this.#sent.coordinate, coordinate)
     )
       return
     try {

@@ -1,5 +1,5 @@
 import {
-  coordinateError,
+  invalidCoordinateReason,
   dimensions,
   maxCoordinateError,
   minCoordinateHeight,
@@ -52,14 +52,14 @@ export function applyMeasurement(
   roundTrip: number,
   random: () => number,
 ): VivaldiState | undefined {
-  if (!isRoundTrip(roundTrip) || coordinateError(other) !== undefined) return undefined
+  if (!isRoundTrip(roundTrip) || invalidCoordinateReason(other) !== undefined) return undefined
   const measured = Math.max(roundTrip, zeroThreshold)
   const pulled = updateVivaldi(state.coordinate, other, measured, random)
   const residuals = [...state.residuals, measured - rawRoundTrip(pulled, other)].slice(-window)
   const adjustment = residuals.reduce((sum, one) => sum + one, 0) / (2 * window)
   const coordinate = applyGravity({ ...pulled, adjustment }, random)
   // Malicious peers can cause invalid values. Reset to the origin instead of keeping them.
-  return coordinateError(coordinate) === undefined ? { coordinate, residuals } : initialVivaldiState
+  return invalidCoordinateReason(coordinate) === undefined ? { coordinate, residuals } : initialVivaldiState
 }
 
 function updateVivaldi(local: Coordinate, other: Coordinate, measured: number, random: () => number): Coordinate {

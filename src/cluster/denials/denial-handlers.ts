@@ -12,13 +12,13 @@ import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
 /** A report counts only for the token that sends it, whose owner could cause the same denials here anyway. */
 const reportAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'only denials of the calling token are accepted' },
-  filtersBy: 'nothing secret',
+  requires: { checkedByHandler: 'only denials of the calling token are accepted' },
+  filtersBy: 'nothing',
 }
 const listAccess: RpcRequirements = {
   from: 'servers',
   requires: { resource: 'acl', access: 'read' },
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 }
 
 /** Registers the RPCs that receive denials from client agents and list them for other servers. */

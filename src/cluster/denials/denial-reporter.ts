@@ -16,9 +16,9 @@ export interface DenialReporterDeps {
  * Delay between reports, in ms. The first is sent quickly, for an operator investigating a failure. With repeated
  * denials, each of possibly thousands of agents backs off to two reports a minute.
  */
-const pauseMs = { min: 100, max: 30_000 }
+const reportDelayMs = { min: 100, max: 30_000 }
 /** The backoff resets after this many intervals without a denial. */
-const quietPauses = 10
+const quietIntervals = 10
 
 /**
  * Reports this agent's ACL denials to a server, so that they can be queried centrally. Each report is sent with the
@@ -57,8 +57,8 @@ export class DenialReporter {
     if (this.#timer !== undefined || this.#closed) return
     const { clock } = this.#deps
     const quiet = clock.monotonic() - this.#lastDueAt
-    this.#reports = quiet > quietPauses * retryDelay(pauseMs, this.#reports) ? 1 : this.#reports + 1
-    const pause = retryDelay(pauseMs, this.#reports)
+    this.#reports = quiet > quietIntervals * retryDelay(reportDelayMs, this.#reports) ? 1 : this.#reports + 1
+    const pause = retryDelay(reportDelayMs, this.#reports)
     this.#lastDueAt = clock.monotonic() + pause
     this.#timer = clock.after(pause, () => {
       void this.#report().then(() => {

@@ -73,11 +73,11 @@ export function serveEvents(
     {
       from: 'agents',
       requires: {
-        decidedInside: 'the agent of a node gets all events, as Consul tells them, others those they may read',
+        checkedByHandler: 'the agent of a node gets all events, and other callers those that they may read',
       },
       filtersBy: eventResources,
       bodyLimit: 1024,
-      anyServer: true,
+      rejectDuringFailover: true,
     },
     async (body, { aborted, authorize }) => {
       await authorize()
@@ -93,9 +93,9 @@ export function serveEvents(
       const caller = await authorize()
       const nodeName = typeof node === 'string' ? node : ''
       // A caller with node:write counts as that node's agent and gets all events, as in Consul's gossip.
-      const isAgent = caller.authorizer.allows('node', 'write', nodeName)
-      if (aborted.aborted && isAgent) onDisconnect(nodeName)
-      const aclFilter = isAgent ? unfiltered : AclFilter.of(caller, eventResources)
+      const isNodeAgent = caller.authorizer.allows('node', 'write', nodeName)
+      if (aborted.aborted && isNodeAgent) onDisconnect(nodeName)
+      const aclFilter = isNodeAgent ? unfiltered : AclFilter.of(caller, eventResources)
       const events = aclFilter.of(catalog.events.since(from), ({ name }) => aclFilter.canRead('event', name))
       return { revision: catalog.revision, events }
     },

@@ -18,9 +18,9 @@ export const keyringMethods = {
  * the full keys, which allow everything that a token could.
  */
 export const keyringRequirements = {
-  from: 'proven servers',
+  from: 'verified servers',
   requires: 'nothing',
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
   bodyLimit: 4096,
 } as const satisfies RpcRequirements
 

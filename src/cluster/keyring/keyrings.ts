@@ -43,7 +43,7 @@ export interface KeyringsDeps {
   readonly client: Pick<RpcClient, 'call'>
   /** Reaches only servers in other datacenters. */
   readonly remote: Pick<RpcClient, 'call'>
-  readonly anyAgent: Pick<RpcClient, 'call'>
+  readonly agentRpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
 }
 
@@ -51,7 +51,7 @@ export interface KeyringsDeps {
  * The number of agents queried concurrently, and the timeouts in milliseconds for an agent and for a datacenter, whose
  * servers may first have to restart etcd.
  */
-const max = { concurrency: 64, agent: 5000, datacenter: 240_000 }
+const limits = { concurrency: 64, agent: 5000, datacenter: 240_000 }
 
 export type KeyringOperator = Pick<Keyrings, 'list' | 'change'>
 
@@ -127,7 +127,7 @@ export class Keyrings {
     let lastError: unknown = new MusterError('CLUSTER_NO_SERVERS', 'no known servers in this datacenter')
     for (const server of wan.servers(datacenter)) {
       try {
-        const options = { timeout: max.datacenter }
+        const options = { timeout: limits.datacenter }
         return readDatacenterResponse(
           await remote.call(wanAddress(server), keyringMethods.datacenter, change ?? null, options),
         )
@@ -149,7 +149,7 @@ export class Keyrings {
       return { datacenter, agents: [{ name: datacenter, server: true, error: errorMessage(error) }] }
     }
     const ids = new Set(servers().map(({ id }) => id))
-    const queue = new PQueue({ concurrency: max.concurrency })
+    const queue = new PQueue({ concurrency: limits.concurrency })
     const agents = await queue.addAll(
       this.#liveMembers().map(member => () => this.#applyToAgent(member, ids.has(member.id), change)),
     )
@@ -171,7 +171,7 @@ export class Keyrings {
     server: boolean,
     change: KeyChange | undefined,
   ): Promise<AgentKeyringResponse> {
-    const { keyring, self, client, anyAgent } = this.#deps
+    const { keyring, self, client, agentRpc } = this.#deps
     try {
       if (id === self().id) {
         if (change !== undefined) changeKeyring(keyring, change)
@@ -179,11 +179,11 @@ export class Keyrings {
       }
       const method = change === undefined ? keyringMethods.list : keyringMethods.change
       // Only authenticated servers receive the full key. Client agents get the join key.
-      const response = await (server ? client : anyAgent).call(
+      const response = await (server ? client : agentRpc).call(
         hostPort(address, port),
         method,
         server ? change : forClients(change),
-        { timeout: max.agent },
+        { timeout: limits.agent },
       )
       return { name, server, keys: readAgentKeys(response) }
     } catch (error) {

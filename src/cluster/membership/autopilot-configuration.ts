@@ -6,7 +6,7 @@ import type { AutopilotConfiguration } from '../types.js'
  * Stores the autopilot configuration in the catalog. `initial`, from the agent's configuration, applies until one is
  * stored.
  */
-export const catalogConfiguration = (catalog: Catalog, initial: AutopilotConfiguration): ConfigurationStore => ({
+export const catalogAutopilotStore = (catalog: Catalog, initial: AutopilotConfiguration): ConfigurationStore => ({
   initial,
   read: async () => {
     await catalog.barrier()

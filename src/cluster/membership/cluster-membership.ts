@@ -17,17 +17,17 @@ import { Investigator } from './probes/investigator.js'
 import { registerProbeHandler } from './probes/probe.js'
 import type { Finding } from './probes/suspects.js'
 import { registerMembershipHandlers } from './rpc-handlers.js'
-import { catalogConfiguration } from './autopilot-configuration.js'
+import { catalogAutopilotStore } from './autopilot-configuration.js'
 import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
 import { HeartbeatProcessor } from './leases/heartbeats.js'
-import { joinMembers, singleServerJoinError, sharedStoreJoinError } from './lan-join.js'
+import { joinMembers, singleServerJoinError, externalEtcdJoinError } from './lan-join.js'
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
 import { byName, preferredRecord, lanMember, wanMember } from '../member-entries.js'
 import { serverTags } from '../member-tags.js'
 import { membershipStats } from './membership-stats.js'
 import { LocalHeartbeat } from './leases/local-heartbeat.js'
-import { forgetAfter, reconcileTask } from './reconcile-task.js'
+import { leftMemberTtl, reconcileTask } from './reconcile-task.js'
 import { RefutedLeaves } from './refuted-leaves.js'
 import { renewAtLeader } from './session-renewals.js'
 import { LeaderTasks } from './leader-tasks.js'
@@ -58,10 +58,10 @@ export class ClusterMembership implements Membership {
     this.#refuted = new RefutedLeaves(clock)
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
-      options.store === 'own' && id === options.self().id && this.#status === 'alive'
+      options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
     this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder: options.self().id, clock, random, log })
     this.#localHeartbeat = new LocalHeartbeat({
-      beat: () => this.#heartbeats.beat(this.#heartbeat()),
+      beat: () => this.#heartbeats.beat(this.#ownHeartbeat()),
       clock,
       random,
       log,
@@ -69,11 +69,11 @@ export class ClusterMembership implements Membership {
     const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
-      ready: () => catalog.loaded,
+      isCatalogLoaded: () => catalog.loaded,
       clock,
       log,
       leaderTasks: [
-        livenessTask({ ...deps, investigate: this.#openInvestigator() }),
+        livenessTask({ ...deps, investigate: this.#setUpInvestigator() }),
         reconcileTask(deps),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
@@ -84,7 +84,7 @@ export class ClusterMembership implements Membership {
       formation?.operator
       ?? new NoRaftOperator({
         catalog,
-        configuration: catalogConfiguration(catalog, options.autopilot),
+        configuration: catalogAutopilotStore(catalog, options.autopilot),
         leader: () => this.leader(),
         since: clock.now(),
         servers: () => this.#serverRecords(),
@@ -95,7 +95,7 @@ export class ClusterMembership implements Membership {
         renewLocally: session => {
           catalog.sessionRenewed(session)
         },
-        leaderAddress: () => this.#election.address(),
+        leaderAddress: () => this.#election.leaderAddress(),
         client: options.calls?.client,
         holdTimeout: options.holdTimeout,
         clock,
@@ -115,7 +115,7 @@ export class ClusterMembership implements Membership {
   }
 
   members(): readonly Member[] {
-    return this.#refuted.apply(this.#current())
+    return this.#refuted.apply(this.#actualMembers())
   }
 
   wanMembers(): readonly Member[] {
@@ -128,7 +128,7 @@ export class ClusterMembership implements Membership {
   }
 
   leader(): string {
-    return this.#election.leader()
+    return this.#election.leaderRaftAddress()
   }
 
   peers(): readonly string[] {
@@ -168,10 +168,10 @@ export class ClusterMembership implements Membership {
     if (formation !== undefined) return formation.join(addresses)
     return joinMembers(addresses, {
       self: self(),
-      client: calls?.anyAgent ?? calls?.client,
+      client: calls?.agentRpc ?? calls?.client,
       isMember: id => this.#catalog.members.get(id) !== undefined,
-      acceptsServers: store === 'own',
-      rejection: store === 'own' ? singleServerJoinError() : sharedStoreJoinError(),
+      acceptsServers: store === 'single-server',
+      rejection: store === 'single-server' ? singleServerJoinError() : externalEtcdJoinError(),
     })
   }
 
@@ -195,14 +195,14 @@ export class ClusterMembership implements Membership {
     if (info.server) await formation?.remove(info.id)
     if (state === 'left' && !prune) return
     // Without a TTL, the member is removed at once instead of being listed as left.
-    await this.#catalog.execute(memberLeft(info.id, prune ? undefined : forgetAfter))
+    await this.#catalog.execute(memberLeft(info.id, prune ? undefined : leftMemberTtl))
   }
 
   async start(): Promise<void> {
     this.#startedAt = this.#options.clock.monotonic()
-    if (this.#options.store === 'own') {
+    if (this.#options.store === 'single-server') {
       await this.#removePreviousIds()
-      await this.#heartbeats.registerWithoutLease(this.#heartbeat())
+      await this.#heartbeats.registerWithoutLease(this.#ownHeartbeat())
     } else {
       this.#localHeartbeat.start()
     }
@@ -216,7 +216,7 @@ export class ClusterMembership implements Membership {
     await this.#localHeartbeat.close()
     this.#leaderTasks.close()
     if (this.#catalog.loaded || formation === undefined) {
-      await this.#catalog.execute(memberLeft(self().id, forgetAfter))
+      await this.#catalog.execute(memberLeft(self().id, leftMemberTtl))
       await this.#catalog.execute(deregister({ node: self().name }))
     }
     this.#status = 'left'
@@ -224,9 +224,9 @@ export class ClusterMembership implements Membership {
   }
 
   async announceRestart({ grace }: RestartPlan): Promise<void> {
-    if (this.#options.store === 'own' || !this.#catalog.loaded) return
+    if (this.#options.store === 'single-server' || !this.#catalog.loaded) return
     await this.#localHeartbeat.close()
-    await this.#restart(this.#options.self().id, { grace, leaves: false })
+    await this.#markRestarting(this.#options.self().id, { grace, leaves: false })
   }
 
   async close(): Promise<void> {
@@ -236,19 +236,19 @@ export class ClusterMembership implements Membership {
     await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
   }
 
-  #openInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
+  #setUpInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
     const { calls, self, catalog, hostResponds, clock } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
-    const { server, client, anyAgent = client } = calls
+    const { server, client, agentRpc = client } = calls
     const otherServers = (): readonly ServerInfo[] =>
       this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
     const { agents } = this.#heartbeats
-    const investigator = new Investigator({ catalog, agents, otherServers, client, anyAgent, hostResponds, clock })
+    const investigator = new Investigator({ catalog, agents, otherServers, client, agentRpc, hostResponds, clock })
     investigator.register(server)
     return members => investigator.investigate(members)
   }
 
-  async #restart(id: string, { grace, leaves }: RestartPlan): Promise<void> {
+  async #markRestarting(id: string, { grace, leaves }: RestartPlan): Promise<void> {
     const since = this.#options.clock.now()
     const until = since + Math.min(grace, maxAbsenceMs)
     await this.#catalog.execute(memberRestarting(id, { reason: 'restarting', since, until, leaves }))
@@ -259,20 +259,20 @@ export class ClusterMembership implements Membership {
     registerProbeHandler(server, probeKey, () => this.#status !== 'alive')
     registerMembershipHandlers(server, {
       membership: this,
-      members: () => this.#current(),
+      members: () => this.#actualMembers(),
       heartbeats: this.#heartbeats,
       catalog: this.#catalog,
       isTaskLeader: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
       self,
       leave: id => this.#removeMember(id),
-      restart: (id, plan) => this.#restart(id, plan),
+      restart: (id, plan) => this.#markRestarting(id, plan),
       handlesHello: formation === undefined,
       log,
     })
   }
 
-  #heartbeat() {
+  #ownHeartbeat() {
     const { self, expect, probeKey } = this.#options
     return { info: self(), tags: serverTags(self(), expect), probeKey }
   }
@@ -296,12 +296,12 @@ export class ClusterMembership implements Membership {
       throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', {
         status: 400,
       })
-    await this.#catalog.execute(memberLeft(id, forgetAfter))
+    await this.#catalog.execute(memberLeft(id, leftMemberTtl))
   }
 
   /** Lists this server with its own status, whatever its record has. Omits left members whose name was reused. */
-  #list(records: readonly MemberRecord[]): readonly Member[] {
-    const self = this.#heartbeat()
+  #buildMemberList(records: readonly MemberRecord[]): readonly Member[] {
+    const self = this.#ownHeartbeat()
     const visible = records.filter(
       ({ info, state }) =>
         info.id !== self.info.id
@@ -324,17 +324,17 @@ export class ClusterMembership implements Membership {
   }
 
   /** Returns the actual members, without the brief `leaving` status that a force-leave gives a live agent. */
-  #current(): readonly Member[] {
+  #actualMembers(): readonly Member[] {
     if (!this.#catalog.loaded) return this.#membersBeforeCatalog()
     const at = this.#catalog.members.all()
     if (this.#cachedList?.at !== at || this.#cachedList.status !== this.#status)
-      this.#cachedList = { at, status: this.#status, members: this.#list(at) }
+      this.#cachedList = { at, status: this.#status, members: this.#buildMemberList(at) }
     return this.#cachedList.members
   }
 
   #membersBeforeCatalog(): readonly Member[] {
     const { formation, expect } = this.#options
-    const self = this.#heartbeat()
+    const self = this.#ownHeartbeat()
     const others = (formation?.servers() ?? [])
       .filter(({ id }) => id !== self.info.id)
       .map(server =>
@@ -348,7 +348,7 @@ export class ClusterMembership implements Membership {
     readonly tags: Readonly<Record<string, string>>
     readonly status: MemberStatus
   }[] {
-    const self = this.#heartbeat()
+    const self = this.#ownHeartbeat()
     const others = this.#catalog.members
       .servers()
       .filter(({ info, state }) => info.id !== self.info.id && state !== 'left')
@@ -388,8 +388,8 @@ export class ClusterMembership implements Membership {
 }
 
 function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
-  if (store === 'own') return singleServerElection(self)
-  if (store === 'shared') return new LeaseElection({ self, catalog, clock, log })
+  if (store === 'single-server') return singleServerElection(self)
+  if (store === 'external-etcd') return new LeaseElection({ self, catalog, clock, log })
   if (formation === undefined) throw new TypeError('the raft store requires a formation')
   return raftElection(formation, catalog, self)
 }

@@ -18,23 +18,23 @@ import { PollPacer } from '../../lib/async/poll-pacer.js'
  * and expiring sessions. There is one implementation for each kind of store.
  */
 export interface Election {
-  readonly self: boolean
+  readonly isLeader: boolean
   /** Whether the leader can never change. */
-  readonly isFinal: boolean
+  readonly isPermanent: boolean
   /** Returns the cluster address of the server that runs the leader tasks, or '' if there is none. */
-  address(): string
+  leaderAddress(): string
   /** Returns the Raft address that `/v1/status/leader` reports, or '' if there is no leader. */
-  leader(): string
+  leaderRaftAddress(): string
   start(): void
   close(): Promise<void>
 }
 
 /** A single server is always the leader. */
 export const singleServerElection = (self: () => ServerInfo): Election => ({
-  self: true,
-  isFinal: true,
-  address: () => lanAddress(self()),
-  leader: () => raftAddress(self()),
+  isLeader: true,
+  isPermanent: true,
+  leaderAddress: () => lanAddress(self()),
+  leaderRaftAddress: () => raftAddress(self()),
   start: () => undefined,
   close: () => Promise.resolve(),
 })
@@ -61,15 +61,15 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
     )
   }
   return {
-    get self() {
+    get isLeader() {
       return effectiveLeader()?.id === self().id
     },
-    isFinal: false,
-    address: () => {
+    isPermanent: false,
+    leaderAddress: () => {
       const server = effectiveLeader()
       return server === undefined ? '' : lanAddress(server)
     },
-    leader: () => formation.leader.address,
+    leaderRaftAddress: () => formation.leader.address,
     start: () => undefined,
     close: () => Promise.resolve(),
   }
@@ -90,7 +90,7 @@ export interface LeaseElectionDeps {
  * is the leader until its lease expires.
  */
 export class LeaseElection implements Election {
-  readonly isFinal = false
+  readonly isPermanent = false
   readonly #deps: LeaseElectionDeps
   readonly #closed = closingController()
   #lease: LeaseId | undefined
@@ -102,16 +102,16 @@ export class LeaseElection implements Election {
     this.#deps = deps
   }
 
-  get self(): boolean {
+  get isLeader(): boolean {
     return this.#lease !== undefined && this.#deps.clock.monotonic() < this.#expiresAt
   }
 
-  address(): string {
+  leaderAddress(): string {
     const holder = this.#holder()
     return holder === undefined ? '' : hostPort(holder.address, holder.ports.lan)
   }
 
-  leader(): string {
+  leaderRaftAddress(): string {
     const holder = this.#holder()
     return holder === undefined ? '' : hostPort(holder.address, holder.ports.raft)
   }

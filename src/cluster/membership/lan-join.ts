@@ -57,7 +57,7 @@ export const singleServerJoinError = (): MusterError =>
   })
 
 /** The join error of servers on an external etcd, where sharing that etcd defines the cluster. */
-export const sharedStoreJoinError = (): MusterError =>
+export const externalEtcdJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it is not a member of this cluster', {
     hint: 'servers in a cluster must use the same etcd and prefix (store.etcd); client agents join a server, not the reverse',
   })

@@ -13,28 +13,28 @@ const interval = 250
 export class LeaderTasks {
   readonly #election: Election
   readonly #tasks: readonly LeaderTask[]
-  readonly #ready: () => boolean
+  readonly #isCatalogLoaded: () => boolean
   readonly #clock: Clock
   readonly #log: Logger
-  #active: { close(): void }[] | undefined
+  #runningTasks: { close(): void }[] | undefined
   #timer: Timer | undefined
 
   constructor(deps: {
     readonly election: Election
     readonly leaderTasks: readonly LeaderTask[]
-    readonly ready: () => boolean
+    readonly isCatalogLoaded: () => boolean
     readonly clock: Clock
     readonly log: Logger
   }) {
     this.#election = deps.election
-    this.#ready = deps.ready
+    this.#isCatalogLoaded = deps.isCatalogLoaded
     this.#tasks = deps.leaderTasks
     this.#clock = deps.clock
     this.#log = deps.log
   }
 
   get active(): boolean {
-    return this.#active !== undefined && this.#election.self
+    return this.#runningTasks !== undefined && this.#election.isLeader
   }
 
   start(): void {
@@ -47,21 +47,21 @@ export class LeaderTasks {
   }
 
   #poll(): void {
-    if (this.#election.self && this.#active === undefined && this.#ready()) {
+    if (this.#election.isLeader && this.#runningTasks === undefined && this.#isCatalogLoaded()) {
       this.#log.info('cluster leadership acquired')
-      this.#active = this.#tasks.map(start => start())
-    } else if (!this.#election.self && this.#active !== undefined) {
+      this.#runningTasks = this.#tasks.map(start => start())
+    } else if (!this.#election.isLeader && this.#runningTasks !== undefined) {
       this.#log.info('cluster leadership lost')
       this.#stopTasks()
     }
-    if (this.#active !== undefined && this.#election.isFinal) return
+    if (this.#runningTasks !== undefined && this.#election.isPermanent) return
     this.#timer = this.#clock.after(interval, () => {
       this.#poll()
     })
   }
 
   #stopTasks(): void {
-    for (const task of this.#active ?? []) task.close()
-    this.#active = undefined
+    for (const task of this.#runningTasks ?? []) task.close()
+    this.#runningTasks = undefined
   }
 }

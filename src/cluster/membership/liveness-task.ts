@@ -13,10 +13,10 @@ import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
-import { leaseTtl, markerTtl, suspicionMs } from './leases/lease-ttl.js'
+import { memberTtl, markerTtl, suspicionMs } from './leases/lease-ttl.js'
 import { maxProbed } from './probes/probe-messages.js'
 import { newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
-import { forgetAfter } from './reconcile-task.js'
+import { leftMemberTtl } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
 
 /*
@@ -69,7 +69,7 @@ class Liveness {
   readonly #signal: AbortSignal
   readonly #log: DeduplicatingLog
   /** IDs of the live members without a marker, including restarting ones. A scan starts again from all members. */
-  #lapsed: readonly string[] = []
+  #idsWithoutMarker: readonly string[] = []
   readonly #suspects = new Map<string, Suspect>()
   #investigationsInFlight = 0
 
@@ -84,23 +84,23 @@ class Liveness {
     const signal = this.#signal
     // Its index advances when a marker is deleted.
     const topic = catalog.livenessMarkers.topics.ends()
-    const ready = respondingSince() + markerTtl(leaseTtl(catalog.members.count))
-    await pause(clock, Math.max(0, ready - clock.monotonic()), signal)
+    const graceEndsAt = respondingSince() + markerTtl(memberTtl(catalog.members.count))
+    await pause(clock, Math.max(0, graceEndsAt - clock.monotonic()), signal)
     let scanned = { index: topic.index, at: -Infinity }
     while (!signal.aborted) {
       const isScanDue = scanned.index !== topic.index || clock.monotonic() - scanned.at >= scanIntervalMs
       if (isScanDue) scanned = { index: topic.index, at: clock.monotonic() }
-      await this.#pass(isScanDue)
+      await this.#runPass(isScanDue)
       // Always pause, since waits return immediately on a closed catalog.
       await pause(clock, tickMs, signal)
-      if (this.#lapsed.length === 0) await catalog.wait(topic, scanned.index, scanIntervalMs, signal)
+      if (this.#idsWithoutMarker.length === 0) await catalog.wait(topic, scanned.index, scanIntervalMs, signal)
     }
   }
 
-  async #pass(withScan: boolean): Promise<void> {
+  async #runPass(withScan: boolean): Promise<void> {
     const { catalog, clock } = this.#deps
     try {
-      if (withScan) this.#lapsed = catalog.members.all().map(({ info }) => info.id)
+      if (withScan) this.#idsWithoutMarker = catalog.members.all().map(({ info }) => info.id)
       const suspects = this.#updateSuspects()
       this.#startInvestigations(suspects)
       await this.#writeVerdicts(suspects)
@@ -122,13 +122,13 @@ class Liveness {
    */
   #updateSuspects(): readonly MemberRecord[] {
     const { catalog, countsAsAlive, clock } = this.#deps
-    const lapsed = this.#lapsed
+    const withoutMarker = this.#idsWithoutMarker
       .flatMap(id =>
         catalog.livenessMarkers.get(id) !== undefined || countsAsAlive(id) ? [] : (catalog.members.get(id) ?? []),
       )
       .filter(({ state }) => state === 'alive' || state === 'leaving')
-    this.#lapsed = lapsed.map(({ info }) => info.id)
-    const suspects = lapsed.filter(
+    this.#idsWithoutMarker = withoutMarker.map(({ info }) => info.id)
+    const suspects = withoutMarker.filter(
       ({ absence }) => absence?.reason !== 'restarting' || clock.now() >= absence.until - suspicionMs,
     )
     const ids = new Set(suspects.map(({ info }) => info.id))
@@ -162,9 +162,9 @@ class Liveness {
       // The member may have sent a heartbeat in the meantime.
       if (this.#suspects.get(id) !== suspect) continue
       if (hasStalled || finding === undefined) this.#suspects.delete(id)
-      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, leaseTtl(catalog.members.count)))
+      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, memberTtl(catalog.members.count)))
     }
-    if (findings.includes('cut off') && !hasStalled)
+    if (findings.includes('inconclusive') && !hasStalled)
       this.#log.log('warn', 'the servers reach no client agent; holding back their failures for up to a minute', '', {
         remedy: 'check the network between the servers and the client agents',
       })
@@ -176,8 +176,8 @@ class Liveness {
     const ids: Record<NonNullable<ReturnType<typeof verdict>>, string[]> = { failed: [], left: [], silent: [] }
     for (const { info, absence } of suspects) {
       const suspect = this.#suspects.get(info.id)
-      const decided = suspect && verdict(suspect, absence, now)
-      if (decided !== undefined) ids[decided].push(info.id)
+      const status = suspect && verdict(suspect, absence, now)
+      if (status !== undefined) ids[status].push(info.id)
     }
     for (const chunk of chunks(ids.failed, batchSize)) {
       if (this.#signal.aborted) return
@@ -193,7 +193,7 @@ class Liveness {
         })
     }
     for (const id of ids.left) {
-      const leave = memberLeft(id, forgetAfter)
+      const leave = memberLeft(id, leftMemberTtl)
       // Write nothing if the agent has returned at the last moment, which clears `absence`.
       await catalog.execute(state =>
         state.members.get(id)?.absence === undefined ? { when: [], then: [], result: false } : leave(state),

@@ -13,7 +13,7 @@ export interface MembershipStatsDeps {
   readonly self: ServerInfo
   /** `bootstrap_expect`. */
   readonly expect: number
-  readonly store: 'own' | 'raft' | 'shared'
+  readonly store: 'single-server' | 'raft' | 'external-etcd'
   readonly encrypted: boolean
 }
 
@@ -56,7 +56,7 @@ export async function membershipStats({
     fsm_pending: '0',
     num_peers: String(Math.max(0, membership.peers().length - 1)),
     ...raftVersions,
-    ...(store === 'own' && {
+    ...(store === 'single-server' && {
       last_contact: '0',
       ...singleServerTerms,
       latest_configuration: configurationText([{ id: self.id, address: raftAddress(self), voter: true }]),

@@ -16,7 +16,7 @@ import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { consulService } from './consul-service.js'
-import { leaseTtl } from './leases/lease-ttl.js'
+import { memberTtl } from './leases/lease-ttl.js'
 import type { LeaderTask } from './types.js'
 
 export interface ReconcileDeps {
@@ -29,7 +29,7 @@ export interface ReconcileDeps {
 }
 
 /** How long a member that left stays listed. */
-export const forgetAfter = hours(24)
+export const leftMemberTtl = hours(24)
 
 /** The same interval as in Consul. */
 const interval = 60_000
@@ -49,7 +49,7 @@ export const reconcileTask =
 async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, clock, log } = deps
   const failures = new DeduplicatingLog(log, clock)
-  await pause(clock, leaseTtl(catalog.members.count), signal)
+  await pause(clock, memberTtl(catalog.members.count), signal)
   while (!signal.aborted) {
     try {
       await reconcile(deps, signal)
@@ -142,7 +142,7 @@ async function reconcileMember(
       return
     }
     case 'left':
-      if (catalog.nodes.find(info.name)?.id === info.id) await catalog.execute(memberLeft(info.id, forgetAfter))
+      if (catalog.nodes.find(info.name)?.id === info.id) await catalog.execute(memberLeft(info.id, leftMemberTtl))
       return
     case 'leaving':
   }

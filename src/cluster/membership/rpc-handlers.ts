@@ -33,15 +33,15 @@ export interface MembershipRpcDeps {
 /** For RPCs about a member. The caller needs write permission on the member's node. */
 const memberAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'needs permission on the node of the member that the message names by ID' },
-  filtersBy: 'nothing secret',
-  anyServer: true,
+  requires: { checkedByHandler: 'needs permission on the node of the member that the message names by ID' },
+  filtersBy: 'nothing',
+  rejectDuringFailover: true,
 }
 
 const operatorAccess: RpcRequirements = {
   from: 'agents',
   requires: { resource: 'operator', access: 'write' },
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
 }
 
 /** Registers a server's RPCs for heartbeat, list, leave, restart, force-leave, session renewal and handshake. */

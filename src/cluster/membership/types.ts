@@ -31,7 +31,7 @@ export interface MembershipOptions {
    * `single-server`: an in-process store, and this server is alive as long as it runs. `raft`: each server runs an etcd
    * member; see `formation`. `external-etcd`: the servers share an etcd, in which they also elect the leader.
    */
-  readonly store: 'own' | 'raft' | 'shared'
+  readonly store: 'single-server' | 'raft' | 'external-etcd'
   readonly catalog: Catalog
   /** Bootstraps or joins the Raft cluster and manages this server's etcd member. Required with `raft`. */
   readonly formation?: Formation
@@ -41,7 +41,7 @@ export interface MembershipOptions {
     readonly server: RpcServer
     readonly client: RpcClient
     /** An RPC client that can also reach client agents. Defaults to `client`. */
-    readonly anyAgent?: RpcClient
+    readonly agentRpc?: RpcClient
   }
   /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string

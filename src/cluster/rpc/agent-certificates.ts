@@ -38,7 +38,7 @@ export function registerCertificateHandler(
   server: Pick<RpcServer, 'handle'>,
   { requires, key, datacenter, now }: CertificateIssuerDeps,
 ): void {
-  server.handle(method, { from: 'anyone', requires, filtersBy: 'nothing secret' }, body => {
+  server.handle(method, { from: 'anyone', requires, filtersBy: 'nothing' }, body => {
     const request = new MessageReader(body, 'the request for a certificate')
     const names = {
       node: request.text('node'),

@@ -155,12 +155,12 @@ class PooledRpcClient implements RpcClient {
     )
   }
 
-  longPolls(): readonly string[] {
-    return this.#pools.longPolls()
+  longPollAddresses(): readonly string[] {
+    return this.#pools.longPollAddresses()
   }
 
-  interrupt(address: string): void {
-    this.#pools.interrupt(address)
+  interruptLongPolls(address: string): void {
+    this.#pools.interruptLongPolls(address)
   }
 
   close(): void {

@@ -21,16 +21,16 @@ export class FailoverRedirector {
 
   /** Runs `serve` for a forwarded API request, or during a failover responds that another server should be tried. */
   serveOrRedirect(response: ServerResponse, isWrite: boolean, serve: () => void): void {
-    const decide = (isDiverted: boolean): void => {
-      if (isDiverted) redirectElsewhere(response)
+    const decide = (isFailoverActive: boolean): void => {
+      if (isFailoverActive) redirectElsewhere(response)
       else if (!response.destroyed) {
         if (!isWrite) this.#track(response)
         serve()
       }
     }
-    const isDiverted = isWrite ? this.#failover.check() : this.#failover.isActive
-    if (typeof isDiverted === 'boolean') decide(isDiverted)
-    else void isDiverted.then(decide)
+    const isFailoverActive = isWrite ? this.#failover.check() : this.#failover.isActive
+    if (typeof isFailoverActive === 'boolean') decide(isFailoverActive)
+    else void isFailoverActive.then(decide)
   }
 
   /**

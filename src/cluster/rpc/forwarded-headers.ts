@@ -43,7 +43,7 @@ function connectionOptions(raw: readonly string[]): Set<string> {
  * @param replaced a flat list of headers that will be added; headers with these names are removed too, since the
  * receiver would merge them
  */
-export function endToEnd(raw: readonly string[], replaced: readonly string[] = []): string[] {
+export function endToEndHeaders(raw: readonly string[], replaced: readonly string[] = []): string[] {
   const dropped = connectionOptions(raw)
   for (let i = 0; i < replaced.length; i += 2) dropped.add((replaced[i] ?? '').toLowerCase())
   const forwarded: string[] = []
@@ -64,7 +64,7 @@ export function batchedHeaders(request: IncomingMessage, added: readonly string[
   const flat: string[] = []
   for (const [name, value = ''] of Object.entries(request.headers))
     if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))
-  return [...endToEnd(flat, added), forwardedFor, forwardedForChain(request), ...added]
+  return [...endToEndHeaders(flat, added), forwardedFor, forwardedForChain(request), ...added]
 }
 
 const forwardedFor = 'x-forwarded-for'
@@ -77,7 +77,7 @@ const hopsOf = (request: IncomingMessage): number => Number(request.headers[head
  * @param added a flat list of headers that this agent adds, replacing the client's
  */
 export function forwardedHeaders(request: IncomingMessage, added: readonly string[]): string[] {
-  const forwarded = endToEnd(request.rawHeaders, added)
+  const forwarded = endToEndHeaders(request.rawHeaders, added)
   const chain = forwardedForChain(request)
   const plain: string[] = []
   for (let i = 0; i < forwarded.length; i += 2)

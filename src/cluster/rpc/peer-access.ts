@@ -12,7 +12,7 @@ import type { RpcRequirements } from './types.js'
  * @param peer undefined if the caller presented no credentials, as over plaintext; only `verified servers` rejects that
  */
 export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {
-  if (from === 'proven servers') return peer?.kind === 'server' && peer.proven
+  if (from === 'verified servers') return peer?.kind === 'server' && peer.proven
   return from !== 'servers' || peer === undefined || peer.kind === 'server'
 }
 

@@ -13,9 +13,9 @@ import { secureConnector, type RpcSecurity } from './secure-connector.js'
  * requests, and `blocking` for blocking queries. That way a thousand blocking queries delay neither heartbeats nor
  * writes.
  */
-export type Lane = 'short' | 'long' | 'waiting'
+export type Lane = 'short' | 'long' | 'blocking'
 
-export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'waiting' : 'long')
+export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'blocking' : 'long')
 
 /**
  * The expected duration of a request. `continuous` is a long request that the caller always has in flight, so a new one
@@ -24,7 +24,7 @@ export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'wa
 export type RequestKind = Lane | 'continuous'
 
 /** `borrowed` is the number of short-lane connections that long requests may borrow. */
-const max = { addresses: 4096, connections: { short: 16, long: 512, waiting: 1024 }, borrowed: 8, inFlight: 4096 }
+const max = { addresses: 4096, connections: { short: 16, long: 512, blocking: 1024 }, borrowed: 8, inFlight: 4096 }
 /** In ms. An address is dropped if it does not respond to a ping within `ping`, or has been unused for `forget`. */
 const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
 /** Bounds on how long an address may be silent before it is pinged, in milliseconds. */
@@ -46,14 +46,14 @@ interface Connections {
 interface PeerConnections {
   readonly lanes: Map<Lane, Connections>
   /** Pools created with previous encryption keys. They get no new requests. */
-  readonly retired: Set<Pool>
+  readonly draining: Set<Pool>
   /** Long requests that borrowed a short-lane connection. */
   borrowed: number
   inFlight: number
   lastContactAt: number
   lastUsedAt: number
   /** Long requests in flight, excluding `continuous` ones, and when the newest was sent. */
-  waiting: number
+  longRequests: number
   newestLongRequestAt: number
   pinging: boolean
   /** Blocking queries and continuous requests in flight. They change nothing, so they can be repeated elsewhere. */
@@ -95,10 +95,10 @@ export class Pools {
         ? connector({}, timingMs.connect)
         : secureConnector({ ...secured, clock, timeout: timingMs.connect })
     secured?.identity.keyring?.onChange(change => {
-      if (change !== 'install') this.#retire()
+      if (change !== 'install') this.#drainPools()
       if (change === 'remove')
         clock.after(removedKeyGraceMs, () => {
-          this.#destroyRetired()
+          this.#destroyDraining()
         })
     })
   }
@@ -121,13 +121,13 @@ export class Pools {
       if (peer.inFlight >= max.inFlight)
         throw new MusterError('CLUSTER_BUSY', `${peer.inFlight} requests to ${address} are already in flight`)
       peer.lastUsedAt = this.#clock.monotonic()
-      const waits = kind === 'long' || kind === 'waiting'
-      if (waits) peer.newestLongRequestAt = peer.lastUsedAt
+      const isLong = kind === 'long' || kind === 'blocking'
+      if (isLong) peer.newestLongRequestAt = peer.lastUsedAt
       if (peer.inFlight === 0) peer.lastContactAt = peer.lastUsedAt
       const actualLane = laneFor(peer, lane)
       const connections = this.#connections(Pool, peer, address, actualLane)
-      const release = trackInFlight(peer, connections, actualLane === lane ? 0 : 1, waits ? 1 : 0)
-      if (kind === 'continuous' || (kind === 'waiting' && request.method === 'GET')) peer.longPolls.add(handler)
+      const release = trackInFlight(peer, connections, actualLane === lane ? 0 : 1, isLong ? 1 : 0)
+      if (kind === 'continuous' || (kind === 'blocking' && request.method === 'GET')) peer.longPolls.add(handler)
       handler.onSettled = () => {
         release()
         peer.longPolls.delete(handler)
@@ -147,11 +147,11 @@ export class Pools {
     if (peer !== undefined) peer.lastContactAt = Number.NEGATIVE_INFINITY
   }
 
-  longPolls(): readonly string[] {
+  longPollAddresses(): readonly string[] {
     return [...this.#peers].flatMap(([address, { longPolls }]) => (longPolls.size > 0 ? address : []))
   }
 
-  interrupt(address: string): void {
+  interruptLongPolls(address: string): void {
     for (const handler of [...(this.#peers.get(address)?.longPolls ?? [])])
       handler.interrupt(new MusterError('CLUSTER_GONE', `${address} is unreachable or cut off from the other servers`))
   }
@@ -173,19 +173,19 @@ export class Pools {
   }
 
   /** Lets in-flight requests finish and sends later ones over new connections. */
-  #retire(): void {
-    for (const { lanes, retired } of this.#peers.values()) {
+  #drainPools(): void {
+    for (const { lanes, draining } of this.#peers.values()) {
       for (const { pool } of lanes.values()) {
-        retired.add(pool)
-        void pool.close().then(() => retired.delete(pool))
+        draining.add(pool)
+        void pool.close().then(() => draining.delete(pool))
       }
       lanes.clear()
     }
   }
 
-  #destroyRetired(): void {
+  #destroyDraining(): void {
     const reason = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')
-    for (const { retired } of this.#peers.values()) destroy(retired, reason)
+    for (const { draining } of this.#peers.values()) destroy(draining, reason)
   }
 
   #connections(pools: typeof HttpClient.Pool, peer: PeerConnections, address: string, lane: Lane): Connections {
@@ -214,12 +214,12 @@ export class Pools {
       throw new MusterError('CLUSTER_BUSY', `connections to ${max.addresses} addresses are open`)
     const peer: PeerConnections = {
       lanes: new Map(),
-      retired: new Set(),
+      draining: new Set(),
       borrowed: 0,
       inFlight: 0,
       lastContactAt: 0,
       lastUsedAt: 0,
-      waiting: 0,
+      longRequests: 0,
       newestLongRequestAt: 0,
       pinging: false,
       longPolls: new Set(),
@@ -245,7 +245,7 @@ export class Pools {
   #checkPeers(): void {
     const now = this.#clock.monotonic()
     for (const [address, peer] of this.#peers) {
-      const allowedMs = peer.waiting > 0 ? allowedSilence(now - peer.newestLongRequestAt) : silenceMs.max
+      const allowedMs = peer.longRequests > 0 ? allowedSilence(now - peer.newestLongRequestAt) : silenceMs.max
       if (peer.inFlight > 0 && !peer.pinging && now - peer.lastContactAt >= allowedMs) void this.#ping(address, peer)
       if (peer.inFlight === 0 && now - peer.lastUsedAt >= timingMs.forget) this.drop(address)
     }
@@ -302,22 +302,27 @@ function laneFor({ lanes, borrowed }: PeerConnections, lane: Lane): Lane {
 }
 
 /** Counts a request as in flight until the returned function is called. */
-function trackInFlight(peer: PeerConnections, connections: Connections, borrowed: 0 | 1, waiting: 0 | 1): () => void {
+function trackInFlight(
+  peer: PeerConnections,
+  connections: Connections,
+  borrowed: 0 | 1,
+  longRequests: 0 | 1,
+): () => void {
   peer.inFlight++
   peer.borrowed += borrowed
-  peer.waiting += waiting
+  peer.longRequests += longRequests
   connections.inFlight++
   return () => {
     peer.inFlight--
     peer.borrowed -= borrowed
-    peer.waiting -= waiting
+    peer.longRequests -= longRequests
     connections.inFlight--
   }
 }
 
-const poolsOf = ({ lanes, retired }: PeerConnections): readonly Pool[] => [
+const poolsOf = ({ lanes, draining }: PeerConnections): readonly Pool[] => [
   ...[...lanes.values()].map(({ pool }) => pool),
-  ...retired,
+  ...draining,
 ]
 
 function destroy(pools: Iterable<Pool>, reason: MusterError): void {

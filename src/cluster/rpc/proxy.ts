@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
-import { endToEnd, forwardedHeaders } from './forwarded-headers.js'
+import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type Pools } from './pools.js'
 import type { ResponseListener, InFlightRequest } from './undici-handler.js'
 import { headers as names } from './protocol.js'
@@ -137,7 +137,7 @@ class Relay implements ResponseListener {
       this.#isRedirected = true
       return
     }
-    const headers = [...(this.#options.responseHeaders ?? []), ...endToEnd(rawHeaders)]
+    const headers = [...(this.#options.responseHeaders ?? []), ...endToEndHeaders(rawHeaders)]
     this.#response.writeHead(status, headers)
     const length = headers.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
     // A response without a length is a stream, whose first bytes may be delayed.

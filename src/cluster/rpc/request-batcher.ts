@@ -18,7 +18,7 @@ const maxLength = 4096
 const unbatchableLimits = { entries: 1024, ms: 10_000 }
 
 /** `done`: the client has a response or is gone. `unreachable`: try another agent. `unbatched`: send it separately. */
-type BatchOutcome = 'responded' | 'unreachable' | 'unbatched'
+type BatchOutcome = 'done' | 'unreachable' | 'unbatched'
 
 interface QueuedRequest {
   readonly target: string
@@ -66,7 +66,7 @@ export class RequestBatcher {
     const outcome = await new Promise<BatchOutcome>(settle => {
       this.#enqueue(address, { target, request, response, options, settle })
     })
-    return outcome === 'unbatched' ? await sendUnbatched() : outcome === 'responded'
+    return outcome === 'unbatched' ? await sendUnbatched() : outcome === 'done'
   }
 
   #enqueue(address: string, one: QueuedRequest): void {
@@ -195,7 +195,7 @@ class InFlightBatch implements ResponseListener {
   #handleUnknownOutcome({ response }: BatchEntry, retry: BatchOutcome): BatchOutcome {
     if (this.#kind === 'reads') return retry
     respondConnectionLost(response, this.#address)
-    return 'responded'
+    return 'done'
   }
 
   /** @param response undefined if the other agent requires the request to be resent separately */
@@ -208,7 +208,7 @@ class InFlightBatch implements ResponseListener {
       response === undefined
         ? 'unbatched'
         : write(entry, response)
-          ? 'responded'
+          ? 'done'
           : this.#handleUnknownOutcome(entry, 'unbatched')
     if (outcome === 'unbatched') this.#onUnbatchable(entry.target)
     entry.settle(outcome)
@@ -217,7 +217,7 @@ class InFlightBatch implements ResponseListener {
   /** Called once all clients have finished or disconnected. */
   #abandon(): void {
     if (this.#entries.every(entry => entry === undefined)) return
-    this.#settleRest(() => 'responded')
+    this.#settleRest(() => 'done')
     this.#request?.cancel()
   }
 

@@ -80,7 +80,7 @@ const headerOverflow = headersTooLarge(maxHeaderBytes, 'requests between agents'
 const defaultBodyLimit = 1024 * 1024
 
 /** Creates the server for the cluster and WAN ports. It does not listen until {@link RpcServer.start} is called. */
-export const createRpcServer = (options: RpcServerOptions): RpcServer => new ClusterPort(options)
+export const createRpcServer = (options: RpcServerOptions): RpcServer => new HttpRpcServer(options)
 
 interface RegisteredMethod {
   readonly requirements: RpcRequirements
@@ -88,7 +88,7 @@ interface RegisteredMethod {
   readonly stream: RpcStreamHandler | undefined
 }
 
-class ClusterPort implements RpcServer {
+class HttpRpcServer implements RpcServer {
   readonly #options: RpcServerOptions
   readonly #methods = new Map<string, RegisteredMethod>()
   readonly #open = new Map<RpcPort, { readonly server: Server; readonly acceptor: PeerAcceptor | undefined }>()
@@ -99,7 +99,7 @@ class ClusterPort implements RpcServer {
   /** In-flight API requests that may write. */
   readonly #writesInFlight = new Set<ServerResponse>()
   /** Set before shutdown. API requests are then redirected to another agent. */
-  #retired = false
+  #isDraining = false
   readonly #readsInFlight = new Set<ServerResponse>()
   #redirector: FailoverRedirector | undefined
   #perClient: number
@@ -150,9 +150,9 @@ class ClusterPort implements RpcServer {
     }
   }
 
-  async retire(): Promise<void> {
+  async drain(): Promise<void> {
     const { clock } = this.#options
-    this.#retired = true
+    this.#isDraining = true
     await pollUntil(clock, { limit: timingMs.drain, poll: timingMs.poll }, () => this.#writesInFlight.size === 0)
     // These would fail when the store closes. Callers repeat a read on the next server when its connection breaks.
     for (const response of this.#readsInFlight) response.destroy()
@@ -253,7 +253,7 @@ class ClusterPort implements RpcServer {
 
   /** Rejects an agent without a certificate. `auto_encrypt` lets it connect, but only to request one. */
   #requireCertificate(portName: RpcPort, { socket }: IncomingMessage): void {
-    if (this.#open.get(portName)?.acceptor?.peerOf(socket)?.kind !== 'applicant') return
+    if (this.#open.get(portName)?.acceptor?.peerOf(socket)?.kind !== 'no-certificate') return
     const reason = noCertificateError()
     this.#logRejection(portName, reason, socket.remoteAddress ?? '')
     throw reason
@@ -270,7 +270,7 @@ class ClusterPort implements RpcServer {
       )
       if (path === pingPath) respond(response, 204)
       else if (isForApi) this.#serveApi(request, response, portName)
-      else void this.#call(portName, path, request, response)
+      else void this.#serveRpc(portName, path, request, response)
     } catch (error) {
       if (isForApi) respondTextError(response, error)
       else respondError(response, error)
@@ -279,7 +279,7 @@ class ClusterPort implements RpcServer {
 
   #serveApi(request: IncomingMessage, response: ServerResponse, portName: RpcPort): void {
     this.#requireCertificate(portName, request)
-    if (this.#retired) {
+    if (this.#isDraining) {
       redirectElsewhere(response)
       return
     }
@@ -292,8 +292,8 @@ class ClusterPort implements RpcServer {
     }
     const isWrite = request.method !== 'GET' && request.url !== batchPaths.reads
     // No other server can respond for this agent's own services and checks.
-    const isOwn = request.url?.startsWith('/v1/agent/') === true
-    const inFlight = isWrite ? this.#writesInFlight : isOwn ? undefined : this.#readsInFlight
+    const isAgentEndpoint = request.url?.startsWith('/v1/agent/') === true
+    const inFlight = isWrite ? this.#writesInFlight : isAgentEndpoint ? undefined : this.#readsInFlight
     inFlight?.add(response)
     response.once('close', () => inFlight?.delete(response))
     const { listener, batchHandler } = this.#api
@@ -304,11 +304,11 @@ class ClusterPort implements RpcServer {
           respondTextError(response, error)
         })
     }
-    if (this.#redirector === undefined || isOwn) serve()
+    if (this.#redirector === undefined || isAgentEndpoint) serve()
     else this.#redirector.serveOrRedirect(response, isWrite, serve)
   }
 
-  async #call(portName: RpcPort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #serveRpc(portName: RpcPort, path: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
     const name = path.startsWith(methodPath) ? path.slice(methodPath.length) : ''
     try {
       const method = this.#methods.get(name)
@@ -322,7 +322,7 @@ class ClusterPort implements RpcServer {
         if (!response.writableFinished) aborted.abort()
       })
       const body = await readJson(request, method.requirements.bodyLimit ?? defaultBodyLimit)
-      if (method.requirements.anyServer === true)
+      if (method.requirements.rejectDuringFailover === true)
         await this.#redirector?.admitRpc(response, method.stream !== undefined)
       const call = {
         method: name,
@@ -342,7 +342,7 @@ class ClusterPort implements RpcServer {
         isClient,
       }
       const { requires } = method.requirements
-      if (typeof requires === 'string' || !('decidedInside' in requires)) await caller.authorize()
+      if (typeof requires === 'string' || !('checkedByHandler' in requires)) await caller.authorize()
       if (method.stream !== undefined) {
         await writeLines(response, method.stream, body, caller)
         return

@@ -35,13 +35,13 @@ export interface RpcCaller {
  * - `bodyLimit`: in bytes.
  */
 export interface RpcRequirements {
-  readonly from: 'proven servers' | 'servers' | 'agents' | 'anyone'
+  readonly from: 'verified servers' | 'servers' | 'agents' | 'anyone'
   readonly requires: Requirements<unknown> | 'server'
   readonly filtersBy: ResultFilter
   readonly wan?: boolean
   readonly bodyLimit?: number
   /** For an RPC that needs the store and whose callers try the next server. See {@link Failover}. */
-  readonly anyServer?: boolean
+  readonly rejectDuringFailover?: boolean
 }
 
 /** Whether callers should use another server, because that one can reach the store and this one cannot. */
@@ -140,7 +140,7 @@ export interface RpcServer {
    * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
    * finish or time out, and then interrupts in-flight reads.
    */
-  retire(): Promise<void>
+  drain(): Promise<void>
   /** Updates the connection limit per address and port; 0 means unlimited. Existing connections stay open. */
   setConnectionLimit(connectionsPerClient: number): void
   /**
@@ -244,8 +244,8 @@ export interface RpcClient {
     token?: string,
   ): Promise<void>
   /** The addresses at which blocking queries or continuous RPCs are waiting. */
-  longPolls(): readonly string[]
+  longPollAddresses(): readonly string[]
   /** Fails those requests as unreachable, so that their callers repeat them on another agent. Writes continue. */
-  interrupt(address: string): void
+  interruptLongPolls(address: string): void
   close(): void
 }

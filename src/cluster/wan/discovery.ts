@@ -9,7 +9,7 @@ import type { Pings } from './pings.js'
 import { infoOf } from './routes.js'
 import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
 import type { WanOptions } from './types.js'
-import { helloLimit, methods, readSender, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
+import { helloBodyLimit, methods, readSender, readWanHello, type WanHello, type WanPong } from './wan-messages.js'
 
 interface WanDiscoveryDeps {
   readonly options: Pick<WanOptions, 'self' | 'lanServers' | 'server' | 'client' | 'clock' | 'random' | 'log'>
@@ -49,7 +49,7 @@ export class WanDiscovery {
     const { clock, log, server } = deps.options
     this.#deps = deps
     this.#untrustedLog = new UntrustedServerLog(log, clock)
-    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloLimit }, async (body, caller) =>
+    server.handle(methods.hello, { ...wanAccess, bodyLimit: helloBodyLimit }, async (body, caller) =>
       this.#handleHello(body, await resolveWanCaller(caller)),
     )
     server.handle(methods.ping, wanAccess, (body, caller) => Promise.resolve(this.#handlePing(body, caller)))
@@ -67,7 +67,7 @@ export class WanDiscovery {
 
   async #exchangeWith(datacenter: string): Promise<void> {
     const liveServers = this.#deps.known
-      .of(datacenter)
+      .inDatacenter(datacenter)
       .filter(({ status, misses }) => status === 'alive' && misses === 0)
     const target = liveServers[Math.floor(this.#deps.options.random() * liveServers.length)]
     if (target === undefined) {
@@ -116,7 +116,7 @@ export class WanDiscovery {
       return response
     }
     this.#scheduleVerification(sender)
-    if (!this.#deps.known.of(sender.datacenter).some(({ status }) => status === 'alive'))
+    if (!this.#deps.known.inDatacenter(sender.datacenter).some(({ status }) => status === 'alive'))
       this.#untrustedLog.warn(sender)
     const canRead = ({ name }: ServerInfo): boolean => caller?.authorizer.allows('node', 'read', name) === true
     return { ...response, servers: response.servers.filter(canRead) }
@@ -151,7 +151,7 @@ export class WanDiscovery {
 
   markLeft(server: KnownServer): void {
     const { storeSync, known, options } = this.#deps
-    known.mark(server, 'left', options.clock.monotonic())
+    known.setStatus(server, 'left', options.clock.monotonic())
     storeSync.drop(server.info)
     options.log.info('WAN server left', { server: wanName(server.info) })
   }
@@ -165,7 +165,7 @@ export class WanDiscovery {
     const server = known.get(claimed.id)
     if (server?.status === 'alive') return
     if (server !== undefined) pings.pingSoon(server)
-    if (isForeign(claimed) && known.of(claimed.datacenter).length > 0)
+    if (isForeign(claimed) && known.inDatacenter(claimed.datacenter).length > 0)
       this.#outdatedDatacenters.add(claimed.datacenter.toLowerCase())
   }
 
@@ -197,7 +197,7 @@ export class WanDiscovery {
     const { clock, log, self } = this.#deps.options
     if (info.id === self().id || this.#deps.isLeaving() || info.ports.wan <= 0) return
     if (!this.#deps.isForeign(info) && !this.#isLocal(info.id)) return
-    const result = this.#deps.known.learn(info, 'self', clock.monotonic())
+    const result = this.#deps.known.applyUpdate(info, 'first-hand', clock.monotonic())
     if (result === 'rejected') log.warn('ignoring a WAN server: too many servers', { server: wanName(info) })
     if (result === 'new' || result === 'changed') {
       log.info(result === 'new' ? 'WAN server joined' : 'WAN server recovered or moved', {
@@ -213,7 +213,7 @@ export class WanDiscovery {
     const now = this.#deps.options.clock.monotonic()
     for (const info of servers) {
       if (info.ports.wan <= 0 || !this.#deps.isForeign(info)) continue
-      const result = this.#deps.known.learn(info, 'other', now)
+      const result = this.#deps.known.applyUpdate(info, 'second-hand', now)
       if (result === 'new' || result === 'changed') this.#deps.storeSync.persist(info)
     }
   }

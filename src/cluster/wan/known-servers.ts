@@ -24,13 +24,13 @@ export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string =
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
 
 /** The source of an update about a server: that server itself, another server, or this datacenter's stored records. */
-export type WanUpdateSource = 'self' | 'other' | 'store'
+export type WanUpdateSource = 'first-hand' | 'second-hand' | 'store'
 
 /**
  * The effect of an update. `new`: previously unknown. `changed`: a different name or address, or alive again. `same`:
  * nothing to persist, also if the update was ignored. `rejected`: the list is full.
  */
-export type LearnResult = 'new' | 'changed' | 'same' | 'rejected'
+export type UpdateResult = 'new' | 'changed' | 'same' | 'rejected'
 
 /** This server's in-memory list of the other servers in all federated datacenters, including its own, by node ID. */
 export class KnownServers {
@@ -46,13 +46,13 @@ export class KnownServers {
     this.#servers.delete(id)
   }
 
-  of(datacenter: string): readonly KnownServer[] {
+  inDatacenter(datacenter: string): readonly KnownServer[] {
     return this.all().filter(({ info }) => sameName(info.datacenter, datacenter))
   }
 
   /** Whether a responding server with another ID has the given server's name, as happens after a reinstall. */
   isReplaced({ id, name, datacenter }: ServerInfo): boolean {
-    return this.of(datacenter).some(
+    return this.inDatacenter(datacenter).some(
       ({ info, status, lastContactAt }) =>
         info.id !== id && sameName(info.name, name) && status === 'alive' && lastContactAt !== undefined,
     )
@@ -63,11 +63,11 @@ export class KnownServers {
    * apply only while it is not alive, so that stale data never moves a live server. Only the server itself can rejoin
    * after leaving.
    */
-  learn(info: ServerInfo, from: WanUpdateSource, now: number): LearnResult {
+  applyUpdate(info: ServerInfo, from: WanUpdateSource, now: number): UpdateResult {
     const known = this.#servers.get(info.id)
-    if (known === undefined) return from !== 'self' && this.isReplaced(info) ? 'same' : this.#add(info, now)
+    if (known === undefined) return from !== 'first-hand' && this.isReplaced(info) ? 'same' : this.#add(info, now)
     const differs = !sameServer(known.info, info)
-    if (from === 'self') {
+    if (from === 'first-hand') {
       const isBack = known.status !== 'alive'
       known.info = info
       known.misses = 0
@@ -80,13 +80,13 @@ export class KnownServers {
     return known.status === 'left' ? 'same' : 'changed'
   }
 
-  mark(server: KnownServer, status: KnownServer['status'], now: number): void {
+  setStatus(server: KnownServer, status: KnownServer['status'], now: number): void {
     if (server.status === status) return
     server.status = status
     server.since = now
   }
 
-  #add(info: ServerInfo, now: number): LearnResult {
+  #add(info: ServerInfo, now: number): UpdateResult {
     if (this.#servers.size >= maxServers) return 'rejected'
     this.#servers.set(info.id, {
       info,

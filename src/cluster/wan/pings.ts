@@ -117,7 +117,7 @@ export class Pings {
       const failed = server.misses >= missesToFail
       server.due = clock.monotonic() + (failed ? this.#interval() : timingMs.retry)
       if (!failed || server.status !== 'alive') return
-      known.mark(server, 'failed', clock.monotonic())
+      known.setStatus(server, 'failed', clock.monotonic())
       log.warn('WAN server is not responding', {
         server: wanName(info),
         address: wanAddress(info),

@@ -30,14 +30,14 @@ interface WanQueriesDeps {
 
 /** Timeout per server, in ms. */
 const timeoutMs = 3000
-const queryLimit = 64 * 1024
+const queryBodyLimit = 64 * 1024
 const queryResources = ['node', 'service'] as const
 
 /**
  * Implements prepared-query failover between datacenters. Registers the RPC that runs other datacenters' queries on the
  * local catalog, and returns the client side, whose `remote` resolves with undefined if no server there succeeds.
  */
-export function remoteQueries({
+export function wanQueries({
   server,
   client,
   routes,
@@ -51,10 +51,10 @@ export function remoteQueries({
     methods.query,
     {
       from: 'servers',
-      requires: { decidedInside: 'results are filtered by the permissions of the caller' },
+      requires: { checkedByHandler: 'results are filtered by the permissions of the caller' },
       filtersBy: queryResources,
       wan: true,
-      bodyLimit: queryLimit,
+      bodyLimit: queryBodyLimit,
     },
     async (body, { authorize }) => {
       const { query, limit } = fieldsOf(body)

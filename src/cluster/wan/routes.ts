@@ -74,7 +74,7 @@ export class Routes {
   }
 
   #ranked(datacenter: string): readonly KnownServer[] {
-    const candidates = this.#deps.known.of(datacenter).filter(({ status }) => status !== 'left')
+    const candidates = this.#deps.known.inDatacenter(datacenter).filter(({ status }) => status !== 'left')
     if (candidates.length === 0) {
       this.#orders.delete(datacenter.toLowerCase())
       return candidates

@@ -93,7 +93,7 @@ export class ServerStoreSync {
       // At startup the age of the records is unknown.
       if (this.#recorded === undefined) this.#refreshedAt.set(server.id, now - renewEvery * random())
       else if (this.#recorded.get(server.id) !== server) this.#refreshedAt.set(server.id, now)
-      known.learn(server, 'store', now)
+      known.applyUpdate(server, 'store', now)
     }
     for (const id of this.#recorded?.keys() ?? []) {
       if (recorded.has(id)) continue
@@ -110,7 +110,7 @@ export class ServerStoreSync {
     if (server.status === 'failed') known.forget(server.info.id)
     if (server.status !== 'alive') return
     if (await respondsToPing(server)) this.persist(server.info)
-    else known.mark(server, 'left', clock.monotonic())
+    else known.setStatus(server, 'left', clock.monotonic())
   }
 
   #write(id: string, write: () => Promise<void>): void {

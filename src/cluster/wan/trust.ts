@@ -14,8 +14,10 @@ import { wanAddress, wanName } from './known-servers.js'
  */
 export const wanAccess = {
   from: 'servers',
-  requires: { decidedInside: 'server information is accepted only from callers with acl or operator write permission' },
-  filtersBy: 'nothing secret',
+  requires: {
+    checkedByHandler: 'server information is accepted only from callers with acl or operator write permission',
+  },
+  filtersBy: 'nothing',
   wan: true,
   bodyLimit: 16 * 1024,
 } as const satisfies RpcRequirements

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { joinAddresses, joinTargets } from '../join.js'
+import { joinAddresses, describeTargets } from '../join.js'
 import type { WanOptions } from './types.js'
 
 interface WanJoinerDeps {
@@ -111,7 +111,7 @@ export class WanJoiner {
     log.error('giving up on retry_join_wan: no address responded', { attempts, error: errorMessage(cause) })
     onJoinExhausted?.(
       new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join WAN retry exhausted, exiting', {
-        hint: `none of ${joinTargets(retryJoin, autoJoin)} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
+        hint: `none of ${describeTargets(retryJoin, autoJoin)} answered in ${attempts} attempts; the last failure: ${errorMessage(cause)}`,
         cause,
       }),
     )

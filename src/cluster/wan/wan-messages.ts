@@ -20,7 +20,7 @@ export const methods = {
 } as const
 
 /** Body limit that fits {@link maxServers}. */
-export const helloLimit = maxServers * 1024
+export const helloBodyLimit = maxServers * 1024
 
 /** A handshake request or response: the sender and the servers it knows in all datacenters. */
 export interface WanHello {

@@ -13,7 +13,7 @@ import { serverTags } from '../member-tags.js'
 import { wanMember } from '../member-entries.js'
 import { methods } from './wan-messages.js'
 import { Pings } from './pings.js'
-import { remoteQueries } from './remote-queries.js'
+import { wanQueries } from './remote-queries.js'
 import { Routes, infoOf } from './routes.js'
 import type { RequestRoute } from '../rpc/index.js'
 import type { Wan, WanOptions } from './types.js'
@@ -83,7 +83,7 @@ class WanNode implements Wan {
       log,
       pings: this.#pings,
     })
-    this.remote = remoteQueries({
+    this.remote = wanQueries({
       server,
       client,
       routes: this.#routes,
@@ -161,7 +161,7 @@ class WanNode implements Wan {
       servers: [
         ...(sameName(datacenter, self.datacenter) ? [{ node: self.name, coordinate: this.localCoordinate }] : []),
         ...this.#known
-          .of(datacenter)
+          .inDatacenter(datacenter)
           .flatMap(({ info, status, coordinate }) =>
             status === 'left' || coordinate === undefined ? [] : [{ node: info.name, coordinate }],
           ),
@@ -192,7 +192,7 @@ class WanNode implements Wan {
     if (found === undefined) return Promise.resolve(false)
     // A live server would refute this with its next ping, so do nothing.
     if (found.status === 'alive') return Promise.resolve(true)
-    this.#known.mark(found, 'left', this.#options.clock.monotonic())
+    this.#known.setStatus(found, 'left', this.#options.clock.monotonic())
     this.#storeSync.drop(found.info)
     if (prune) this.#forget(found)
     return Promise.resolve(true)
@@ -247,7 +247,7 @@ class WanNode implements Wan {
 
   /** Returns the median round-trip time to a datacenter's servers, using estimates for those not yet measured. */
   #distance(datacenter: string): number {
-    const roundTrips = this.#known.of(datacenter).flatMap(({ info, coordinate }) => {
+    const roundTrips = this.#known.inDatacenter(datacenter).flatMap(({ info, coordinate }) => {
       const seconds =
         this.#estimator.roundTripTo(info.id)
         ?? (coordinate === undefined ? undefined : roundTrip(this.localCoordinate, coordinate))
@@ -277,7 +277,7 @@ class WanNode implements Wan {
     )
     // Only this datacenter announces its own servers, so announce a new one immediately.
     for (const { status: _status, ...info } of own.values())
-      if (this.#known.learn(info, 'other', now) === 'new') this.#exchangedAt = -Infinity
+      if (this.#known.applyUpdate(info, 'second-hand', now) === 'new') this.#exchangedAt = -Infinity
     for (const known of this.#known.all()) {
       if (
         !this.#isForeign(known.info)

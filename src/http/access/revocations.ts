@@ -82,6 +82,6 @@ export class Revocations {
 
 /** Returns a key that is equal for two callers who get the same results. */
 function filterOf({ authorizer }: Caller, { filtersBy }: LongRequest): string {
-  const resources = filtersBy === 'nothing secret' ? [] : filtersBy.filter(resource => resource !== 'secrets')
+  const resources = filtersBy === 'nothing' ? [] : filtersBy.filter(resource => resource !== 'secrets')
   return `${authorizer.view(...resources)} ${filtersBy.includes('secrets') && authorizer.allows('acl', 'write')}`
 }

@@ -16,8 +16,8 @@ export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Register a node with services and checks',
       body: '`Node` and `Address`, optionally with `Service`, `Check` or `Checks`.',
-      requires: { decidedInside: '`node:write` and `service:write` on what the registration would change' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`node:write` and `service:write` on what the registration would change' },
+      filtersBy: 'nothing',
       handler: request => put(deps, request),
     },
     datacenterOf: namedDatacenter,
@@ -28,8 +28,8 @@ export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Deregister a node or an entry on it',
       body: '`Node`, with `ServiceID` or `CheckID` to remove only that entry.',
-      requires: { decidedInside: '`node:write`, or `service:write` on the service of the entry' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`node:write`, or `service:write` on the service of the entry' },
+      filtersBy: 'nothing',
       handler: request => remove(deps, request),
     },
     datacenterOf: namedDatacenter,

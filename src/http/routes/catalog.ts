@@ -24,7 +24,7 @@ export const catalogRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'List the datacenters',
       parameters: cached,
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => datacenters(deps, request),
     },
   },

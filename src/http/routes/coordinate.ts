@@ -21,7 +21,7 @@ export const coordinateRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List the coordinates of servers by datacenter',
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => json(datacenters(deps)),
     },
   },
@@ -53,8 +53,8 @@ export const coordinateRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Set the coordinate of a node',
       body: '`Node` and `Coord`.',
-      requires: { decidedInside: '`node:write` on the node named in the body' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`node:write` on the node named in the body' },
+      filtersBy: 'nothing',
       handler: request => update(deps, request),
     },
     bodyLimit,

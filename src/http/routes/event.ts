@@ -24,7 +24,7 @@ export const eventRoutes = (deps: RouteDeps): readonly Route[] => [
       },
       body: 'The raw event payload.',
       requires: { resource: 'event', access: 'write', name: ({ rest }) => rest },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => fire(deps, request),
     },
     bodyLimit,

@@ -72,7 +72,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
       details: 'Returns the current answer of this agent for a name in its own domain.',
       parameters: { name: 'The name to look up. Required.', type: '`A` (default), `AAAA`, `SRV`, `TXT` or `ANY`.' },
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => dnsLookup(deps, request),
     },
   },

@@ -44,7 +44,7 @@ export const profileRoutes = (deps: RouteDeps): readonly Route[] => [
 function route(deps: RouteDeps, name: string, fields: Pick<Operation, 'summary' | 'parameters' | 'handler'>): Route {
   const operation: Operation = {
     requires: { resource: 'operator', access: 'read' },
-    filtersBy: 'nothing secret',
+    filtersBy: 'nothing',
     ...fields,
   }
   const handler = (): ApiResponse => {

@@ -47,8 +47,8 @@ export const queryRoutes = (deps: RouteDeps): readonly Route[] => [
     POST: {
       summary: 'Create a prepared query',
       body: 'The query: `Name`, `Service`, `DNS`, `Template` and so on.',
-      requires: { decidedInside: '`query:write` on the name in the body, if it has one' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`query:write` on the name in the body, if it has one' },
+      filtersBy: 'nothing',
       handler: request => create(deps, request),
     },
     bodyLimit,
@@ -60,21 +60,21 @@ export const queryRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show a prepared query',
       parameters: waiting,
-      requires: { decidedInside: '`query:read` on its name, or `acl:write`; none if it has no name' },
+      requires: { checkedByHandler: '`query:read` on its name, or `acl:write`; none if it has no name' },
       filtersBy: ['query', 'secrets'],
       handler: request => show(deps, request),
     },
     PUT: {
       summary: 'Update a prepared query',
       body: 'The complete query, as for creation.',
-      requires: { decidedInside: '`query:write` on both the old and the new name' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`query:write` on both the old and the new name' },
+      filtersBy: 'nothing',
       handler: request => update(deps, request),
     },
     DELETE: {
       summary: 'Delete a prepared query',
-      requires: { decidedInside: '`query:write` on its name, if it has one' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`query:write` on its name, if it has one' },
+      filtersBy: 'nothing',
       handler: request => remove(deps, request),
     },
     suffixes: suffixesOf(deps),
@@ -106,7 +106,7 @@ function suffixesOf(deps: RouteDeps): NonNullable<Route['suffixes']> {
       GET: {
         summary: 'Explain a prepared query',
         parameters: freshness,
-        requires: { decidedInside: '`query:read` on the name of the matching query, or `acl:write`' },
+        requires: { checkedByHandler: '`query:read` on the name of the matching query, or `acl:write`' },
         filtersBy: ['query', 'secrets'],
         handler: request => explain(deps, request),
       },
@@ -216,7 +216,7 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
       after: `,"DNS":{"TTL":${JSON.stringify(query.ttl)}},"Datacenter":${JSON.stringify(outcome.datacenter)},"Failovers":${failovers}`,
     }
     // Reveal nothing about the query's own token to the caller.
-    const filtersBy = token === '' ? request.filtersBy : 'nothing secret'
+    const filtersBy = token === '' ? request.filtersBy : 'nothing'
     return {
       members,
       headers: aclFilterHeaders(

@@ -10,7 +10,7 @@ export function rootRoutes({ webUi, settings }: RouteDeps): readonly Route[] {
   const operation: Operation = {
     summary: 'Redirect to the web UI',
     requires: 'nothing',
-    filtersBy: 'nothing secret',
+    filtersBy: 'nothing',
     handler: () => (webUi === undefined ? text('Consul Agent') : empty(301, ['Location', settings().ui.contentPath])),
   }
   return [{ path: '/', accepts: 'local', whileNotReady: true, GET: operation, HEAD: operation }]

@@ -31,8 +31,8 @@ const writeRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Create a session',
       body: '`Name`, `Node`, `TTL`, `Behavior` (`release` or `delete`), `LockDelay` and `NodeChecks`, all optional.',
-      requires: { decidedInside: '`session:write` on the node named in the body' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`session:write` on the node named in the body' },
+      filtersBy: 'nothing',
       handler: request => create(deps, request),
     },
     bodyLimit: () => creationLimit,
@@ -42,8 +42,8 @@ const writeRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Destroy a session',
-      requires: { decidedInside: '`session:write` on the node of the session' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`session:write` on the node of the session' },
+      filtersBy: 'nothing',
       handler: request => destroy(deps, request),
     },
   },
@@ -52,8 +52,8 @@ const writeRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Renew a session',
-      requires: { decidedInside: '`session:write` on the node of the session' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`session:write` on the node of the session' },
+      filtersBy: 'nothing',
       handler: request => renew(deps, request),
     },
   },

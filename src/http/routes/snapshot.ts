@@ -33,7 +33,7 @@ export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Save the state of the servers',
       parameters: freshness,
       requires: { resource: 'acl', access: 'write' },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: new Saves(deps).save,
     },
     PUT: {
@@ -44,7 +44,7 @@ export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
       },
       body: 'The archive.',
       requires: { resource: 'acl', access: 'write' },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: new Restores(deps).restore,
     },
     uploads: true,

@@ -11,7 +11,7 @@ export const statusRoutes = ({ membership }: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the leader',
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => json(membership.leader()),
     },
   },
@@ -22,7 +22,7 @@ export const statusRoutes = ({ membership }: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List the addresses of the servers',
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => json(membership.peers()),
     },
   },

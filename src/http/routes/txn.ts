@@ -33,7 +33,7 @@ export const txnRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Run a transaction',
       parameters: freshness,
       body: 'A list of operations on keys (`KV`), nodes (`Node`), services (`Service`) and checks (`Check`).',
-      requires: { decidedInside: '`read` or `write` on the key, node or service of each operation' },
+      requires: { checkedByHandler: '`read` or `write` on the key, node or service of each operation' },
       filtersBy: ['key', 'node', 'service'],
       handler: request => transact(deps, request),
     },

@@ -27,7 +27,7 @@ export function webUiRoutes(deps: RouteDeps): readonly Route[] {
 
 /** Returns public GET and HEAD operations. Monitors use HEAD to check that the UI is up. */
 function readable(handler: RouteHandler): Pick<Route, 'GET' | 'HEAD'> {
-  const operation = { summary: 'Show the web UI', requires: 'nothing', filtersBy: 'nothing secret', handler } as const
+  const operation = { summary: 'Show the web UI', requires: 'nothing', filtersBy: 'nothing', handler } as const
   return { GET: operation, HEAD: operation }
 }
 

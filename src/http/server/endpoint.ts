@@ -296,7 +296,7 @@ export class Endpoints {
     rest: string,
     { requires, filtersBy }: Operation,
   ): Caller | Promise<Caller> {
-    if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing secret')) return unrestrictedCaller
+    if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
     const found = this.#callers.of(secretOf(query, header), clusterPort !== undefined)
     const checked = (caller: Caller): Caller => {
       checkAccessRequirements(caller, requires, { rest, query })

@@ -14,9 +14,9 @@ export type AgentKind = 'server' | 'client'
 /** Whose certificates to accept: this datacenter's servers, servers of any datacenter, or all agents. */
 export type Trusted = 'servers' | 'remote-servers' | 'agents'
 
-/** A peer's identity from the handshake. An applicant presented no certificate and may only request one. */
+/** A peer's identity from the handshake. A `no-certificate` peer may only request a certificate. */
 export interface TlsPeer {
-  readonly kind: AgentKind | 'applicant'
+  readonly kind: AgentKind | 'no-certificate'
   /** The {@link EncryptionKey.id} that its certificate derives from; '' for a file-based certificate. */
   readonly key: string
   /** Whether `kind` is verified. Without `verify_server_hostname`, any file-based certificate passes as a server's. */

@@ -88,7 +88,7 @@ export class CertificateFileIdentity implements AgentIdentity {
     if (certificate === undefined) {
       if (!this.verifyIncoming) return undefined
       if (autoEncrypt.allowTls && side === 'caller' && trusted === 'agents')
-        return { kind: 'applicant', key: '', proven: true }
+        return { kind: 'no-certificate', key: '', proven: true }
       throw peerError('NO_CERTIFICATE', 'it presented no certificate', 'configure it with "cert_file" and "key_file"')
     }
     if (byKey !== undefined && isKeyDerived(certificate))

@@ -45,17 +45,17 @@ export interface Requirement<Request> {
 }
 
 /**
- * The access requirement of a request or RPC. `decidedInside`: the handler checks permissions itself, because they
+ * The access requirement of a request or RPC. `checkedByHandler`: the handler checks permissions itself, because they
  * depend on the request or on state; the string explains how. `nothing`: open to anyone who can reach the port.
  */
-export type Requirements<Request> = Requirement<Request> | 'nothing' | { readonly decidedInside: string }
+export type Requirements<Request> = Requirement<Request> | 'nothing' | { readonly checkedByHandler: string }
 
 /**
  * How a response is filtered: it contains only those entries of the listed resources that the caller may read.
- * `secrets`: callers with ACL write permission see more. `nothing secret`: no filtering beyond the request's own
+ * `secrets`: callers with ACL write permission see more. `nothing`: no filtering beyond the request's own
  * requirement.
  */
-export type ResultFilter = readonly (NamedResource | 'secrets')[] | 'nothing secret'
+export type ResultFilter = readonly (NamedResource | 'secrets')[] | 'nothing'
 
 /** Prefix of all built-in ACL IDs. Other IDs must not start with it. */
 export const reservedPrefix = '00000000-0000-0000-0000-0000000000'

@@ -26,7 +26,7 @@ export const startCoordinate: Coordinate = {
 }
 
 /** Validates a received coordinate. Returns Consul's error message, or undefined if it is valid. */
-export function coordinateError({ vec, error, adjustment, height }: Coordinate): string | undefined {
+export function invalidCoordinateReason({ vec, error, adjustment, height }: Coordinate): string | undefined {
   if (![...vec, error, adjustment, height].every(Number.isFinite)) return 'invalid coordinate'
   return vec.length === dimensions ? undefined : 'incompatible coordinate'
 }

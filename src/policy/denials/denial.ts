@@ -11,7 +11,7 @@ export function checkAccessRequirements<Request>(
   requires: Requirements<Request>,
   request: Request,
 ): void {
-  if (caller.unrestricted || requires === 'nothing' || 'decidedInside' in requires) return
+  if (caller.unrestricted || requires === 'nothing' || 'checkedByHandler' in requires) return
   const name = requires.name?.(request)
   if (!caller.authorizer.allows(requires.resource, requires.access, name))
     throw denied(caller, requires.resource, requires.access, name, requires.denial)
@@ -111,7 +111,7 @@ function remedy(caller: Requester, permission: MissingPermission): string {
  * depends only on the rules, so it reveals nothing about the data.
  */
 export function allFilteredHint(caller: Caller, filtersBy: ResultFilter): string | undefined {
-  if (caller.unrestricted || filtersBy === 'nothing secret') return undefined
+  if (caller.unrestricted || filtersBy === 'nothing') return undefined
   for (const resource of filtersBy)
     if (resource !== 'secrets' && !caller.authorizer.allowsSome(resource, 'read'))
       return remedy(caller, { resource, access: 'read', name: undefined, isPrefix: false })

@@ -58,7 +58,7 @@ export interface LmdbOptions extends EmbeddedOptions {
   /** Called when writes start failing, and with undefined when they succeed again. */
   readonly report?: (error: MusterError | undefined) => void
   /** Called with the printable keys of the damaged records dropped because of the `drop-damaged` file. */
-  readonly dropped?: (keys: readonly string[]) => void
+  readonly onRecordsDropped?: (keys: readonly string[]) => void
 }
 
 /**
@@ -199,7 +199,11 @@ function readAll(database: Database, options: LmdbOptions, owner: Owner, onClose
  * Deletes the damaged records.
  * @throws MusterError STORE_FAILED instead, unless the operator created the one-time `drop-damaged` file
  */
-function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, damaged: readonly Buffer[]): void {
+function dropDamaged(
+  database: Database,
+  { directory, onRecordsDropped }: LmdbOptions,
+  damaged: readonly Buffer[],
+): void {
   const [first] = damaged
   if (!existsSync(dropDamagedFile(directory))) {
     if (first !== undefined) throw damagedRecord(directory, first)
@@ -209,5 +213,5 @@ function dropDamaged(database: Database, { directory, dropped }: LmdbOptions, da
     for (const key of damaged) void database.remove(key)
   })
   rmSync(dropDamagedFile(directory))
-  dropped?.(damaged.map(recordName))
+  onRecordsDropped?.(damaged.map(recordName))
 }

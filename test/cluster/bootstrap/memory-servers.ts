@@ -127,7 +127,7 @@ export class MemoryServer {
       client: endpoint.client,
       clock,
       log: this.log,
-      configuration: memoryConfiguration(),
+      autopilotStore: memoryConfiguration(),
       holdTimeout: 3000,
       newId: () => `${this.name}-${clock.monotonic()}-${++tokens}`,
       etcdResponds: address => Promise.resolve(this.world.etcdResponds(address)),

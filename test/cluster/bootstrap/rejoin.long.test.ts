@@ -55,7 +55,7 @@ t.test('a server that lost its etcd data rejoins the cluster', async t => {
   const [one, two, three] = await servers.cluster(3)
   if (one === undefined || two === undefined || three === undefined) return
   await three.kill()
-  three.process.discard()
+  three.process.discardData()
   await three.start()
   await servers.waitForCluster([one, two, three])
 })

@@ -33,10 +33,10 @@ const states = {
   'bootstrapping': { phase: 'bootstrapping' },
   'joining': { phase: 'joining', attemptId: 't1' },
   'awaiting-promotion': { phase: 'awaiting-promotion' },
-  'discarding-data': { phase: 'discarding-data', atStart: false, recovered: false },
-  'serving': { phase: 'serving', cluster: 'c1', since: 1000 },
-  'leaving-raft': { phase: 'leaving-raft', cluster: 'c1', since: 1000 },
-  'leaving': { phase: 'leaving', step: 'awaiting-job' },
+  'discarding-data': { phase: 'discarding-data', isStartPending: false, isAfterRecovery: false },
+  'serving': { phase: 'serving', cluster: 'c1', voterSince: 1000 },
+  'leaving-raft': { phase: 'leaving-raft', cluster: 'c1', voterSince: 1000 },
+  'leaving': { phase: 'leaving', stage: 'awaiting-job' },
   'left': { phase: 'left' },
   'halted': { phase: 'halted' },
   'closing': { phase: 'closing', previous: { phase: 'searching' }, awaits: 'job' },
@@ -47,28 +47,28 @@ const states = {
 const outcomes = {
   'read-disk': [{ type: 'disk-read', disk }],
   'recover': [{ type: 'recovered', cluster: 'c1', at: 5000 }, { type: 'recovered-elsewhere' }],
-  'announce-address': [{ type: 'address-announced' }],
+  'announce-address': [{ type: 'address-announcement-finished' }],
   'resume': [
-    { type: 'resumed', at: 5000 },
+    { type: 'etcd-resumed', at: 5000 },
     { type: 'membership-lost', reason: 'why' },
   ],
   'search': [
     { type: 'nothing-discovered' },
-    { type: 'may-bootstrap' },
+    { type: 'bootstrap-election-won' },
     { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't2' },
   ],
   'bootstrap': [{ type: 'bootstrapped', cluster: 'c2', at: 5000 }],
-  'join': [{ type: 'joined', cluster: 'c2', at: 5000 }, { type: 'not-joined' }],
+  'join': [{ type: 'joined', cluster: 'c2', at: 5000 }, { type: 'join-incomplete' }],
   'await-promotion': [
     { type: 'joined', cluster: 'c2', at: 5000 },
-    { type: 'not-joined' },
+    { type: 'join-incomplete' },
     { type: 'membership-lost', reason: 'why' },
   ],
-  'maintain': [
-    { type: 'maintained', at: 5000 },
+  'check-membership': [
+    { type: 'membership-checked', at: 5000 },
     { type: 'membership-lost', reason: 'why' },
   ],
-  'pause': [{ type: 'paused' }],
+  'pause': [{ type: 'pause-elapsed' }],
   'discard-data': [{ type: 'data-discarded' }],
   'leave-raft': [{ type: 'left-raft' }],
   'release-membership': [{ type: 'membership-released' }],
@@ -127,93 +127,97 @@ const rows: readonly (readonly [FormationPhaseState, FormationEvent, string])[] 
   ],
   [states.starting, { type: 'disk-read', disk }, 'resuming: update-peer-addresses, run resume'],
   [states.starting, { type: 'failed', job: 'read-disk', error }, 'halted: complete-call'],
-  [states.recovering, { type: 'position-known', position }, 'recovering: '],
+  [states.recovering, { type: 'log-position-read', position }, 'recovering: '],
   [
     states.recovering,
     { type: 'recovered', cluster: 'c1', at: 1 },
-    `serving: delete-recovery-file, ${becomeMember}, complete-call, reset-failure-log, run maintain`,
+    `serving: delete-recovery-file, ${becomeMember}, complete-call, reset-failure-log, run check-membership`,
   ],
   [states.recovering, { type: 'recovered-elsewhere' }, rejoin],
   [states.recovering, { type: 'failed', job: 'recover', error }, 'halted: complete-call'],
-  [states['announcing-address'], { type: 'address-announced' }, 'resuming: update-peer-addresses, run resume'],
+  [
+    states['announcing-address'],
+    { type: 'address-announcement-finished' },
+    'resuming: update-peer-addresses, run resume',
+  ],
   [states['announcing-address'], { type: 'failed', job: 'announce-address', error }, 'halted: complete-call'],
   [
     states.resuming,
-    { type: 'resumed', at: 1 },
-    `serving: ${becomeMember}, complete-call, reset-failure-log, run maintain`,
+    { type: 'etcd-resumed', at: 1 },
+    `serving: ${becomeMember}, complete-call, reset-failure-log, run check-membership`,
   ],
   [
     { phase: 'resuming', cluster: undefined },
-    { type: 'resumed', at: 1 },
+    { type: 'etcd-resumed', at: 1 },
     'awaiting-promotion: complete-call, run await-promotion',
   ],
   [states.resuming, { type: 'membership-lost', reason: 'why' }, rejoin],
   [states.resuming, { type: 'failed', job: 'resume', error }, 'halted: complete-call'],
   [states.searching, { type: 'nothing-discovered' }, 'searching: run pause'],
-  [states.searching, { type: 'paused' }, 'searching: run search'],
-  [states.searching, { type: 'may-bootstrap' }, 'bootstrapping: run bootstrap'],
+  [states.searching, { type: 'pause-elapsed' }, 'searching: run search'],
+  [states.searching, { type: 'bootstrap-election-won' }, 'bootstrapping: run bootstrap'],
   [states.searching, { type: 'cluster-discovered', viaServerId: 'b', attemptId: 't' }, 'joining: run join'],
   [states.searching, { type: 'failed', job: 'search', error }, again],
   [
     states.bootstrapping,
     { type: 'bootstrapped', cluster: 'c', at: 1 },
-    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+    `serving: ${becomeMember}, reset-failure-log, run check-membership`,
   ],
   [states.bootstrapping, { type: 'failed', job: 'bootstrap', error }, again],
   [
     states.joining,
     { type: 'joined', cluster: 'c', at: 1 },
-    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+    `serving: ${becomeMember}, reset-failure-log, run check-membership`,
   ],
-  [states.joining, { type: 'not-joined' }, 'searching: run pause'],
+  [states.joining, { type: 'join-incomplete' }, 'searching: run pause'],
   [states.joining, { type: 'failed', job: 'join', error }, again],
   [
     states['awaiting-promotion'],
     { type: 'joined', cluster: 'c', at: 1 },
-    `serving: ${becomeMember}, reset-failure-log, run maintain`,
+    `serving: ${becomeMember}, reset-failure-log, run check-membership`,
   ],
-  [states['awaiting-promotion'], { type: 'not-joined' }, 'awaiting-promotion: run await-promotion'],
+  [states['awaiting-promotion'], { type: 'join-incomplete' }, 'awaiting-promotion: run await-promotion'],
   [states['awaiting-promotion'], { type: 'membership-lost', reason: 'why' }, rejoin],
   [states['awaiting-promotion'], { type: 'failed', job: 'await-promotion', error }, again],
   [states['discarding-data'], { type: 'data-discarded' }, 'searching: run search'],
   [
-    { phase: 'discarding-data', atStart: true, recovered: false },
+    { phase: 'discarding-data', isStartPending: true, isAfterRecovery: false },
     { type: 'data-discarded' },
     'searching: complete-call, run search',
   ],
   [
-    { phase: 'discarding-data', atStart: true, recovered: true },
+    { phase: 'discarding-data', isStartPending: true, isAfterRecovery: true },
     { type: 'data-discarded' },
     'searching: delete-recovery-file, complete-call, run search',
   ],
   [states['discarding-data'], { type: 'failed', job: 'discard-data', error }, again],
   [
-    { phase: 'discarding-data', atStart: true, recovered: false },
+    { phase: 'discarding-data', isStartPending: true, isAfterRecovery: false },
     { type: 'failed', job: 'discard-data', error },
     'halted: complete-call',
   ],
-  [states.serving, { type: 'maintained', at: 5000 }, 'serving: reset-failure-log, run pause'],
-  [states.serving, { type: 'paused' }, 'serving: run maintain'],
+  [states.serving, { type: 'membership-checked', at: 5000 }, 'serving: reset-failure-log, run pause'],
+  [states.serving, { type: 'pause-elapsed' }, 'serving: run check-membership'],
   [states.serving, { type: 'membership-lost', reason: 'why' }, rejoin],
-  [states.serving, { type: 'failed', job: 'maintain', error }, 'serving: log-failure, run pause'],
+  [states.serving, { type: 'failed', job: 'check-membership', error }, 'serving: log-failure, run pause'],
   [states.serving, { type: 'leave' }, 'leaving-raft: run leave-raft'],
-  [states['leaving-raft'], { type: 'maintained', at: 5000 }, 'leaving-raft: reset-failure-log, run pause'],
-  [states['leaving-raft'], { type: 'paused' }, 'leaving-raft: run maintain'],
+  [states['leaving-raft'], { type: 'membership-checked', at: 5000 }, 'leaving-raft: reset-failure-log, run pause'],
+  [states['leaving-raft'], { type: 'pause-elapsed' }, 'leaving-raft: run check-membership'],
   [states['leaving-raft'], { type: 'membership-lost', reason: 'why' }, 'leaving-raft: run pause'],
-  [states['leaving-raft'], { type: 'failed', job: 'maintain', error }, 'leaving-raft: log-failure, run pause'],
+  [states['leaving-raft'], { type: 'failed', job: 'check-membership', error }, 'leaving-raft: log-failure, run pause'],
   [states['leaving-raft'], { type: 'leave' }, 'leaving-raft: '],
   [states['leaving-raft'], { type: 'left-raft' }, 'leaving: abort-job-and-rpcs'],
   [states['leaving-raft'], { type: 'failed', job: 'leave-raft', error }, 'serving: complete-call'],
   [states.leaving, { type: 'leave' }, 'leaving: '],
-  [{ phase: 'leaving', step: 'releasing-membership' }, { type: 'membership-released' }, 'leaving: run announce-leave'],
-  [{ phase: 'leaving', step: 'announcing-leave' }, { type: 'leave-announced' }, 'leaving: run discard-data'],
+  [{ phase: 'leaving', stage: 'releasing-membership' }, { type: 'membership-released' }, 'leaving: run announce-leave'],
+  [{ phase: 'leaving', stage: 'announcing-leave' }, { type: 'leave-announced' }, 'leaving: run discard-data'],
   [
-    { phase: 'leaving', step: 'discarding-data' },
+    { phase: 'leaving', stage: 'discarding-data' },
     { type: 'data-discarded' },
     'left: update-record, log, complete-call',
   ],
   [
-    { phase: 'leaving', step: 'discarding-data' },
+    { phase: 'leaving', stage: 'discarding-data' },
     { type: 'failed', job: 'discard-data', error },
     'left: complete-call',
   ],
@@ -256,7 +260,10 @@ t.test(
       phase: 'joining',
       attemptId: 't2',
     })
-    t.strictSame(next(states.recovering, { type: 'position-known', position }).state, { phase: 'recovering', position })
+    t.strictSame(next(states.recovering, { type: 'log-position-read', position }).state, {
+      phase: 'recovering',
+      position,
+    })
     t.strictSame(jobs(next(states.starting, { type: 'disk-read', disk: { ...disk, recoveryPeers } })), [
       { do: 'recover', recoveryPeers },
     ])
@@ -265,7 +272,7 @@ t.test(
       [2000, 16_000],
     ] as const)
       t.strictSame(
-        jobs(next(states.serving, { type: 'maintained', at })),
+        jobs(next(states.serving, { type: 'membership-checked', at })),
         [{ do: 'pause', ms }],
         'a new cluster is maintained more often',
       )
@@ -315,13 +322,13 @@ t.test(
       const after = next(states[phase as keyof typeof states], { type: 'leave' })
       t.strictSame(
         after,
-        { state: { phase: 'leaving', step: 'awaiting-job' }, actions: [{ do: 'abort-job-and-rpcs' }] },
+        { state: { phase: 'leaving', stage: 'awaiting-job' }, actions: [{ do: 'abort-job-and-rpcs' }] },
         phase,
       )
       t.equal(reportedPhase(after.state), 'left', 'it is reported as left at once')
       for (const outcome of inFlight.flatMap(outcomesOf)) {
         const ended = next(after.state, outcome)
-        t.strictSame(ended.state, { phase: 'leaving', step: 'releasing-membership' }, `${phase}, ${outcome.type}`)
+        t.strictSame(ended.state, { phase: 'leaving', stage: 'releasing-membership' }, `${phase}, ${outcome.type}`)
         t.strictSame(
           jobs(ended),
           [{ do: 'release-membership', when: outcome.type === 'joined' ? 'always' : 'if-joining' }],
@@ -334,7 +341,7 @@ t.test(
       }
     }
     const departed = next(states['leaving-raft'], { type: 'left-raft' })
-    for (const outcome of (['maintain', 'pause'] as const).flatMap(outcomesOf))
+    for (const outcome of (['check-membership', 'pause'] as const).flatMap(outcomesOf))
       t.strictSame(jobs(next(departed.state, outcome)), [{ do: 'release-membership', when: 'if-joining' }])
   },
 )
@@ -354,7 +361,7 @@ t.test('closing a server in any phase of cluster formation stops etcd once the r
     t.match(after.state, { phase: 'closing', awaits: idle ? 'etcd' : 'job' })
     t.strictSame(jobs(after), idle ? [{ do: 'stop-etcd' }] : [])
   }
-  t.match(next({ phase: 'leaving', step: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' })
+  t.match(next({ phase: 'leaving', stage: 'announcing-leave' }, { type: 'close' }).state, { awaits: 'etcd' })
   t.strictSame(names(next(states.closing, { type: 'left-raft' })), [], 'a late result of a leave is ignored')
   t.strictSame(names(next(states.closing, { type: 'failed', job: 'leave-raft', error })), [])
 })

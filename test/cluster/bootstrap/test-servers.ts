@@ -109,7 +109,7 @@ export class TestServer {
       client,
       clock: systemClock,
       log: this.log,
-      configuration: memoryConfiguration(),
+      autopilotStore: memoryConfiguration(),
       holdTimeout: 3000,
       ...this.options,
       ...options,

@@ -63,7 +63,7 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
   const membership = new ClusterMembership({
     self,
     expect: 1,
-    store: 'own',
+    store: 'single-server',
     catalog,
     calls: { server: rpc, client },
     reconnectTimeout: hours(72),
@@ -122,7 +122,7 @@ async function startClient(
     self,
     pool,
     probeKey: 'key',
-    anyAgent: rpc,
+    agentRpc: rpc,
     server,
     port: 8301,
     startJoin: [],

@@ -15,7 +15,7 @@ import {
   type RpcServer,
 } from '../../../src/cluster/rpc/index.js'
 import { Neighbors } from '../../../src/cluster/coordinates/neighbors.js'
-import { movedEnough } from '../../../src/cluster/coordinates/coordinates.js'
+import { exceedsNoise } from '../../../src/cluster/coordinates/coordinates.js'
 import type { Caller } from '../../../src/model/acl/access.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { LightSignal } from '../../../src/lib/async/light-signal.js'
@@ -208,6 +208,6 @@ void t.test('a network coordinate is reported again only if it changed by more t
     ['adjustment', at(0), at(0, { adjustment: -1e-3 }), true],
     ['lower error', at(0), at(0, { error: 1 }), true],
   ]
-  for (const [name, before, now, expected] of cases) t.equal(movedEnough(before, now), expected, name)
+  for (const [name, before, now, expected] of cases) t.equal(exceedsNoise(before, now), expected, name)
   t.end()
 })

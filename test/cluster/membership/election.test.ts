@@ -43,9 +43,9 @@ void t.test(
         () => self,
       )
       const what = `leader ${leader}, alive ${living.map(({ name }) => name).join()}, seen from ${self.name}`
-      t.equal(election.self, expected?.id === self.id, what)
-      t.equal(election.address(), expected === undefined ? '' : `${expected.address}:8301`, what)
-      t.equal(election.leader(), leader)
+      t.equal(election.isLeader, expected?.id === self.id, what)
+      t.equal(election.leaderAddress(), expected === undefined ? '' : `${expected.address}:8301`, what)
+      t.equal(election.leaderRaftAddress(), leader)
     }
   },
 )

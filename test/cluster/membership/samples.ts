@@ -62,7 +62,7 @@ export function fakeRpcServer() {
       setConnectionLimit: () => undefined,
       serveApi: () => undefined,
       setFailover: () => undefined,
-      retire: () => Promise.resolve(),
+      drain: () => Promise.resolve(),
       start: () => Promise.resolve(),
       ports: { lan: 0, wan: 0 },
       close: () => Promise.resolve(),
@@ -84,8 +84,8 @@ export function fakeRpcNetwork() {
     proxy: () => Promise.resolve(false),
     stream: () => Promise.reject(new Error('no streams')),
     request: () => Promise.reject(new Error('no answers')),
-    longPolls: () => [],
-    interrupt: () => undefined,
+    longPollAddresses: () => [],
+    interruptLongPolls: () => undefined,
     close: () => undefined,
   }
   return { endpoints, cut, client }
@@ -111,7 +111,7 @@ export async function startServer(
   const membership = new ClusterMembership({
     self: () => self,
     expect: 1,
-    store: 'own',
+    store: 'single-server',
     catalog,
     calls: { server: calls.server, client: network.client },
     probeKey: `key of ${self.name}`,

@@ -35,7 +35,7 @@ async function twoServers(t: Test) {
   const fake = new FakeClock()
   const memory = openMemoryStore({ clock: fake })
   const network = fakeRpcNetwork()
-  const given = { memory, fake, network, store: 'shared' as const, expect: 0 }
+  const given = { memory, fake, network, store: 'external-etcd' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', at(1)), given)
   await pass(fake, 10)
   const s2 = await startServer(t, serverInfo('s2', 'b', at(2)), given)
@@ -181,7 +181,13 @@ void t.test('a server has no leader and rejects heartbeats until its catalog is 
     }),
     clock: fake,
   })
-  const server = await startServer(t, serverInfo('s1', 'a'), { memory, fake, catalog, store: 'shared', expect: 3 })
+  const server = await startServer(t, serverInfo('s1', 'a'), {
+    memory,
+    fake,
+    catalog,
+    store: 'external-etcd',
+    expect: 3,
+  })
   t.teardown(async () => {
     await server.stop()
     await memory.close()
@@ -215,7 +221,7 @@ void t.test('with two servers on one etcd, a silent client agent and a killed se
       catalog,
       clock: systemClock,
       network,
-      store: 'shared',
+      store: 'external-etcd',
       expect: 0,
     })
     t.teardown(async () => {

@@ -255,7 +255,7 @@ void t.test('a write that was forwarded in a batch is never resent if the server
 void t.test('a batch of forwarded writes that the server never accepted can be retried on another server', async t => {
   const { address, port } = await open(t, () => textResponse('late'))
   const put = { method: 'PUT', body: 'v' }
-  await port.retire()
+  await port.drain()
   t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
   await port.close()
   t.strictSame(await Promise.all((await openAgent(t, address))(['/v1/kv/a', '/v1/kv/b'], put)), ['502   ', '502   '])
@@ -298,7 +298,7 @@ void t.test(
 
 void t.test('a stopping agent rejects a batch of forwarded requests, so that they can go to another agent', async t => {
   const { address, port, alone } = await open(t, () => textResponse('late'))
-  await port.retire()
+  await port.drain()
   const get = await openAgent(t, address)
   t.strictSame(await Promise.all(get(['/v1/kv/a', '/v1/kv/b'])), ['502   ', '502   '])
   t.strictSame(alone, [])

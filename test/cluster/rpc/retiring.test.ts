@@ -77,7 +77,7 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
   const early = put('early')
   await until('the write is in flight', () => one.seen.length === 1)
   let isDone = false
-  const retired = one.port.retire().then(() => {
+  const retired = one.port.drain().then(() => {
     isDone = true
   })
   t.equal((await put('late')).body, 'two')
@@ -93,7 +93,7 @@ void t.test('a request that a stopping agent rejects is run by another agent, ex
 
   const pending = client.request(one.address, { method: 'GET', target: '/v1/kv/a' }, new AbortController().signal)
   t.ok(await pending.then(() => false, isUnreachable), "the agent's own requests are rejected too")
-  await two.port.retire()
+  await two.port.drain()
   t.equal((await put('nobody')).status, 502)
 })
 
@@ -106,7 +106,7 @@ void t.test('a read that a stopping agent has not finished is repeated on anothe
   })
   const read = sendRequest(await openAgent(t, client, [one, two]), '/v1/kv/a')
   await until('the read is in flight', () => one.seen.length === 1)
-  await one.port.retire()
+  await one.port.drain()
   // The store closes next, so this agent could only respond with an error.
   one.release()
   t.equal((await read).body, 'two')

@@ -49,10 +49,10 @@ void t.test(
     const query = client.request(address, { method: 'GET', target: '/v1/kv/a?index=1' }, signal)
     const write = client.request(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
     await until('both have arrived', () => held.length === 2)
-    t.strictSame(client.longPolls(), [address])
-    client.interrupt(address)
+    t.strictSame(client.longPollAddresses(), [address])
+    client.interruptLongPolls(address)
     await t.rejects(query, { code: 'CLUSTER_UNREACHABLE' })
-    t.strictSame(client.longPolls(), [])
+    t.strictSame(client.longPollAddresses(), [])
     for (const response of held) response.end('true')
     t.match(await write, { status: 200, body: 'true' })
   },

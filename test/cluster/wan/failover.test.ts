@@ -30,8 +30,8 @@ async function federation(t: Test) {
   const client: RpcClient = {
     proxy: (...args) => real.proxy(...args),
     stream: (...args) => real.stream(...args),
-    longPolls: () => real.longPolls(),
-    interrupt: () => undefined,
+    longPollAddresses: () => real.longPollAddresses(),
+    interruptLongPolls: () => undefined,
     close: () => undefined,
     call: (address, method, ...rest) => {
       if (method === 'wan/query') sent.push(address)

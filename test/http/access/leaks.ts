@@ -47,7 +47,7 @@ const readable = allRoutes({ settings: () => settingsWith() } as RouteDeps)
     ...Object.entries(suffixes).map(([ending, endpoint]) => ({ path: path + ending, GET: endpoint.GET })),
   ])
   .flatMap(({ path, GET }) =>
-    GET === undefined || path === ownRules ? [] : [{ path, isFiltered: GET.filtersBy !== 'nothing secret' }],
+    GET === undefined || path === ownRules ? [] : [{ path, isFiltered: GET.filtersBy !== 'nothing' }],
   )
 
 /** Two tenants write, read, block and query DNS at random, and must never see each other's data. */

@@ -1,5 +1,5 @@
 import type { Test } from 'tap'
-import { openViews, upstreams, ViewHub, type Views, type ViewsOptions } from '../../../src/cluster/index.js'
+import { openViews, upstreamRoute, ViewHub, type Views, type ViewsOptions } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import { createRpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
@@ -74,7 +74,7 @@ export async function client(
   const served = await serve(
     t,
     { ...clientSettings, ...overrides },
-    { forward: { servers: upstreams(rpc, servers), views } },
+    { forward: { servers: upstreamRoute(rpc, servers), views } },
   )
   t.teardown(() => {
     views.close()

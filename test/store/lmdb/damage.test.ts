@@ -186,7 +186,7 @@ void t.test(
     let dropped: readonly string[] = []
     const store = await openLmdbStore({
       directory,
-      dropped: keys => {
+      onRecordsDropped: keys => {
         dropped = keys
       },
     })

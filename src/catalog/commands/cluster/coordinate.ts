@@ -1,4 +1,4 @@
-import { coordinateError, sameCoordinate, type Coordinate } from '../../../model/catalog/coordinate.js'
+import { invalidCoordinateReason, sameCoordinate, type Coordinate } from '../../../model/catalog/coordinate.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { CatalogCommand } from '../../api.js'
 import { coordinateKey } from '../../keys.js'
@@ -19,7 +19,7 @@ export const updateCoordinates =
   state =>
     drafted(draft => {
       for (const { node, coordinate } of new Map(updates.map(update => [update.node.toLowerCase(), update])).values()) {
-        const problem = coordinateError(coordinate)
+        const problem = invalidCoordinateReason(coordinate)
         if (problem !== undefined) throw new MusterError('COORDINATE_INVALID', problem)
         const found = draft.nodeNamed(node)
         if (found === undefined) continue

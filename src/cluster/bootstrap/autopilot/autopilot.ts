@@ -10,7 +10,7 @@ import type { ConfigurationStore } from './types.js'
 export interface AutopilotOptions {
   readonly clock: Clock
   readonly log: Logger
-  readonly configuration: ConfigurationStore
+  readonly configurationStore: ConfigurationStore
   /** Returns the Raft members. `id` is a node ID, or '' for a member whose etcd has never started. */
   readonly servers: () => readonly RaftServer[]
   /** Returns a server's description by node ID. */
@@ -59,7 +59,7 @@ export class Autopilot {
 
   constructor(options: AutopilotOptions) {
     this.#options = options
-    this.#configuration = options.configuration.initial
+    this.#configuration = options.configurationStore.initial
   }
 
   /**
@@ -78,7 +78,7 @@ export class Autopilot {
     if (now - this.#lastCheckAt >= intervals.healthCheck) await this.#checkHealth()
     if (now - (this.#lastCleanupAt ?? now) >= intervals.cleanup) {
       this.#lastCleanupAt = now
-      await this.#cleanUp()
+      await this.#removeDeadServers()
     }
   }
 
@@ -113,10 +113,10 @@ export class Autopilot {
    */
   canPromote(id: string): boolean {
     const now = this.#options.clock.monotonic()
-    const time = this.#configuration.serverStabilizationTime
-    if (this.#leadingSince === undefined || now - this.#leadingSince < 1.1 * time) return true
-    const found = this.#healthById.get(id)
-    return found?.health.healthy === true && now - found.healthChangedAt >= time
+    const stabilizationTime = this.#configuration.serverStabilizationTime
+    if (this.#leadingSince === undefined || now - this.#leadingSince < 1.1 * stabilizationTime) return true
+    const record = this.#healthById.get(id)
+    return record?.health.healthy === true && now - record.healthChangedAt >= stabilizationTime
   }
 
   /** Whether the Raft servers, their voter status or the leader have changed since the last health check. */
@@ -137,10 +137,10 @@ export class Autopilot {
   }
 
   async #checkAllServers(): Promise<void> {
-    const { clock, configuration, servers, raftStatus } = this.#options
+    const { clock, configurationStore, servers, raftStatus } = this.#options
     this.#lastCheckAt = clock.monotonic()
     try {
-      this.#configuration = (await effectiveConfiguration(configuration)).configuration
+      this.#configuration = (await effectiveConfiguration(configurationStore)).configuration
     } catch (error) {
       this.#options.log.debug('failed to read the autopilot configuration', {
         reason: errorMessage(error),
@@ -166,12 +166,12 @@ export class Autopilot {
     const previous = this.#healthById.get(server.id)
     const lastContactAt =
       raftStatus === undefined || raftStatus.lastContact < 0 ? previous?.lastContactAt : now - raftStatus.lastContact
-    const last = raftStatus ?? previous?.raftStatus
+    const latestStatus = raftStatus ?? previous?.raftStatus
     const observed = {
-      status: this.#status(server, raftStatus !== undefined),
+      status: this.#memberStatus(server, raftStatus !== undefined),
       lastContact: lastContactAt === undefined ? undefined : now - lastContactAt,
-      lastTerm: last?.term ?? 0,
-      lastIndex: last?.index ?? 0,
+      lastTerm: latestStatus?.term ?? 0,
+      lastIndex: latestStatus?.index ?? 0,
     }
     const healthy = isHealthy(observed, leader, this.#configuration)
     const changed = previous?.health.healthy !== healthy
@@ -189,13 +189,13 @@ export class Autopilot {
     this.#healthById.set(server.id, {
       health,
       healthChangedAt: previous === undefined && healthy ? -Infinity : changed ? now : previous.healthChangedAt,
-      raftStatus: last,
+      raftStatus: latestStatus,
       lastContactAt,
       responded: raftStatus !== undefined,
     })
   }
 
-  #status({ id, voter }: RaftServer, responds: boolean): MemberStatus {
+  #memberStatus({ id, voter }: RaftServer, responds: boolean): MemberStatus {
     // A non-voter cannot yet set its own member status back to alive, so its promotion must not depend on that.
     if (!voter && responds) return 'alive'
     const status = this.#options.memberStatus(id)
@@ -204,7 +204,7 @@ export class Autopilot {
     return (this.#options.msSinceContact(id) ?? Infinity) > intervals.failedAfter ? 'failed' : 'alive'
   }
 
-  async #cleanUp(): Promise<void> {
+  async #removeDeadServers(): Promise<void> {
     if (!this.#configuration.cleanupDeadServers) return
     const servers = await Promise.all(
       [...this.#healthById.values()].map(async ({ health, responded, lastContactAt }) => {

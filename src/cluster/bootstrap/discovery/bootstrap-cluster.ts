@@ -65,7 +65,7 @@ export async function bootstrapCluster(context: MemberContext): Promise<string> 
     await etcdProcess.stop()
     try {
       // An incomplete copy would take up space, and prevent the agent from starting as a single server.
-      etcdProcess.discard({ erase: true })
+      etcdProcess.discardData({ erase: true })
     } catch (cause) {
       log.warn('failed to delete the etcd data of a failed bootstrap', { error: errorMessage(cause) })
     }

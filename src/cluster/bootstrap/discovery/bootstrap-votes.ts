@@ -55,7 +55,7 @@ export interface PeerSnapshot {
 export type BootstrapAction =
   | { readonly do: 'request-votes'; readonly ids: readonly string[]; readonly token: string }
   /** Checks with the candidate that this server voted for whether its token is still valid. */
-  | { readonly do: 'verify'; readonly id: string; readonly token: string }
+  | { readonly do: 'verify-vote'; readonly id: string; readonly token: string }
   | { readonly do: 'bootstrap' }
   /** Joins an existing cluster through the server with this node ID. */
   | { readonly do: 'join'; readonly id: string; readonly cluster: string }
@@ -63,9 +63,9 @@ export type BootstrapAction =
 /** In a denial, `to` is the candidate that holds the vote, or '' if the server cannot vote. */
 export type VoteResponse = { readonly granted: true } | { readonly granted: false; readonly to: string }
 
-export const initialBootstrapState = (self: string, records: number, record: BootstrapRecord): BootstrapState => ({
+export const initialBootstrapState = (self: string, catalogSize: number, record: BootstrapRecord): BootstrapState => ({
   self,
-  catalogSize: records,
+  catalogSize,
   record,
   granted: new Set(),
 })
@@ -99,7 +99,7 @@ export function planBootstrap(
       actions: [{ do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }],
     }
   if (record.vote !== undefined && record.vote.to !== self) {
-    return { state, actions: [{ do: 'verify', id: record.vote.to, token: record.vote.token }] }
+    return { state, actions: [{ do: 'verify-vote', id: record.vote.to, token: record.vote.token }] }
   }
   if (!shouldBeCandidate(state, peers)) return { state: abandonCandidacy(state), actions: [] }
   return collectVotes(record.vote === undefined ? startCandidacy(state, peers.token) : state, peers)
@@ -130,7 +130,7 @@ export function handleVoteRequest(
 export function recordVote(state: BootstrapState, voter: string, token: string, peers: PeerSnapshot): BootstrapState {
   const { self, record } = state
   if (record.decided === true || record.vote?.to !== self || record.vote.token !== token) return state
-  return decideIfElected({ ...state, granted: new Set([...state.granted, voter]) }, peers)
+  return markWonIfElected({ ...state, granted: new Set([...state.granted, voter]) }, peers)
 }
 
 /** Whether this server is still a candidate with this token. Servers that voted for it poll this. */
@@ -197,13 +197,13 @@ function collectVotes(
   state: BootstrapState,
   peers: PeerSnapshot,
 ): { readonly state: BootstrapState; readonly actions: readonly BootstrapAction[] } {
-  const decided = decideIfElected(state, peers)
-  if (decided.record.decided === true) return { state: decided, actions: [{ do: 'bootstrap' }] }
+  const tallied = markWonIfElected(state, peers)
+  if (tallied.record.decided === true) return { state: tallied, actions: [{ do: 'bootstrap' }] }
   const ids = peers.reachable.filter(({ id }) => !state.granted.has(id)).map(({ id }) => id)
   return { state, actions: [{ do: 'request-votes', ids, token: state.record.vote?.token ?? '' }] }
 }
 
-function decideIfElected(state: BootstrapState, peers: PeerSnapshot): BootstrapState {
+function markWonIfElected(state: BootstrapState, peers: PeerSnapshot): BootstrapState {
   const expect = expectedServers(state, peers)
   const enough = expect > 0 && state.granted.size + 1 >= votesNeeded(expect, peers.known)
   return enough ? { ...state, record: { ...state.record, decided: true } } : state

@@ -29,20 +29,20 @@ export type SearchResult = Extract<BootstrapAction, { readonly do: 'bootstrap' |
 export class ClusterSearch {
   readonly #context: MemberContext
   readonly #expect: number
-  #bootstrap: BootstrapState
+  #election: BootstrapState
   #rounds = 0
-  readonly #conflicts: DeduplicatingLog
+  readonly #conflictLog: DeduplicatingLog
   #conflict: MusterError | undefined
 
   constructor(context: MemberContext, expect: number) {
     this.#context = context
     this.#expect = expect
-    this.#conflicts = new DeduplicatingLog(context.log, context.clock)
-    this.#bootstrap = this.#load()
+    this.#conflictLog = new DeduplicatingLog(context.log, context.clock)
+    this.#election = this.#loadElectionState()
   }
 
   get state(): BootstrapState {
-    return this.#bootstrap
+    return this.#election
   }
 
   /** The last conflict of etcd versions that prevented the bootstrap. */
@@ -53,18 +53,18 @@ export class ClusterSearch {
   reportConflict(error: MusterError): void {
     this.#conflict = error
     const { message, hint } = error
-    this.#conflicts.log('error', 'cannot bootstrap the cluster', message, { error: message, hint })
+    this.#conflictLog.log('error', 'cannot bootstrap the cluster', message, { error: message, hint })
   }
 
   /** Reloads this server's own vote from `servers.json`, and forgets the votes that it has received. */
-  reset(): void {
-    this.#bootstrap = this.#load()
+  reloadVote(): void {
+    this.#election = this.#loadElectionState()
   }
 
   /** Replaces the election state. A changed vote is persisted before this returns. */
-  update(state: BootstrapState): void {
-    if (state.record !== this.#bootstrap.record) this.#context.record.set({ bootstrap: state.record })
-    this.#bootstrap = state
+  setElectionState(state: BootstrapState): void {
+    if (state.record !== this.#election.record) this.#context.record.set({ bootstrap: state.record })
+    this.#election = state
   }
 
   /** Handshakes with all known servers and advances the election. Returns undefined if the search must continue. */
@@ -79,17 +79,17 @@ export class ClusterSearch {
         ? undefined
         : { do: 'join', id: clusterMember.id, cluster: clusterMember.cluster }
     }
-    const { state, actions } = planBootstrap(this.#bootstrap, { ...this.#peers(), token: newId() })
-    this.update(state)
+    const { state, actions } = planBootstrap(this.#election, { ...this.#peers(), token: newId() })
+    this.setElectionState(state)
     for (const action of actions) {
       if (action.do === 'bootstrap' || action.do === 'join') return action
-      if (action.do === 'verify') await this.#verifyVote(action.id, action.token)
+      if (action.do === 'verify-vote') await this.#verifyVote(action.id, action.token)
       else await Promise.all(action.ids.map(id => this.#requestVote(id, action.token)))
     }
     return undefined
   }
 
-  #load(): BootstrapState {
+  #loadElectionState(): BootstrapState {
     const { self, singleServerCatalog, record } = this.#context
     return initialBootstrapState(self.id, singleServerCatalog?.summary.records ?? 0, record.data.bootstrap)
   }
@@ -106,7 +106,7 @@ export class ClusterSearch {
       const etcd = await etcdProcess.programVersion()
       const request = encodeVoteRequest({ from: self.id, hasCatalog, token, etcd })
       if (readVoteGranted(await this.#call(id, methods.requestVote, request)))
-        this.update(recordVote(this.#bootstrap, id, token, { ...this.#peers(), token: newId() }))
+        this.setElectionState(recordVote(this.#election, id, token, { ...this.#peers(), token: newId() }))
     } catch (error) {
       if (error instanceof MusterError && error.code === 'ETCD_VERSION') this.reportConflict(error)
       else log.debug('bootstrap vote request failed', { id, reason: errorMessage(error) })
@@ -117,7 +117,7 @@ export class ClusterSearch {
   async #verifyVote(id: string, token: string): Promise<void> {
     try {
       const isValid = readVoteValidity(await this.#call(id, methods.verifyVote, { token }))
-      if (!isValid) this.update(withdrawVote(this.#bootstrap, id, token))
+      if (!isValid) this.setElectionState(withdrawVote(this.#election, id, token))
     } catch (error) {
       this.#context.log.debug('the bootstrap server does not respond', { id, reason: errorMessage(error) })
     }
@@ -132,7 +132,7 @@ export class ClusterSearch {
 
   #logProgress(): void {
     const { knownServers, log, record, self } = this.#context
-    const { vote } = this.#bootstrap.record
+    const { vote } = this.#election.record
     const fields = {
       expect: this.#expect,
       known: knownServers

@@ -30,7 +30,7 @@ export interface KnownLanServersOptions {
   readonly self: ServerInfo
   readonly rpc: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents. */
-  readonly anyAgent: Pick<RpcClient, 'call'>
+  readonly agentRpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
   readonly handshakeInfo: () => HandshakeInfo
@@ -178,7 +178,7 @@ export class KnownLanServers {
    * It waits longer than the periodic handshakes, because `muster join` tries only once.
    */
   async joinThrough(address: string, signal: AbortSignal): Promise<void> {
-    const { self } = await this.#sendHello(this.#options.anyAgent, address, { signal, timeout: timingMs.join })
+    const { self } = await this.#sendHello(this.#options.agentRpc, address, { signal, timeout: timingMs.join })
     if (self.server) await this.hello(address, signal, timingMs.join)
   }
 

@@ -5,7 +5,7 @@ import { lanAddress } from '../../addresses.js'
 import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
-import { joinAddresses, joinTargets, retryJoin } from '../../join.js'
+import { joinAddresses, describeTargets, retryJoin } from '../../join.js'
 import { encodeHelloResponse, methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
@@ -30,7 +30,7 @@ export class ServerGroup {
    */
   constructor(options: FormationOptions, handshakeInfo: () => HandshakeInfo, onChange: () => void) {
     this.#options = options
-    const { self, client, anyAgent = client, clock, log } = options
+    const { self, client, agentRpc = client, clock, log } = options
     this.files = options.files ?? directoryFiles(options.dataDir)
     this.record = FormationRecord.open(this.files)
     const { left, known } = this.record.data
@@ -38,7 +38,7 @@ export class ServerGroup {
       {
         self,
         rpc: client,
-        anyAgent,
+        agentRpc,
         clock,
         log,
         handshakeInfo,
@@ -105,7 +105,7 @@ export class ServerGroup {
       }).then(
         count => {
           if (count > 0)
-            log.info('joined', { addresses: joinTargets(retry.addresses, retry.autoJoin), answered: count })
+            log.info('joined', { addresses: describeTargets(retry.addresses, retry.autoJoin), answered: count })
         },
         (error: unknown) => {
           if (error instanceof MusterError) onJoinExhausted(error)

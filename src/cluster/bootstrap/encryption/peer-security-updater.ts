@@ -37,7 +37,7 @@ export class PeerSecurityUpdater {
   async tick(): Promise<void> {
     const { context, moveLeader } = this.#deps
     const now = context.clock.monotonic()
-    if (!this.#isNeeded() || now - this.#polledAt < timingMs.poll) return
+    if (!this.#isEncryptionInUse() || now - this.#polledAt < timingMs.poll) return
     this.#polledAt = now
     try {
       const step = nextSecurityStep(await this.#servers())
@@ -49,7 +49,7 @@ export class PeerSecurityUpdater {
           keys: step.next.trustedKeys.join(','),
           proves: step.next.signingKey,
         })
-        if (step.server === context.self.id) await context.etcdProcess.secure(step.next)
+        if (step.server === context.self.id) await context.etcdProcess.changePeerSecurity(step.next)
         else await this.#call(step.server, methods.setSecurity, encodeSecurity(step.next))
       }
     } catch (error) {
@@ -58,7 +58,7 @@ export class PeerSecurityUpdater {
   }
 
   /** False if this server neither has nor needs a key, and no member has an https peer URL. */
-  #isNeeded(): boolean {
+  #isEncryptionInUse(): boolean {
     const { etcdProcess, member } = this.#deps.context
     const { current, target } = etcdProcess.security
     return (

@@ -21,7 +21,7 @@ export async function resume(context: MemberContext): Promise<JobOutcome> {
     throw error
   }
   member.start()
-  return { type: 'resumed', at: clock.monotonic() }
+  return { type: 'etcd-resumed', at: clock.monotonic() }
 }
 
 /** Waits for the promotion of a learner that was added before a crash, unless it has since been removed. */
@@ -33,7 +33,7 @@ export async function awaitPromotion(context: MemberContext): Promise<JobOutcome
   const { status } = member
   if (!signal.aborted && (status === undefined || (await wasRemoved(context, status))))
     return { type: 'membership-lost', reason: 'it was removed before it became a voter' }
-  return { type: 'not-joined' }
+  return { type: 'join-incomplete' }
 }
 
 /** Whether the local data is damaged and can be replaced from the other servers. */

@@ -28,7 +28,7 @@ export interface RaftOperatorOptions {
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly autopilot: Autopilot
-  readonly configuration: ConfigurationStore
+  readonly autopilotStore: ConfigurationStore
   /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
 }
@@ -95,13 +95,13 @@ export class RaftOperator implements ClusterOperator {
     const before = member.leaderNodeId
     const target = this.#successor(id, before)
     if (target === before) return
-    if (before === this.#options.self) await this.moveLeader(target)
+    if (before === this.#options.self) await this.transferLeaderFromHere(target)
     else await this.#callLeader(methods.moveLeader, { to: target })
     await this.#catchUp(() => member.leaderNodeId !== before)
   }
 
   /** Makes the local etcd, which must be the leader, transfer leadership to the server with this node ID. */
-  async moveLeader(to: string): Promise<void> {
+  async transferLeaderFromHere(to: string): Promise<void> {
     const { member, admin } = this.#options
     await member.refresh()
     const target = member.members.find(({ name }) => name === to)
@@ -111,11 +111,11 @@ export class RaftOperator implements ClusterOperator {
   }
 
   autopilot(): Promise<StoredConfiguration> {
-    return effectiveConfiguration(this.#options.configuration)
+    return effectiveConfiguration(this.#options.autopilotStore)
   }
 
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean> {
-    return this.#options.configuration.write(configuration, cas)
+    return this.#options.autopilotStore.write(configuration, cas)
   }
 
   async health(): Promise<{

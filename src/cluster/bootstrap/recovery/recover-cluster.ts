@@ -19,11 +19,11 @@ import { MessageReader } from '../../rpc/index.js'
  */
 export async function recover(
   context: MemberContext,
-  listed: readonly SurvivingServer[],
+  survivors: readonly SurvivingServer[],
   publishPosition: (position: RaftPosition) => void,
 ): Promise<'recovered-here' | 'recovered-elsewhere' | 'has-quorum'> {
   const { self, etcdProcess, member, log } = context
-  const others = listed.filter(survivor => !isSelf(survivor, self))
+  const others = survivors.filter(survivor => !isSelf(survivor, self))
   if (others.length > 0) {
     const outcome = await electSurvivor(context, others, publishPosition)
     if (outcome !== 'recovered-here') return outcome

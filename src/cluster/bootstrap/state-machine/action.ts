@@ -24,7 +24,7 @@ export type FormationJob =
   /** Waits until this server, a learner, is promoted to voter. */
   | { readonly do: 'await-promotion' }
   /** Handshakes with the other servers and checks that this one, a voter, is still a Raft member. */
-  | { readonly do: 'maintain'; readonly since: number }
+  | { readonly do: 'check-membership'; readonly voterSince: number }
   | { readonly do: 'pause'; readonly ms: number }
   /** Stops etcd and moves its data aside. */
   | { readonly do: 'discard-data' }

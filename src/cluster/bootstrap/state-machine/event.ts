@@ -27,24 +27,24 @@ export type JobOutcome =
   /** Another server continued as the only member, so this one must rejoin without its data. */
   | { readonly type: 'recovered-elsewhere' }
   /** The attempt to announce this server's changed address is over, whether or not it succeeded. */
-  | { readonly type: 'address-announced' }
+  | { readonly type: 'address-announcement-finished' }
   /** etcd has restarted from its existing data. */
-  | { readonly type: 'resumed'; readonly at: number }
+  | { readonly type: 'etcd-resumed'; readonly at: number }
   /** The server was removed from Raft or its etcd data is damaged, so it must join again as a new member. */
   | { readonly type: 'membership-lost'; readonly reason: string }
   /** A search round found no cluster to join, and this server has not won the bootstrap election. */
   | { readonly type: 'nothing-discovered' }
-  | { readonly type: 'may-bootstrap' }
+  | { readonly type: 'bootstrap-election-won' }
   /** The server with node ID `viaServerId` belongs to a cluster. `attemptId` is a random ID for the coming join. */
   | { readonly type: 'cluster-discovered'; readonly viaServerId: string; readonly attemptId: string }
   | { readonly type: 'bootstrapped'; readonly cluster: string; readonly at: number }
   /** The server became a voter. */
   | { readonly type: 'joined'; readonly cluster: string; readonly at: number }
   /** The server did not become a voter, for example because the attempt timed out. */
-  | { readonly type: 'not-joined' }
+  | { readonly type: 'join-incomplete' }
   /** A voter's periodic check found no sign that it has lost its membership. */
-  | { readonly type: 'maintained'; readonly at: number }
-  | { readonly type: 'paused' }
+  | { readonly type: 'membership-checked'; readonly at: number }
+  | { readonly type: 'pause-elapsed' }
   | { readonly type: 'data-discarded' }
   | { readonly type: 'left-raft' }
   | { readonly type: 'membership-released' }
@@ -56,7 +56,7 @@ export type JobOutcome =
 export type FormationEvent =
   | JobOutcome
   /** The running recovery has read the term and index of the last entry in this server's Raft log. */
-  | { readonly type: 'position-known'; readonly position: RaftPosition }
+  | { readonly type: 'log-position-read'; readonly position: RaftPosition }
   | { readonly type: 'leave' }
   | { readonly type: 'close' }
 

@@ -21,7 +21,7 @@ const nonMemberTimeoutMs = 60_000
  * A voter's periodic job: handshakes with the other servers and checks that this one is still a Raft member. `member`
  * caches the local etcd's Raft status, and `voterSince` is in monotonic milliseconds.
  */
-async function maintainMembership(context: MemberContext, since: number): Promise<JobOutcome> {
+async function checkMembership(context: MemberContext, voterSince: number): Promise<JobOutcome> {
   const { knownServers, member, clock, signal, etcdProcess } = context
   await knownServers.handshakeAll(signal)
   recordPeerUrl(context)
@@ -30,8 +30,8 @@ async function maintainMembership(context: MemberContext, since: number): Promis
   if (etcdProcess.state === 'removed') return { type: 'membership-lost', reason: 'the cluster has removed it' }
   if (status !== undefined && member.leader.address === '' && (await wasRemoved(context, status)))
     return { type: 'membership-lost', reason: 'it is no longer a member of the cluster' }
-  if (member.leader.address !== '' && clock.monotonic() - since >= nonMemberTimeoutMs) forgetNonMembers(context)
-  return { type: 'maintained', at: clock.monotonic() }
+  if (member.leader.address !== '' && clock.monotonic() - voterSince >= nonMemberTimeoutMs) forgetNonMembers(context)
+  return { type: 'membership-checked', at: clock.monotonic() }
 }
 
 /** Forgets servers that are not members and have been silent for too long. */
@@ -46,7 +46,7 @@ type Jobs = Effects['jobs']
 type StartJobs = Pick<Jobs, 'read-disk' | 'recover' | 'announce-address' | 'resume'>
 type MemberJobs = Pick<
   Jobs,
-  'search' | 'bootstrap' | 'join' | 'await-promotion' | 'maintain' | 'pause' | 'discard-data'
+  'search' | 'bootstrap' | 'join' | 'await-promotion' | 'check-membership' | 'pause' | 'discard-data'
 >
 type ShutdownJobs = Pick<Jobs, 'leave-raft' | 'release-membership' | 'announce-leave' | 'stop-etcd'>
 
@@ -61,7 +61,7 @@ const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
   'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(context) }),
   'recover': async ({ recoveryPeers }) => {
     const outcome = await recover(context, recoveryPeers, raftLogPosition => {
-      dispatch({ type: 'position-known', position: raftLogPosition })
+      dispatch({ type: 'log-position-read', position: raftLogPosition })
     })
     return outcome === 'recovered-elsewhere'
       ? { type: 'recovered-elsewhere' }
@@ -69,7 +69,7 @@ const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
   },
   'announce-address': async () => {
     await announceAddress(context)
-    return { type: 'address-announced' }
+    return { type: 'address-announcement-finished' }
   },
   'resume': () => resume(context),
 })
@@ -81,7 +81,7 @@ function memberJobs({ context, search }: EffectDeps): MemberJobs {
       const found = await search.runRound()
       if (found === undefined) return { type: 'nothing-discovered' }
       return found.do === 'bootstrap'
-        ? { type: 'may-bootstrap' }
+        ? { type: 'bootstrap-election-won' }
         : { type: 'cluster-discovered', viaServerId: found.id, attemptId: newId() }
     },
     'bootstrap': async () => ({
@@ -92,13 +92,13 @@ function memberJobs({ context, search }: EffectDeps): MemberJobs {
     'join': async ({ viaServerId, attemptId }) => {
       const server = knownServers.get(viaServerId)
       const cluster = server === undefined ? undefined : await joinRaft(context, server, attemptId)
-      return cluster === undefined ? { type: 'not-joined' } : { type: 'joined', cluster, at: clock.monotonic() }
+      return cluster === undefined ? { type: 'join-incomplete' } : { type: 'joined', cluster, at: clock.monotonic() }
     },
     'await-promotion': () => awaitPromotion(context),
-    'maintain': ({ since }) => maintainMembership(context, since),
+    'check-membership': ({ voterSince }) => checkMembership(context, voterSince),
     'pause': async ({ ms }) => {
       await pause(clock, ms, signal)
-      return { type: 'paused' }
+      return { type: 'pause-elapsed' }
     },
     'discard-data': async () => {
       await stopAndDiscardData(context)

@@ -12,7 +12,7 @@ import {
   halt,
   leave,
   search,
-  serve,
+  startServing,
   rejoinFromScratch,
   delays,
   pause,
@@ -63,21 +63,24 @@ const starting: FormationPhaseHandlers<'starting'> = {
 }
 
 const recovering: FormationPhaseHandlers<'recovering'> = {
-  'position-known': (state, { position }) => transitionTo({ ...state, position }),
+  'log-position-read': (state, { position }) => transitionTo({ ...state, position }),
   'recovered': (_, event) => {
     // Delete the file before the first write is accepted, so that no later start repeats the recovery.
-    const { state, actions } = serve(event, completeCall('start'))
+    const { state, actions } = startServing(event, completeCall('start'))
     return transitionTo(state, { do: 'delete-recovery-file' }, ...actions)
   },
   'recovered-elsewhere': () =>
-    rejoinFromScratch('another server performed the recovery from raft/peers.json', { atStart: true, recovered: true }),
+    rejoinFromScratch('another server performed the recovery from raft/peers.json', {
+      isStartPending: true,
+      isAfterRecovery: true,
+    }),
   'failed': halt,
   leave,
   'close': closeAfterJob,
 }
 
 const announcingAddress: FormationPhaseHandlers<'announcing-address'> = {
-  'address-announced': ({ cluster }) =>
+  'address-announcement-finished': ({ cluster }) =>
     transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' })),
   'failed': halt,
   leave,
@@ -85,11 +88,11 @@ const announcingAddress: FormationPhaseHandlers<'announcing-address'> = {
 }
 
 const resuming: FormationPhaseHandlers<'resuming'> = {
-  'resumed': ({ cluster }, { at }) =>
+  'etcd-resumed': ({ cluster }, { at }) =>
     cluster === undefined
       ? transitionTo({ phase: 'awaiting-promotion' }, completeCall('start'), run({ do: 'await-promotion' }))
-      : serve({ cluster, at }, completeCall('start')),
-  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: true }),
+      : startServing({ cluster, at }, completeCall('start')),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { isStartPending: true }),
   'failed': halt,
   leave,
   'close': closeAfterJob,
@@ -97,8 +100,8 @@ const resuming: FormationPhaseHandlers<'resuming'> = {
 
 const searching: FormationPhaseHandlers<'searching'> = {
   'nothing-discovered': state => transitionTo(state, pause(delays.search)),
-  'paused': state => transitionTo(state, search),
-  'may-bootstrap': () => transitionTo({ phase: 'bootstrapping' }, run({ do: 'bootstrap' })),
+  'pause-elapsed': state => transitionTo(state, search),
+  'bootstrap-election-won': () => transitionTo({ phase: 'bootstrapping' }, run({ do: 'bootstrap' })),
   'cluster-discovered': (_, { viaServerId, attemptId }) =>
     transitionTo({ phase: 'joining', attemptId }, run({ do: 'join', viaServerId, attemptId })),
   'failed': searchAgain,
@@ -107,7 +110,7 @@ const searching: FormationPhaseHandlers<'searching'> = {
 }
 
 const bootstrapping: FormationPhaseHandlers<'bootstrapping'> = {
-  bootstrapped: (_, event) => serve(event),
+  bootstrapped: (_, event) => startServing(event),
   // The record shows that this server won the election, so the search leads back here. No other server can bootstrap
   // while this one holds their votes.
   failed: searchAgain,
@@ -116,28 +119,33 @@ const bootstrapping: FormationPhaseHandlers<'bootstrapping'> = {
 }
 
 const joining: FormationPhaseHandlers<'joining'> = {
-  'joined': (_, event) => serve(event),
-  'not-joined': () => transitionTo({ phase: 'searching' }, pause(delays.search)),
+  'joined': (_, event) => startServing(event),
+  'join-incomplete': () => transitionTo({ phase: 'searching' }, pause(delays.search)),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
 const awaitingPromotion: FormationPhaseHandlers<'awaiting-promotion'> = {
-  'joined': (_, event) => serve(event),
-  'not-joined': state => transitionTo(state, run({ do: 'await-promotion' })),
-  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
+  'joined': (_, event) => startServing(event),
+  'join-incomplete': state => transitionTo(state, run({ do: 'await-promotion' })),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { isStartPending: false }),
   'failed': searchAgain,
   leave,
   'close': closeAfterJob,
 }
 
 const discardingData: FormationPhaseHandlers<'discarding-data'> = {
-  'data-discarded': ({ atStart, recovered }) => {
-    const deleteFile: readonly FormationStep[] = recovered ? [{ do: 'delete-recovery-file' }] : []
-    return transitionTo({ phase: 'searching' }, ...deleteFile, ...(atStart ? [completeCall('start')] : []), search)
+  'data-discarded': ({ isStartPending, isAfterRecovery }) => {
+    const deleteFile: readonly FormationStep[] = isAfterRecovery ? [{ do: 'delete-recovery-file' }] : []
+    return transitionTo(
+      { phase: 'searching' },
+      ...deleteFile,
+      ...(isStartPending ? [completeCall('start')] : []),
+      search,
+    )
   },
-  'failed': (state, event) => (state.atStart ? halt(state, event) : searchAgain(state, event)),
+  'failed': (state, event) => (state.isStartPending ? halt(state, event) : searchAgain(state, event)),
   leave,
   'close': closeAfterJob,
 }
@@ -149,20 +157,21 @@ type VoterState = StateOf<'serving' | 'leaving-raft'>
 
 /** Transitions that apply while the server is a voter, including while its removal from Raft is in progress. */
 const voterHandlers = {
-  maintained: (state: VoterState, { at }: FormationEventOf<'maintained'>): FormationTransition =>
+  'membership-checked': (state: VoterState, { at }: FormationEventOf<'membership-checked'>): FormationTransition =>
     transitionTo(
       state,
       { do: 'reset-failure-log' },
-      pause(at - state.since < newMemberMs ? delays.newMember : delays.member),
+      pause(at - state.voterSince < newMemberMs ? delays.newMember : delays.member),
     ),
-  paused: (state: VoterState): FormationTransition => transitionTo(state, run({ do: 'maintain', since: state.since })),
-  failed: (state: VoterState, { error }: FormationEventOf<'failed'>): FormationTransition =>
+  'pause-elapsed': (state: VoterState): FormationTransition =>
+    transitionTo(state, run({ do: 'check-membership', voterSince: state.voterSince })),
+  'failed': (state: VoterState, { error }: FormationEventOf<'failed'>): FormationTransition =>
     transitionTo(state, { do: 'log-failure', phase: 'member', error }, pause(delays.failure)),
 }
 
 const serving: FormationPhaseHandlers<'serving'> = {
   ...voterHandlers,
-  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { atStart: false }),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { isStartPending: false }),
   'leave': state => transitionTo({ ...state, phase: 'leaving-raft' }, run({ do: 'leave-raft' })),
   'close': closeAfterJob,
 }
@@ -185,11 +194,11 @@ type LeavingState = StateOf<'leaving'>
 const startLeaving = (
   when: Extract<FormationJob, { readonly do: 'release-membership' }>['when'],
 ): FormationTransition =>
-  transitionTo({ phase: 'leaving', step: 'releasing-membership' }, run({ do: 'release-membership', when }))
+  transitionTo({ phase: 'leaving', stage: 'releasing-membership' }, run({ do: 'release-membership', when }))
 
 /** Handles the end of the job that was running when the leave was requested. */
 function onJobDoneWhileLeaving(state: LeavingState, event: JobOutcome): FormationTransition {
-  if (state.step !== 'awaiting-job') return transitionTo(state)
+  if (state.stage !== 'awaiting-job') return transitionTo(state)
   // The server may have just become a voter. It must then leave Raft properly, or the others would still count it
   // toward the quorum.
   const { state: next, actions } = startLeaving(event.type === 'joined' ? 'always' : 'if-joining')
@@ -203,10 +212,10 @@ function onJobDoneWhileLeaving(state: LeavingState, event: JobOutcome): Formatio
 const leaving: FormationPhaseHandlers<'leaving'> = {
   ...onAnyOutcome(onJobDoneWhileLeaving),
   'membership-released': () =>
-    transitionTo({ phase: 'leaving', step: 'announcing-leave' }, run({ do: 'announce-leave' })),
-  'leave-announced': () => transitionTo({ phase: 'leaving', step: 'discarding-data' }, run({ do: 'discard-data' })),
+    transitionTo({ phase: 'leaving', stage: 'announcing-leave' }, run({ do: 'announce-leave' })),
+  'leave-announced': () => transitionTo({ phase: 'leaving', stage: 'discarding-data' }, run({ do: 'discard-data' })),
   'data-discarded': (state, event) =>
-    state.step === 'awaiting-job'
+    state.stage === 'awaiting-job'
       ? onJobDoneWhileLeaving(state, event)
       : transitionTo(
           { phase: 'left' },
@@ -226,10 +235,10 @@ const leaving: FormationPhaseHandlers<'leaving'> = {
         ),
   // The server has left even if a part of the leave sequence failed.
   'failed': (state, event) =>
-    state.step === 'awaiting-job'
+    state.stage === 'awaiting-job'
       ? onJobDoneWhileLeaving(state, event)
       : transitionTo({ phase: 'left' }, completeCall('leave', event.error)),
-  'close': state => (state.step === 'awaiting-job' ? closeAfterJob(state) : closeNow(state)),
+  'close': state => (state.stage === 'awaiting-job' ? closeAfterJob(state) : closeNow(state)),
 }
 
 const left: FormationPhaseHandlers<'left'> = {

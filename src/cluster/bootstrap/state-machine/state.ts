@@ -25,15 +25,15 @@ export type FormationPhaseState =
    * Moving unusable etcd data aside in order to rejoin. With `isStartPending`, a failure also fails the server's start.
    * With `isAfterRecovery`, `raft/peers.json` is deleted afterward.
    */
-  | { readonly phase: 'discarding-data'; readonly atStart: boolean; readonly recovered: boolean }
+  | { readonly phase: 'discarding-data'; readonly isStartPending: boolean; readonly isAfterRecovery: boolean }
   /** A voter in normal operation. `voterSince` is in monotonic milliseconds. */
-  | { readonly phase: 'serving'; readonly cluster: string; readonly since: number }
+  | { readonly phase: 'serving'; readonly cluster: string; readonly voterSince: number }
   /** A voter that has requested its removal from Raft. */
-  | { readonly phase: 'leaving-raft'; readonly cluster: string; readonly since: number }
+  | { readonly phase: 'leaving-raft'; readonly cluster: string; readonly voterSince: number }
   /** Leaving, after `leaving-raft` or without being a voter. The stages run in the order listed. */
   | {
       readonly phase: 'leaving'
-      readonly step: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'discarding-data'
+      readonly stage: 'awaiting-job' | 'releasing-membership' | 'announcing-leave' | 'discarding-data'
     }
   | { readonly phase: 'left' }
   /** The start failed, and the server must not continue. */

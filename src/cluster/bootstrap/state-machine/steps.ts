@@ -67,7 +67,7 @@ function persistenceSteps({ context, search, updatePeerAddresses }: EffectDeps):
       record.set({ cluster, peerUrl: etcdProcess.peerUrl, joining: undefined, removed: undefined })
     },
     'reload-bootstrap-vote': () => {
-      search.reset()
+      search.reloadVote()
     },
     'delete-recovery-file': () => {
       deleteRecoveryFile(context)

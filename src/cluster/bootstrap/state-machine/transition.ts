@@ -29,17 +29,17 @@ export const onAnyOutcome = <From>(handler: (state: From, event: JobOutcome) => 
   'disk-read': handler,
   'recovered': handler,
   'recovered-elsewhere': handler,
-  'address-announced': handler,
-  'resumed': handler,
+  'address-announcement-finished': handler,
+  'etcd-resumed': handler,
   'membership-lost': handler,
   'nothing-discovered': handler,
-  'may-bootstrap': handler,
+  'bootstrap-election-won': handler,
   'cluster-discovered': handler,
   'bootstrapped': handler,
   'joined': handler,
-  'not-joined': handler,
-  'maintained': handler,
-  'paused': handler,
+  'join-incomplete': handler,
+  'membership-checked': handler,
+  'pause-elapsed': handler,
 })
 
 /**
@@ -67,19 +67,19 @@ export const stoppingError = (): MusterError =>
 /**
  * Transitions to `serving` as a voter. `extraSteps` run after the store is opened and before the first job starts.
  */
-export const serve = (
+export const startServing = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
   ...extraSteps: readonly FormationStep[]
 ): FormationTransition =>
   transitionTo(
-    { phase: 'serving', cluster, since: at },
+    { phase: 'serving', cluster, voterSince: at },
     { do: 'persist-membership', cluster },
     { do: 'reload-bootstrap-vote' },
     { do: 'archive-imported-store' },
     { do: 'open-store' },
     ...extraSteps,
     { do: 'reset-failure-log' },
-    run({ do: 'maintain', since: at }),
+    run({ do: 'check-membership', voterSince: at }),
   )
 
 /**
@@ -88,10 +88,10 @@ export const serve = (
  */
 export const rejoinFromScratch = (
   reason: string,
-  { atStart, recovered = false }: { readonly atStart: boolean; readonly recovered?: boolean },
+  { isStartPending, isAfterRecovery = false }: { readonly isStartPending: boolean; readonly isAfterRecovery?: boolean },
 ): FormationTransition =>
   transitionTo(
-    { phase: 'discarding-data', atStart, recovered },
+    { phase: 'discarding-data', isStartPending, isAfterRecovery },
     {
       do: 'log',
       level: 'warn',
@@ -113,10 +113,10 @@ export const halt = (_: FormationPhaseState, { error }: FormationEventOf<'failed
 
 /** Leaves as soon as the running job finishes. */
 export const leave = (): FormationTransition =>
-  transitionTo({ phase: 'leaving', step: 'awaiting-job' }, { do: 'abort-job-and-rpcs' })
+  transitionTo({ phase: 'leaving', stage: 'awaiting-job' }, { do: 'abort-job-and-rpcs' })
 
 /** The steps that start a shutdown. They cancel a pending leave. */
-const close = (): readonly FormationStep[] => [
+const shutdownSteps = (): readonly FormationStep[] => [
   { do: 'abort-job-and-rpcs' },
   { do: 'reject-store-waiters' },
   { do: 'request-etcd-stop' },
@@ -125,8 +125,8 @@ const close = (): readonly FormationStep[] => [
 
 /** Stops as soon as the running job finishes. */
 export const closeAfterJob = (previous: FormationPhaseState): FormationTransition =>
-  transitionTo({ phase: 'closing', previous, awaits: 'job' }, ...close())
+  transitionTo({ phase: 'closing', previous, awaits: 'job' }, ...shutdownSteps())
 
 /** Stops without waiting for a job. */
 export const closeNow = (previous: FormationPhaseState): FormationTransition =>
-  transitionTo({ phase: 'closing', previous, awaits: 'etcd' }, ...close(), run({ do: 'stop-etcd' }))
+  transitionTo({ phase: 'closing', previous, awaits: 'etcd' }, ...shutdownSteps(), run({ do: 'stop-etcd' }))

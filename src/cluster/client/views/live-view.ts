@@ -17,7 +17,7 @@ const maxChanges = 16
 
 /** An encoded change that leads from `version` to the next one. */
 interface EncodedChange {
-  readonly state: number
+  readonly version: number
   readonly line: Buffer
 }
 
@@ -31,7 +31,7 @@ export class LiveView {
   #isFiltered = false
   #rows: EncodedRows = new Map()
   #index = 0
-  #state = 0
+  #version = 0
   #snapshot: Buffer | undefined
   #changes: EncodedChange[] = []
 
@@ -44,8 +44,8 @@ export class LiveView {
   get index(): number {
     return this.#index
   }
-  get state(): number {
-    return this.#state
+  get version(): number {
+    return this.#version
   }
 
   /** Rebuilds the view from the catalog and returns the catalog topic to wait on for its next change. */
@@ -58,8 +58,8 @@ export class LiveView {
     const hasChanged =
       (isExact(this.id.kind) && topic.index !== this.#index) || aclFilter.hasFiltered !== this.#isFiltered
     this.#isFiltered = aclFilter.hasFiltered
-    if (this.#state > 0 && put.length + remove.length === 0 && !hasChanged) return topic
-    if (this.#state > 0) {
+    if (this.#version > 0 && put.length + remove.length === 0 && !hasChanged) return topic
+    if (this.#version > 0) {
       const line = changeLine(
         this.id,
         { from: this.#index, to: topic.index },
@@ -69,12 +69,12 @@ export class LiveView {
           isFiltered: this.#isFiltered,
         },
       )
-      this.#changes.push({ state: this.#state, line })
+      this.#changes.push({ version: this.#version, line })
       this.#trimChanges()
     }
     this.#rows = rows
     this.#index = topic.index
-    this.#state++
+    this.#version++
     this.#snapshot = undefined
     return topic
   }
@@ -83,9 +83,9 @@ export class LiveView {
    * Returns the lines that bring a reader from `version` (0: empty) up to date: the changes if they are retained,
    * otherwise the full snapshot.
    */
-  linesAfter(state: number): readonly Buffer[] {
-    if (state === this.#state) return []
-    const first = state === 0 ? -1 : this.#changes.findIndex(change => change.state === state)
+  linesAfter(version: number): readonly Buffer[] {
+    if (version === this.#version) return []
+    const first = version === 0 ? -1 : this.#changes.findIndex(change => change.version === version)
     if (first >= 0) return this.#changes.slice(first).map(({ line }) => line)
     this.#snapshot ??= snapshotLine(this.id, this.#index, this.#rows, this.#isFiltered)
     return [this.#snapshot]

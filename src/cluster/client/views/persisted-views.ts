@@ -45,7 +45,7 @@ export class PersistedViews {
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   /** The content version in the file ('': unknown), when it was written, and the earliest time for the next write. */
-  #written = { state: '', at: 0, nextAt: 0 }
+  #written = { version: '', at: 0, nextAt: 0 }
   /** The verdict that was read from the file, and when it was current, in Unix ms. */
   #restored: { readonly verdict: unknown; readonly at: number } | undefined
   #isDiscarded = false
@@ -98,12 +98,13 @@ export class PersistedViews {
     for (;;) {
       await pause(clock, intervalMs.check, signal)
       if (signal.aborted) return
-      const [state, now] = [this.#contentVersion(), clock.monotonic()]
+      const [version, now] = [this.#contentVersion(), clock.monotonic()]
       const isDue = now - this.#written.at >= intervalMs.unchanged
       // DNS also needs the token to answer for this agent's own services, so resolve it even before the first query.
-      if (state === 'unresolved' || this.#restoredAt() < Infinity || isDue) void permissions?.prefetch(dnsToken())
-      if (state === this.#written.state ? isDue : state === 'none' || now >= this.#written.nextAt)
-        await this.#write(state)
+      if (version === 'token-unresolved' || this.#restoredAt() < Infinity || isDue)
+        void permissions?.prefetch(dnsToken())
+      if (version === this.#written.version ? isDue : version === 'no-file' || now >= this.#written.nextAt)
+        await this.#write(version)
     }
   }
 
@@ -111,19 +112,19 @@ export class PersistedViews {
   #contentVersion(): string {
     const { permissions, dnsToken, views } = this.#deps
     const verdict = permissions?.lastVerdict(dnsToken())
-    if (this.#isDiscarded || verdict === 'invalid' || permissions?.extendsCache === false) return 'none'
-    if (permissions !== undefined && verdict === undefined) return 'unresolved'
+    if (this.#isDiscarded || verdict === 'invalid' || permissions?.extendsCache === false) return 'no-file'
+    if (permissions !== undefined && verdict === undefined) return 'token-unresolved'
     const revisions = [...views().values()].map(({ store }) => store.revision)
     return [hashOf(dnsToken()), permissions?.authorizerOf(dnsToken())?.fingerprint, ...revisions].join()
   }
 
-  async #write(state: string): Promise<void> {
+  async #write(version: string): Promise<void> {
     const now = this.#deps.clock.monotonic()
-    if (state === 'unresolved') return
-    const content = state === 'none' ? undefined : this.#content()
+    if (version === 'token-unresolved') return
+    const content = version === 'no-file' ? undefined : this.#content()
     // The first view after a start is worth writing at once.
     const hasViews = [...this.#deps.views().values()].some(({ store }) => store.size > 0)
-    this.#written = { state, at: now, nextAt: hasViews ? now + intervalMs.changed : now }
+    this.#written = { version, at: now, nextAt: hasViews ? now + intervalMs.changed : now }
     try {
       if (content === undefined || (!hasViews && content.token === undefined)) await rm(this.#file, { force: true })
       else {
@@ -133,7 +134,7 @@ export class PersistedViews {
       }
       this.#failures.reset()
     } catch (error) {
-      this.#written = { state: '', at: now, nextAt: now + intervalMs.changed }
+      this.#written = { version: '', at: now, nextAt: now + intervalMs.changed }
       const fields = { file: this.#file, error: errorMessage(error) }
       this.#failures.log('warn', 'failed to persist the DNS views; retrying', errorMessage(error), fields)
     }

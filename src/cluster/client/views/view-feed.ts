@@ -72,8 +72,8 @@ export class ViewFeed {
   readonly #options: ViewsOptions
   readonly #target: FeedTarget
   readonly #closing = closingController()
-  readonly #add = new Map<string, ViewSubscriptionRequest>()
-  #remove: ViewSubscriptionRequest[] = []
+  readonly #pendingAdds = new Map<string, ViewSubscriptionRequest>()
+  #pendingRemovals: ViewSubscriptionRequest[] = []
   #stream: FeedStream | undefined
   /** When the data was last known to be current, in monotonic ms. */
   #currentAt = -Infinity
@@ -87,7 +87,7 @@ export class ViewFeed {
   #triedAt = -Infinity
   /** Aborted to end the retry delay early. */
   #wake = new AbortController()
-  #barriers = 0
+  #lastBarrierId = 0
   #lastBarrier: Promise<boolean> = Promise.resolve(true)
   #nextBarrier: Promise<boolean> | undefined
 
@@ -109,14 +109,14 @@ export class ViewFeed {
   }
 
   add(request: ViewSubscriptionRequest): void {
-    this.#add.set(viewKey(request), request)
+    this.#pendingAdds.set(viewKey(request), request)
     this.#runOrFlush()
   }
 
   remove(request: ViewSubscriptionRequest): void {
-    this.#add.delete(viewKey(request))
+    this.#pendingAdds.delete(viewKey(request))
     if (this.#stream === undefined) return
-    this.#remove.push({ ...request, index: 0, token: '' })
+    this.#pendingRemovals.push({ ...request, index: 0, token: '' })
     this.#runOrFlush()
   }
 
@@ -180,10 +180,10 @@ export class ViewFeed {
       }),
     }
     this.#stream = stream
-    this.#add.clear()
-    this.#remove = []
+    this.#pendingAdds.clear()
+    this.#pendingRemovals = []
     try {
-      const request = { ...this.#request(stream, this.#target.requests(), []), withStatus: true }
+      const request = { ...this.#encodeRequest(stream, this.#target.requests(), []), withStatus: true }
       const receive = (line: unknown): void => {
         this.#receive(stream, line)
       }
@@ -273,9 +273,9 @@ export class ViewFeed {
     // Batch the requests made in the same tick.
     await Promise.resolve()
     for (let stream = this.#stream; stream !== undefined && this.#canFlush(stream); stream = this.#stream) {
-      const request = this.#request(stream, [...this.#add.values()], this.#remove)
-      this.#add.clear()
-      this.#remove = []
+      const request = this.#encodeRequest(stream, [...this.#pendingAdds.values()], this.#pendingRemovals)
+      this.#pendingAdds.clear()
+      this.#pendingRemovals = []
       try {
         await this.#options.rpc.call(stream.address, viewMethods.update, request, { signal: stream.controller.signal })
       } catch (error) {
@@ -288,14 +288,14 @@ export class ViewFeed {
   }
 
   #canFlush({ statusCount, controller }: FeedStream): boolean {
-    return statusCount > 0 && !controller.signal.aborted && this.#add.size + this.#remove.length > 0
+    return statusCount > 0 && !controller.signal.aborted && this.#pendingAdds.size + this.#pendingRemovals.length > 0
   }
 
   async #requestBarrier(): Promise<boolean> {
     const { rpc, clock, datacenter = '' } = this.#options
     const stream = this.#stream
     if (stream === undefined || stream.status.age >= staleAfterMs) return false
-    const [barrier, confirmed] = [++this.#barriers, deferred<boolean>()]
+    const [barrier, confirmed] = [++this.#lastBarrierId, deferred<boolean>()]
     stream.barriers.set(barrier, confirmed)
     const request = { stream: stream.id, datacenter, barrier }
     rpc.call(stream.address, viewMethods.barrier, request, { timeout: timeoutMs }).catch((error: unknown) => {
@@ -307,7 +307,7 @@ export class ViewFeed {
     return isConfirmed === true
   }
 
-  #request(
+  #encodeRequest(
     { id }: FeedStream,
     add: readonly ViewSubscriptionRequest[],
     remove: readonly ViewSubscriptionRequest[],

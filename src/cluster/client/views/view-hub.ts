@@ -7,7 +7,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
-import { leaseTtl } from '../../membership/leases/lease-ttl.js'
+import { memberTtl } from '../../membership/leases/lease-ttl.js'
 import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
 import { LiveView, viewResources } from './live-view.js'
 import { ViewStream, type SharedView } from './view-stream.js'
@@ -42,7 +42,7 @@ export interface ViewHubOptions {
    * cached. Resolves to whether the view is available. Such a catalog's indexes are local to this server and
    * meaningless to an agent coming from another one.
    */
-  readonly ready?: (kind: ViewKind, name: string) => true | Promise<boolean>
+  readonly loadRemote?: (kind: ViewKind, name: string) => true | Promise<boolean>
   /** Resolves once the catalog has all changes from before the call. Defaults to the catalog's own barrier. */
   readonly barrier?: () => Promise<void>
   /** Returns the milliseconds since the catalog was last known to be current. If omitted, it always is. */
@@ -65,17 +65,17 @@ const requestBodyLimit = 8 * 1024 * 1024
 
 const viewAccess: RpcRequirements = {
   from: 'agents',
-  requires: { decidedInside: 'each view is filtered by the token it was requested with' },
+  requires: { checkedByHandler: 'each view is filtered by the token it was requested with' },
   filtersBy: viewResources,
   wan: true,
   bodyLimit: requestBodyLimit,
-  anyServer: true,
+  rejectDuringFailover: true,
 }
 
 /** What a token may see in a view. */
 interface Visibility {
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
-  readonly aclFilter: string
+  readonly aclFingerprint: string
   readonly caller: Caller | undefined
 }
 
@@ -88,19 +88,19 @@ export class ViewHub {
 
   constructor(options: ViewHubOptions) {
     this.#options = options
-    const { callerOf, catalog, clock, ready } = options
+    const { callerOf, catalog, clock, loadRemote } = options
     // The cache of another datacenter has no ACL tables to watch.
     this.#permissions =
-      callerOf && new PermissionWatch({ callerOf, clock, catalog: ready === undefined ? catalog : undefined })
+      callerOf && new PermissionWatch({ callerOf, clock, catalog: loadRemote === undefined ? catalog : undefined })
   }
 
   /**
    * Registers the RPC methods on both ports. `others` returns the hub for another datacenter, for agents that cannot
    * reach it directly, or undefined if the datacenter is unknown.
    */
-  register(server: RpcServer, others: (datacenter: string) => ViewHub | undefined = () => undefined): void {
+  register(server: RpcServer, hubOfDatacenter: (datacenter: string) => ViewHub | undefined = () => undefined): void {
     const hubOf = (datacenter: string): ViewHub => {
-      const hub = datacenter === '' ? this : others(datacenter)
+      const hub = datacenter === '' ? this : hubOfDatacenter(datacenter)
       if (hub === undefined) throw new MusterError('CLUSTER_NO_DATACENTER', 'No path to datacenter', { status: 500 })
       return hub
     }
@@ -153,7 +153,7 @@ export class ViewHub {
     const { clock, age = () => 0, members = () => 0 } = this.#options
     const stream: ViewStream = new ViewStream(sink, clock, {
       id,
-      status: withStatus ? () => ({ age: age(), next: leaseTtl(members()) / statusesPerLease }) : undefined,
+      status: withStatus ? () => ({ age: age(), next: memberTtl(members()) / statusesPerLease }) : undefined,
       rateLimit,
       protocol,
       isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,
@@ -161,7 +161,7 @@ export class ViewHub {
     this.#streams.set(id, stream)
     try {
       stream.sendStatus()
-      await this.#add(stream, add)
+      await this.#addViews(stream, add)
       stream.startStatusReports()
       await untilAborted(aborted)
     } finally {
@@ -177,7 +177,7 @@ export class ViewHub {
       const shared = stream.find(request)
       if (shared !== undefined) this.#unsubscribe(shared, stream)
     }
-    await this.#add(stream, add)
+    await this.#addViews(stream, add)
   }
 
   /** Number of active views and streams, for metrics. */
@@ -189,8 +189,8 @@ export class ViewHub {
     if (!this.#options.catalog.loaded) throw new MusterError('STORE_NO_LEADER', 'No cluster leader', { status: 500 })
   }
 
-  async #add(stream: ViewStream, requested: readonly ViewSubscriptionRequest[]): Promise<void> {
-    const { catalog, ready, age } = this.#options
+  async #addViews(stream: ViewStream, requested: readonly ViewSubscriptionRequest[]): Promise<void> {
+    const { catalog, loadRemote, age } = this.#options
     // The client has seen a higher index: this server lags, or the store was replaced and old indexes are meaningless.
     if ((age?.() ?? 0) === 0 && requested.some(({ index }) => index > catalog.revision))
       await catalog.barrier().catch(() => undefined)
@@ -201,20 +201,20 @@ export class ViewHub {
         stream.deny(request)
         continue
       }
-      const shared = this.#view(request, visibility)
+      const shared = this.#getOrCreateView(request, visibility)
       if (!shared.streams.has(stream) && stream.views.size >= maxViews)
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
       shared.streams.add(stream)
-      const { index, state } = shared.view
+      const { index, version } = shared.view
       // An agent's DNS views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
       const isSame =
         index === request.index && (visibility.caller === undefined || request.fingerprint !== noFingerprint)
-      const clientState = ready === undefined && isSame ? state : 0
+      const clientVersion = loadRemote === undefined && isSame ? version : 0
       if (!stream.views.has(shared)) {
-        stream.subscribe(shared, clientState, request.token)
+        stream.subscribe(shared, clientVersion, request.token)
         this.#watchToken(shared, stream, visibility.caller)
       }
-      if (state > 0) stream.offer(shared)
+      if (version > 0) stream.sendLatest(shared)
     }
   }
 
@@ -253,9 +253,9 @@ export class ViewHub {
       // The down policy may hide all services. Fail instead, since DNS would report that they have no instances.
       if (caller.unresolved === true && !isExact(request.kind) && !caller.authorizer.allowsSome('service', 'read'))
         throw new MusterError('CLUSTER_TOKEN_UNRESOLVED', 'the primary datacenter cannot resolve the token of a view')
-      const aclFilter = caller.authorizer.view(...viewResources)
-      return request.fingerprint === aclFilter || (request.fingerprint === noFingerprint && !isExact(request.kind))
-        ? { aclFilter, caller }
+      const aclFingerprint = caller.authorizer.view(...viewResources)
+      return request.fingerprint === aclFingerprint || (request.fingerprint === noFingerprint && !isExact(request.kind))
+        ? { aclFingerprint, caller }
         : undefined
     }
     try {
@@ -274,33 +274,33 @@ export class ViewHub {
     const visibility = found instanceof Promise ? await found : found
     // The stream may have closed or dropped the view during the lookup.
     if (!stream.views.has(shared)) return undefined
-    if (visibility?.aclFilter === shared.aclFilter) return visibility
+    if (visibility?.aclFingerprint === shared.aclFingerprint) return visibility
     this.#unsubscribe(shared, stream)
-    await this.#add(stream, [request])
+    await this.#addViews(stream, [request])
     return undefined
   }
 
-  #view({ kind, name, fingerprint }: ViewId, { aclFilter, caller }: Visibility): SharedView {
-    const { ready, catalog } = this.#options
-    const key = `${aclFilter} ${viewKey({ kind, name, fingerprint })}`
+  #getOrCreateView({ kind, name, fingerprint }: ViewId, { aclFingerprint, caller }: Visibility): SharedView {
+    const { loadRemote, catalog } = this.#options
+    const key = `${aclFingerprint} ${viewKey({ kind, name, fingerprint })}`
     const known = this.#sharedViews.get(key)
     if (known !== undefined) return known
     const shared: SharedView = {
       key,
-      aclFilter,
+      aclFingerprint,
       view: new LiveView({ kind, name, fingerprint }, caller?.authorizer),
       streams: new Set(),
       closed: new AbortController(),
     }
     this.#sharedViews.set(key, shared)
-    const isAvailable = ready?.(requireReducedKind(kind), name) ?? true
+    const isAvailable = loadRemote?.(requireReducedKind(kind), name) ?? true
     void this.#watch(shared, isAvailable === true ? shared.view.build(catalog) : undefined)
     return shared
   }
 
   /** Rebuilds a view on each change while it has subscribers. `first` is undefined if it has not been built yet. */
   async #watch(shared: SharedView, first: Topic | undefined): Promise<void> {
-    const { catalog, clock, ready } = this.#options
+    const { catalog, clock, loadRemote } = this.#options
     const { signal } = shared.closed
     const { kind, name } = shared.view.id
     let topic = first
@@ -313,17 +313,18 @@ export class ViewHub {
         || (await catalog.wait(
           topic,
           after ?? topic.index,
-          ready === undefined ? maxWait.local : maxWait.remote,
+          loadRemote === undefined ? maxWait.local : maxWait.remote,
           signal,
         ))
-      const isAvailable = signal.aborted || ready === undefined || (await ready(requireReducedKind(kind), name))
+      const isAvailable =
+        signal.aborted || loadRemote === undefined || (await loadRemote(requireReducedKind(kind), name))
       if (signal.aborted) return
       if (topic !== undefined && kind === 'address') await pause(clock, minRebuildIntervalMs)
       if (isAvailable) {
-        const before = shared.view.state
+        const before = shared.view.version
         topic = shared.view.build(catalog)
         after = topic.index
-        if (shared.view.state !== before) for (const stream of shared.streams) stream.offer(shared)
+        if (shared.view.version !== before) for (const stream of shared.streams) stream.sendLatest(shared)
       }
       // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
       if (!isAvailable || (!hasChanged && clock.monotonic() - startedAt < minRebuildIntervalMs))
@@ -338,7 +339,7 @@ function requireReducedKind(kind: ViewId['kind']): ViewKind {
   throw new MusterError('CLUSTER_MESSAGE', `${kind} views are not available for other datacenters`, { status: 400 })
 }
 
-const unfiltered: Visibility = { aclFilter: '', caller: undefined }
+const unfiltered: Visibility = { aclFingerprint: '', caller: undefined }
 
 /** Swallows ACL errors and rethrows all others. */
 function ignoreAclError(error: unknown): undefined {

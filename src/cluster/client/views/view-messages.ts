@@ -25,11 +25,11 @@ export interface ViewProtocol {
   readonly stream: string
   readonly update: string
   /** The lines that bring an agent from `version` of a view (0: nothing) to its current version. */
-  lines(view: { linesAfter(state: number): readonly Buffer[] }, state: number): readonly Buffer[]
+  lines(view: { linesAfter(version: number): readonly Buffer[] }, version: number): readonly Buffer[]
 }
 
 /** Sends a view once, then its changes. */
-export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, state) => view.linesAfter(state) }
+export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, version) => view.linesAfter(version) }
 
 /** Maximum views per stream: enough for every service of a large cluster. Clients cache fewer. */
 export const maxViews = 32_768

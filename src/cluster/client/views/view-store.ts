@@ -44,12 +44,12 @@ export class ViewStore extends ReadOnlyStore implements Store {
 
   /** Replaces all rows of a view. Watchers are notified synchronously. */
   replace(view: ViewId, rows: readonly ViewRow[]): void {
-    const newKeys = new Set(rows.map(([name]) => name))
+    const newKeys = new Set(rows.map(([rowKey]) => rowKey))
     const before = this.#views.get(viewKey(view)) ?? []
     this.change(
       view,
       rows,
-      [...before].filter(name => !newKeys.has(name)),
+      [...before].filter(rowKey => !newKeys.has(rowKey)),
     )
   }
 
@@ -59,11 +59,11 @@ export class ViewStore extends ReadOnlyStore implements Store {
     const next = revision(this.#revision + 1)
     const changes: StoreChange[] = []
     const viewKeys = this.#views.get(key) ?? new Set<string>()
-    for (const [name, text] of put) {
-      this.#put(name, text, !viewKeys.has(name), next, changes)
-      viewKeys.add(name)
+    for (const [rowKey, text] of put) {
+      this.#put(rowKey, text, !viewKeys.has(rowKey), next, changes)
+      viewKeys.add(rowKey)
     }
-    for (const name of remove) if (viewKeys.delete(name)) this.#release(name, next, changes)
+    for (const rowKey of remove) if (viewKeys.delete(rowKey)) this.#release(rowKey, next, changes)
     this.#views.set(key, viewKeys)
     this.#publish(next, changes)
   }
@@ -85,7 +85,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
     const changes: StoreChange[] = []
-    for (const name of this.#views.get(key) ?? []) this.#release(name, next, changes)
+    for (const rowKey of this.#views.get(key) ?? []) this.#release(rowKey, next, changes)
     this.#views.delete(key)
     this.#publish(next, changes)
   }

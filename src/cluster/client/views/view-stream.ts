@@ -18,7 +18,7 @@ const retryMs = 1000
 export interface SharedView {
   readonly key: string
   /** ACL fingerprint, equal for tokens that get the same results; '' if ACLs are disabled. */
-  readonly aclFilter: string
+  readonly aclFingerprint: string
   readonly view: LiveView
   readonly streams: Set<ViewStream>
   readonly closed: AbortController
@@ -27,7 +27,7 @@ export interface SharedView {
 interface ViewSubscription {
   readonly token: string
   /** The version of the view that the agent has; 0: none. */
-  state: number
+  version: number
   /** Set if the stream is rate limited. */
   readonly rateLimiter: TokenBucket | undefined
   /** Pending while a change waits for the rate limit or a retry. */
@@ -51,7 +51,7 @@ export class ViewStream {
   #reportedAge = 0
   #statusTimer: Timer | undefined
   #sending: Promise<void> | undefined
-  #busy = false
+  #isSending = false
   #closed = false
 
   constructor(
@@ -87,9 +87,9 @@ export class ViewStream {
   }
 
   /** Subscribes to a view. `version` is the one that the agent already has; 0: none. */
-  subscribe(shared: SharedView, state: number, token: string): void {
+  subscribe(shared: SharedView, version: number, token: string): void {
     const rateLimiter = this.#rateLimit && new TokenBucket(this.#rateLimit, this.#clock.monotonic())
-    this.views.set(shared, { state, rateLimiter, token })
+    this.views.set(shared, { version, rateLimiter, token })
     this.#byName.set(viewKey(shared.view.id), shared)
   }
 
@@ -102,20 +102,24 @@ export class ViewStream {
   }
 
   /** Sends a view's latest version as soon as backpressure and the rate limit allow. */
-  offer(shared: SharedView): void {
+  sendLatest(shared: SharedView): void {
     const subscription = this.views.get(shared)
-    if (subscription === undefined || subscription.retryTimer !== undefined || subscription.state === shared.view.state)
+    if (
+      subscription === undefined
+      || subscription.retryTimer !== undefined
+      || subscription.version === shared.view.version
+    )
       return
     const wait = subscription.rateLimiter?.take(this.#clock.monotonic()) ?? 0
     if (wait > 0) {
       subscription.retryTimer = this.#clock.after(wait, () => {
         subscription.retryTimer = undefined
-        this.offer(shared)
+        this.sendLatest(shared)
       })
       return
     }
     this.#pending.add(shared)
-    if (!this.#busy) this.#sending = this.#send()
+    if (!this.#isSending) this.#sending = this.#send()
   }
 
   sendStatus(barrier?: number): void {
@@ -130,8 +134,8 @@ export class ViewStream {
    */
   startStatusReports(): void {
     if (this.#status === undefined || this.#closed) return
-    if (!this.#busy) this.sendStatus()
-    this.#statusTimer = this.#clock.after(this.#busy ? 100 : this.#status().next, () => {
+    if (!this.#isSending) this.sendStatus()
+    this.#statusTimer = this.#clock.after(this.#isSending ? 100 : this.#status().next, () => {
       this.startStatusReports()
     })
   }
@@ -160,27 +164,27 @@ export class ViewStream {
     } catch {
       subscription.retryTimer ??= this.#clock.after(retryMs, () => {
         subscription.retryTimer = undefined
-        this.offer(shared)
+        this.sendLatest(shared)
       })
       return false
     }
   }
 
   async #send(): Promise<void> {
-    this.#busy = true
+    this.#isSending = true
     for (const shared of this.#pending) {
       this.#pending.delete(shared)
       const subscription = this.views.get(shared)
       if (this.#closed || subscription === undefined) continue
-      if (shared.aclFilter !== '' && !(await this.#maySend(shared, subscription))) continue
+      if (shared.aclFingerprint !== '' && !(await this.#maySend(shared, subscription))) continue
       // The agent ignores older data from a stale server, so it must learn first that this one has caught up.
       if (this.#reportedAge > 0 && this.#status?.().age === 0) this.sendStatus()
-      const lines = this.#protocol.lines(shared.view, subscription.state)
-      subscription.state = shared.view.state
+      const lines = this.#protocol.lines(shared.view, subscription.version)
+      subscription.version = shared.view.version
       let hasCapacity = true
       for (const line of lines) hasCapacity = this.#sink.sendLine(line)
       if (!hasCapacity) await this.#sink.drained()
     }
-    this.#busy = false
+    this.#isSending = false
   }
 }

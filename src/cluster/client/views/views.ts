@@ -24,7 +24,7 @@ const retryDeniedMs = 1000
 const restoredWaitMs = 500
 
 /** Creates the view cache. It sends no request before the first {@link Views.ready}. */
-export const openViews = (options: ViewsOptions): Views => new LiveViews(options)
+export const openViews = (options: ViewsOptions): Views => new ViewCache(options)
 
 interface View extends ViewId {
   /** The last index received from the server; 0: none. */
@@ -44,7 +44,7 @@ interface CachedExactView extends View {
   readonly catalog: ViewedCatalog
 }
 
-class LiveViews implements Views {
+class ViewCache implements Views {
   readonly store = new ViewStore()
   readonly #options: ViewsOptions
   /** In approximate LRU order: the sweep moves recently used views to the end. */
@@ -136,7 +136,7 @@ class LiveViews implements Views {
     this.#sweeper?.cancel()
     this.#feed.close()
     for (const view of this.#all()) notifyWaiters(view)
-    for (const { catalog } of this.#exact.values()) catalog.retire()
+    for (const { catalog } of this.#exact.values()) catalog.invalidate()
   }
 
   get #maxReduced(): number {
@@ -222,7 +222,7 @@ class LiveViews implements Views {
     view.deniedAt = this.#options.clock.monotonic()
     if (view.source !== undefined) {
       if (catalog !== undefined) catalog.isRevoked = true
-      catalog?.retire()
+      catalog?.invalidate()
       for (const views of [this.#reduced, this.#exact]) views.delete(viewKey(view))
       this.store.drop(view)
       view.source = undefined
@@ -300,7 +300,7 @@ class LiveViews implements Views {
 
   #drop<CachedView extends View>(views: Map<string, CachedView>, view: CachedView): void {
     const key = viewKey(view)
-    this.#exact.get(key)?.catalog.retire()
+    this.#exact.get(key)?.catalog.invalidate()
     views.delete(key)
     this.#feed.remove(this.#viewRequest(view))
     view.source = undefined

@@ -15,7 +15,7 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
 import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { heartbeatInterval, heartbeatJitter, shouldReuseLease, leaseTtl, markerTtl } from './lease-ttl.js'
+import { heartbeatInterval, heartbeatJitter, shouldReuseLease, memberTtl, markerTtl } from './lease-ttl.js'
 import { LostConnections } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
 
@@ -110,10 +110,10 @@ export class HeartbeatProcessor {
     const { catalog, random } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     const members = catalog.members.count
-    const targetTtl = leaseTtl(members)
+    const targetTtl = memberTtl(members)
     const { id } = beat.info
-    const mark = catalog.livenessMarkers.get(id)
-    const ttl = mark !== undefined && shouldReuseLease(mark.ttl, targetTtl, random()) ? mark.ttl : targetTtl
+    const marker = catalog.livenessMarkers.get(id)
+    const ttl = marker !== undefined && shouldReuseLease(marker.ttl, targetTtl, random()) ? marker.ttl : targetTtl
     const known = catalog.members.get(id)
     if (known === undefined && members >= maxMembers) {
       throw new MusterError(
@@ -122,7 +122,7 @@ export class HeartbeatProcessor {
         { status: 503 },
       )
     }
-    const isRenewed = mark?.ttl === ttl && (await this.#renewLease(beat, mark, known))
+    const isRenewed = marker?.ttl === ttl && (await this.#renewLease(beat, marker, known))
     if (isRenewed && this.#isStillInSync(beat)) return ttl
     const arrival = this.#arrival(beat)
     // A dry run of the catalog command: it yields the writes (`then`) or a rejection.
@@ -134,7 +134,7 @@ export class HeartbeatProcessor {
     // Throw any rejection before a lease is granted.
     if (isRenewed || 'rejection' in plan) await catalog.execute(memberAlive(arrival))
     if (!isRenewed) {
-      if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? mark : undefined)
+      if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? marker : undefined)
       else await this.#grantSharedLease(arrival, ttl)
     }
     this.#logArrival(beat, known?.state)
@@ -155,10 +155,10 @@ export class HeartbeatProcessor {
   }
 
   /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
-  #renewLease({ info }: Heartbeat, mark: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
-    if (!info.server) return this.#leaseGroups.recordHeartbeat(info.id, mark)
+  #renewLease({ info }: Heartbeat, marker: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
+    if (!info.server) return this.#leaseGroups.recordHeartbeat(info.id, marker)
     // A server that was previously a client agent still has a shared lease.
-    return known?.info.server === true ? this.#deps.catalog.keepAlive(mark.lease, mark.ttl) : Promise.resolve(false)
+    return known?.info.server === true ? this.#deps.catalog.keepAlive(marker.lease, marker.ttl) : Promise.resolve(false)
   }
 
   async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
@@ -167,8 +167,8 @@ export class HeartbeatProcessor {
     await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
   }
 
-  /** @param mark the marker of the lease being replaced */
-  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, mark: LeaseMark | undefined): Promise<void> {
+  /** @param marker the marker of the lease being replaced */
+  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, marker: LeaseMark | undefined): Promise<void> {
     const { catalog, holder } = this.#deps
     const lease = await catalog.lease(markerTtl(ttl))
     try {
@@ -177,7 +177,7 @@ export class HeartbeatProcessor {
       await this.#revoke(lease, ttl)
       throw error
     }
-    if (mark !== undefined) await this.#revoke(mark.lease, mark.ttl)
+    if (marker !== undefined) await this.#revoke(marker.lease, marker.ttl)
   }
 
   /** An unused lease expires on its own. */

@@ -99,8 +99,8 @@ export class LeaseGroups {
   }
 
   #groupOf(id: string): LeaseGroup | undefined {
-    const mark = this.#deps.catalog.livenessMarkers.get(id)
-    return mark && this.#groupsByLease.get(mark.lease)
+    const marker = this.#deps.catalog.livenessMarkers.get(id)
+    return marker && this.#groupsByLease.get(marker.lease)
   }
 
   #createGroup(ttl: Duration): Promise<LeaseGroup> {
@@ -108,10 +108,10 @@ export class LeaseGroups {
       if (this.#groupsByTtl.get(ttl) === creating) this.#groupsByTtl.delete(ttl)
     }
     const creating = this.#deps.catalog.lease(groupLeaseTtl(ttl)).then(lease => {
-      const group = new LeaseGroup(this.#deps, lease, ttl, orphans => {
+      const group = new LeaseGroup(this.#deps, lease, ttl, liveMembers => {
         this.#groupsByLease.delete(lease)
         forget()
-        if (orphans.length > 0) void this.#restore(orphans, ttl)
+        if (liveMembers.length > 0) void this.#restore(liveMembers, ttl)
       })
       this.#groupsByLease.set(lease, group)
       if (this.#closed) group.close()
@@ -161,11 +161,11 @@ class LeaseGroup {
   readonly #deps: LeaseGroupsDeps
   readonly #ttl: Duration
   /** Called with the members that were alive when the lease ended. */
-  readonly #onClosed: (orphans: readonly string[]) => void
+  readonly #onClosed: (liveMembers: readonly string[]) => void
   /** Each member's last heartbeat, oldest first. `uptime` is its time on a clock that excludes `#downtime`. */
   readonly #heartbeats = new Map<string, LastHeartbeat & { readonly uptime: number }>()
   /** The liveness markers to delete: member ID to last modified revision. */
-  readonly #silent = new Map<string, Revision>()
+  readonly #markersToDelete = new Map<string, Revision>()
   /** When the last successful renewal was sent, in monotonic milliseconds. */
   #renewedAt: number
   #renewal: Promise<boolean> | undefined
@@ -180,7 +180,12 @@ class LeaseGroup {
   #isCheckRequested = false
   #isClosed = false
 
-  constructor(deps: LeaseGroupsDeps, lease: LeaseId, ttl: Duration, onClosed: (orphans: readonly string[]) => void) {
+  constructor(
+    deps: LeaseGroupsDeps,
+    lease: LeaseId,
+    ttl: Duration,
+    onClosed: (liveMembers: readonly string[]) => void,
+  ) {
     this.#deps = deps
     this.lease = lease
     this.#ttl = ttl
@@ -192,7 +197,7 @@ class LeaseGroup {
   /** Returns false if the group is closed. */
   add(id: string): boolean {
     if (this.#isClosed) return false
-    this.#silent.delete(id)
+    this.#markersToDelete.delete(id)
     // Delete first to move the key to the end of the map's insertion order.
     this.#heartbeats.delete(id)
     this.#heartbeats.set(id, { id, at: this.#deps.clock.monotonic(), uptime: this.#uptime() })
@@ -297,15 +302,16 @@ class LeaseGroup {
 
   #markSilent(id: string): void {
     this.#heartbeats.delete(id)
-    const mark = this.#deps.catalog.livenessMarkers.get(id)
+    const marker = this.#deps.catalog.livenessMarkers.get(id)
     // A member that moved to another server has a different lease.
-    if (mark?.lease === this.lease) this.#silent.set(id, mark.modified)
+    if (marker?.lease === this.lease) this.#markersToDelete.set(id, marker.modified)
   }
 
   async #deleteMarkers(): Promise<void> {
-    for (const chunk of chunks([...this.#silent], batchSize)) {
+    for (const chunk of chunks([...this.#markersToDelete], batchSize)) {
       await this.#deps.catalog.execute(expireLivenessMarkers(new Map(chunk)))
-      for (const [id, modified] of chunk) if (this.#silent.get(id) === modified) this.#silent.delete(id)
+      for (const [id, modified] of chunk)
+        if (this.#markersToDelete.get(id) === modified) this.#markersToDelete.delete(id)
     }
   }
 

@@ -14,7 +14,7 @@ const smallClusterSize = 128
  * Returns a member's TTL: how long it counts as alive without a heartbeat. It grows by `minTtlMs` each time the cluster
  * doubles, to limit the heartbeat load on the servers.
  */
-export const leaseTtl = (members: number): Duration =>
+export const memberTtl = (members: number): Duration =>
   milliseconds(
     members <= smallClusterSize ? minTtlMs : minTtlMs * (Math.ceil(Math.log2(members / smallClusterSize)) + 1),
   )

@@ -1,7 +1,7 @@
 import type { Catalog } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import type { LeaseGroups } from './lease-groups.js'
-import { leaseTtl, markerTtl } from './lease-ttl.js'
+import { memberTtl, markerTtl } from './lease-ttl.js'
 
 /*
  * Detects exited client agents early in a large cluster.
@@ -19,7 +19,7 @@ export interface LostConnectionsDeps {
 }
 
 /** The shortest member TTL. `markerTtl` of it is the wait for a heartbeat; the rest is left for the probe. */
-const shortestTtl = leaseTtl(0)
+const shortestTtl = memberTtl(0)
 
 /**
  * Each client agent holds a long poll for user events open to its server, which closes if the agent exits. An agent

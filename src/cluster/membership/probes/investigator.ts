@@ -9,7 +9,7 @@ import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '..
 import { serversOnly } from '../../rpc-requirements.js'
 import type { ServerInfo } from '../../types.js'
 import type { LeaseGroups } from '../leases/lease-groups.js'
-import { heartbeatInterval, heartbeatJitter, leaseTtl } from '../leases/lease-ttl.js'
+import { heartbeatInterval, heartbeatJitter, memberTtl } from '../leases/lease-ttl.js'
 import {
   probeMethods,
   probeTimeoutMs,
@@ -36,7 +36,7 @@ export interface InvestigatorDeps {
   readonly otherServers: () => readonly ServerInfo[]
   /** RPC clients for servers and for any agent. */
   readonly client: Pick<RpcClient, 'call'>
-  readonly anyAgent: Pick<RpcClient, 'call'>
+  readonly agentRpc: Pick<RpcClient, 'call'>
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   readonly clock: Clock
 }
@@ -69,7 +69,7 @@ export class Investigator {
         if (all.some(evidence => evidence.heartbeating.includes(info.id))) return 'heartbeating'
         if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
         // If no client agent and not even the suspect's host is reachable, the servers' own network may be broken.
-        return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'cut off'
+        return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'inconclusive'
       }),
     )
   }
@@ -100,7 +100,7 @@ export class Investigator {
       (member, at) => direct[at] === true || reports.some(proofs => isProof(member, nonce, proofs?.[at])),
     )
     // Client agents may be unreachable from here by design, behind a firewall, and still send heartbeats.
-    const interval = heartbeatInterval(leaseTtl(catalog.members.count)) * (1 + heartbeatJitter)
+    const interval = heartbeatInterval(memberTtl(catalog.members.count)) * (1 + heartbeatJitter)
     const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
     return {
       heartbeating,
@@ -122,9 +122,9 @@ export class Investigator {
   }
 
   async #probe(member: MemberRecord, nonce: string): Promise<boolean> {
-    const { anyAgent } = this.#deps
-    if (member.probeKey === undefined) return respondsToHandshake(anyAgent, member.info, probeTimeoutMs.probe)
-    return isProof(member, nonce, await probe(anyAgent, lanAddress(member.info), nonce))
+    const { agentRpc } = this.#deps
+    if (member.probeKey === undefined) return respondsToHandshake(agentRpc, member.info, probeTimeoutMs.probe)
+    return isProof(member, nonce, await probe(agentRpc, lanAddress(member.info), nonce))
   }
 
   /** Returns the proof that a witness got from each member; none after an error, undefined if it is unreachable. */
@@ -137,7 +137,7 @@ export class Investigator {
     const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
     const options = { timeout: probeTimeoutMs.witness }
     try {
-      const response = await this.#deps.anyAgent.call(lanAddress(info), probeMethods.witness, request, options)
+      const response = await this.#deps.agentRpc.call(lanAddress(info), probeMethods.witness, request, options)
       return readIds(new MessageReader(response, 'the report of a witness'), 'proofs')
     } catch (error) {
       return isUnreachable(error) ? undefined : []

@@ -39,12 +39,12 @@ interface WitnessDeps {
 
 const witnessAccess: RpcRequirements = {
   from: 'servers',
-  requires: { decidedInside: 'the request is signed with the probe key of this agent, which only the servers know' },
-  filtersBy: 'nothing secret',
+  requires: { checkedByHandler: 'the request is signed with the probe key of this agent, which only the servers know' },
+  filtersBy: 'nothing',
 }
 
 /** Lets the servers probe members through this client agent. The proofs are in the order of the request's IDs. */
-export function registerWitnessHandler(server: RpcServer, { probeKey, members, rpc }: WitnessDeps): void {
+export function registerIndirectProbeHandler(server: RpcServer, { probeKey, members, rpc }: WitnessDeps): void {
   server.handle(probeMethods.witness, witnessAccess, async body => {
     const request = new MessageReader(body, 'a probe request')
     const [nonce, ids] = [request.text('nonce'), readIds(request, 'ids')]

@@ -13,12 +13,12 @@ import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
  * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
  * probe. `inconclusive`: it did not, but the servers reach no other client agent either. `dead`: none of these.
  */
-export type Finding = 'heartbeating' | 'reached' | 'cut off' | 'dead'
+export type Finding = 'heartbeating' | 'reached' | 'inconclusive' | 'dead'
 
 /** How long `inconclusive` findings can defer a failure, in milliseconds. */
-const maxHoldMs = 60_000
+const maxDeferralMs = 60_000
 /** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
-const listAfterMs = 2 * suspicionMs
+const silentAfterMs = 2 * suspicionMs
 
 /** A live member without a liveness marker. Times are monotonic milliseconds. */
 export interface Suspect {
@@ -26,7 +26,7 @@ export interface Suspect {
   /** When it fails, unless it shows a sign of life. */
   readonly deadline: number
   /** The latest deadline that `inconclusive` findings can give it. */
-  readonly holdLimit: number
+  readonly maxDeadline: number
   /** Undefined until the first investigation has ended. */
   readonly finding: Finding | undefined
   /** When the next investigation is due; Infinity during one. */
@@ -37,7 +37,7 @@ export interface Suspect {
 export const newSuspect = (since: number): Suspect => ({
   since,
   deadline: since + suspicionMs,
-  holdLimit: since + maxHoldMs,
+  maxDeadline: since + maxDeferralMs,
   finding: undefined,
   dueAt: since,
 })
@@ -53,9 +53,9 @@ export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl:
     finding,
     dueAt: at + (finding === 'heartbeating' ? suspicionMs / 2 : heartbeatInterval(ttl)),
   }
-  if (finding === 'reached') return { ...next, deadline: at + ttl, holdLimit: at + ttl + maxHoldMs }
-  if (finding !== 'cut off') return next
-  return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + ttl, suspect.holdLimit)) }
+  if (finding === 'reached') return { ...next, deadline: at + ttl, maxDeadline: at + ttl + maxDeferralMs }
+  if (finding !== 'inconclusive') return next
+  return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + ttl, suspect.maxDeadline)) }
 }
 
 /**
@@ -75,6 +75,6 @@ export function verdict(
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'
   if (absence?.reason === 'silent') return now.unix - absence.since >= maxAbsenceMs ? 'failed' : undefined
   // `inconclusive` must not replace an announced restart, which records whether the member is to be marked as left.
-  const isSilent = finding === 'reached' || (finding === 'cut off' && absence === undefined)
-  return isSilent && now.monotonic - since >= listAfterMs ? 'silent' : undefined
+  const isSilent = finding === 'reached' || (finding === 'inconclusive' && absence === undefined)
+  return isSilent && now.monotonic - since >= silentAfterMs ? 'silent' : undefined
 }

@@ -32,7 +32,7 @@ export const aclEndpoint = (
 ): Omit<Operation, keyof OperationDocs> => ({
   ...(home !== undefined && { home: aclHomes(deps)[home] }),
   requires: routeRequirements[needs],
-  filtersBy: 'nothing secret',
+  filtersBy: 'nothing',
   handler: request => {
     const { acl } = deps
     if (acl === undefined) throw aclDisabled()
@@ -46,8 +46,8 @@ export const aclEndpoint = (
 const routeRequirements: Readonly<Record<AclRequirement, RequestRequirements>> = {
   'acl:read': { resource: 'acl', access: 'read' },
   'acl:write': { resource: 'acl', access: 'write' },
-  'token': { decidedInside: 'any valid token' },
-  'anybody': { decidedInside: 'none for your own token, `acl:read` for other tokens' },
+  'token': { checkedByHandler: 'any valid token' },
+  'anybody': { checkedByHandler: 'none for your own token, `acl:read` for other tokens' },
   'nothing': 'nothing',
 }
 

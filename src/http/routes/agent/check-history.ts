@@ -6,7 +6,7 @@ import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 const checkReadRequirement: RequestRequirements = {
-  decidedInside: '`service:read` on the service of the check, or `node:read`',
+  checkedByHandler: '`service:read` on the service of the check, or `node:read`',
 }
 
 /** `/v1/agent/check/history/:id`: a check's recent status changes, newest first. */
@@ -18,7 +18,7 @@ export const agentCheckHistoryRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Show the status history of a check',
       details: 'The last 20 changes, newest first.',
       requires: checkReadRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => history(deps, request),
     },
   },

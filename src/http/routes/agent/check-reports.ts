@@ -17,7 +17,7 @@ const statusVerbs = [
 ] as const
 
 const checkWriteRequirement: RequestRequirements = {
-  decidedInside: '`service:write` on the service of the check, or `node:write`',
+  checkedByHandler: '`service:write` on the service of the check, or `node:write`',
 }
 
 /** TTL reports: `/v1/agent/check/{pass,warn,fail,update}/:id`. */
@@ -29,7 +29,7 @@ export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: `Report that a check is ${status}`,
       parameters: { note: 'The output of the check.' },
       requires: checkWriteRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => reportStatus(deps, request, status, request.query.first('note')),
     },
   })),
@@ -40,7 +40,7 @@ export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Report the status of a check',
       body: '`Status` (`passing`, `warning` or `critical`) and `Output`.',
       requires: checkWriteRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => update(deps, request),
     },
   },

@@ -20,7 +20,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'Omits files and changes that describe services, checks or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
     },
   },
@@ -33,7 +33,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
       details: 'Includes its diagnostics. Secrets are masked with asterisks.',
       parameters: { path: 'One of the files that `/v1/agent/config` lists. Required.' },
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => file(deps, request),
     },
   },
@@ -44,7 +44,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List all settings and where they are set',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => json(settingsInEffect(deps)),
     },
   },

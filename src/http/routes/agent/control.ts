@@ -45,7 +45,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Join other agents',
       parameters: { wan: '`1` joins servers of another datacenter.' },
       requires: agentWrite(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => join(deps, request),
     },
   },
@@ -57,7 +57,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Leave the cluster and stop',
       details: 'Responds after `performance.leave_drain_time`, when the agent closes its ports and exits.',
       requires: agentWrite(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: async () => {
         await deps.agent.leave()
         await deps.agent.closed
@@ -75,7 +75,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
         wan: 'Look only among the WAN members, which are named `node.datacenter`.',
       },
       requires: { resource: 'operator', access: 'write' },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => forceLeave(deps, request),
     },
   },
@@ -93,7 +93,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
         format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.',
       },
       requires: agentWrite(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => reload(deps, request),
     },
   },
@@ -105,7 +105,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. The lower-case fields are deprecated duplicates of the capitalized ones.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => plan(deps, request),
     },
   },
@@ -118,7 +118,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: { keep: 'Persist the token across restarts.' },
       body: '`Token`: its secret.',
       requires: agentWrite(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => token(deps, request),
     },
   },

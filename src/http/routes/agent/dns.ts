@@ -19,7 +19,7 @@ export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
         nodes: 'A node name to check the DNS token against. Repeatable.',
       },
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => describeDns(deps, request),
     },
   },
@@ -32,7 +32,7 @@ export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         "Runs A, AAAA and SRV queries, or a PTR query, in the agent's DNS server. `InDNS` is true if one gets records, and null if that is unknown. `Cause` is empty if the catalog decides, or else `permission` (of the caller), `disabled`, `token` (the DNS token is invalid), `no-data` or `recursors`. `Instances` are the healthy ones that the name selects, each with the query `Types` that return it. `AgeSeconds` is the time since a server confirmed the data, or -1 if none has.",
       parameters: { name: 'A DNS name, with or without the domain, or `[TAG.]SERVICE`. Required.' },
-      requires: { decidedInside: 'the verdict is unknown unless the token may read what the name stands for' },
+      requires: { checkedByHandler: 'the verdict is unknown unless the token may read what the name stands for' },
       filtersBy: ['node', 'service'],
       handler: request => dnsVerdict(deps, request),
     },

@@ -24,7 +24,7 @@ export const agentMetricsRoutes = (deps: RouteDeps): readonly Route[] => [
         format: '`prometheus` selects the Prometheus text format, as does the `Accept` header of a scraper.',
       },
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => metricsOf(deps, request),
     },
   },
@@ -37,7 +37,7 @@ export const agentMetricsRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'Sends one JSON object every ten seconds, until the client disconnects or its token loses the permission.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => metricsStream(deps, request),
     },
   },
@@ -48,7 +48,7 @@ export const agentMetricsRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show metrics in Prometheus format',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => prometheus(deps, request),
     },
   },

@@ -37,7 +37,7 @@ export const agentMonitorRoutes = (deps: RouteDeps): readonly Route[] => [
         logjson: 'Format each line as JSON.',
       },
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => monitor(deps, request),
     },
   },

@@ -18,7 +18,7 @@ export const agentProblemRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'Each has a `Code`, a `Severity` (`error` or `warning`), a `Subject`, a `Cause` and a `Remedy`, and where known `Since`, `File` and `Line`. Errors come first. Files, services and template data that the token cannot read are omitted or summarized.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: ({ caller }) => {
         const { secrets } = deps.agent.expansion
         return json(

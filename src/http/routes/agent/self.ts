@@ -29,7 +29,7 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the agent and its settings',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: cachedSelf(deps),
     },
   },
@@ -56,7 +56,7 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show host information',
       requires: { resource: 'operator', access: 'read' },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: async () => json(await hostReport(deps.settings().dataDir, deps.clock.now())),
     },
   },
@@ -72,7 +72,7 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
           '`writable` (default): registrations succeed. `serving`: DNS queries and stale reads succeed. `started`: the agent is running.',
       },
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => ready(deps, request),
     },
   },
@@ -87,7 +87,7 @@ const versionRoute: Route = {
     summary: 'Show the version',
     details: "`HumanVersion` is the Consul version that the agent reports, and `SHA` is muster's version.",
     requires: 'nothing',
-    filtersBy: 'nothing secret',
+    filtersBy: 'nothing',
     handler: ({ consul }) => json({ SHA: version, BuildDate: buildDate, HumanVersion: consul.reported, FIPS: '' }),
   },
 }

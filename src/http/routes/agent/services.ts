@@ -28,16 +28,16 @@ import { builtJson, type HttpReads } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
 
-const serviceWriteRequirement: RequestRequirements = { decidedInside: '`service:write` on the name of the service' }
+const serviceWriteRequirement: RequestRequirements = { checkedByHandler: '`service:write` on the name of the service' }
 const serviceRegisterRequirement: RequestRequirements = {
-  decidedInside:
+  checkedByHandler:
     '`service:write` on the service and on any service with the same ID that it replaces; `service:read` or `node:read` on the targets of its alias checks',
 }
 const checkWriteRequirement: RequestRequirements = {
-  decidedInside: '`service:write` on the service of the check, or `node:write`',
+  checkedByHandler: '`service:write` on the service of the check, or `node:write`',
 }
 const checkRegisterRequirement: RequestRequirements = {
-  decidedInside:
+  checkedByHandler:
     '`service:write` on the service of the check, or `node:write`; `service:read` or `node:read` on the target of an alias check',
 }
 
@@ -69,8 +69,8 @@ const serviceReadRoutes = (deps: RouteDeps): readonly Route[] => [
         hash: 'Block until the `X-Consul-ContentHash` of the service differs from this.',
         wait: 'Maximum time to block.',
       },
-      requires: { decidedInside: '`service:read` on the name of the service' },
-      filtersBy: 'nothing secret',
+      requires: { checkedByHandler: '`service:read` on the name of the service' },
+      filtersBy: 'nothing',
       handler: request => service(deps, request),
     },
   },
@@ -85,7 +85,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: { 'replace-existing-checks': 'Remove existing checks of the service that are not in the body.' },
       body: 'The service definition, with the same keys as in configuration files but in CamelCase, or a service as a read returned it. An entry of `TagsFromChecks` that was read retains its definition.',
       requires: serviceRegisterRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => register(deps, request),
     },
   },
@@ -95,7 +95,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Deregister a service',
       requires: serviceWriteRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => deregister(deps, request),
     },
   },
@@ -109,7 +109,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
         reason: 'Shown as the output of the maintenance check.',
       },
       requires: serviceWriteRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => setMaintenance(deps, request, serviceId(request)),
     },
   },
@@ -134,7 +134,7 @@ const checkRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Register a check',
       body: 'The check definition, with the same keys as in configuration files but in CamelCase, or a check as a read returned it, which retains its definition unless you add one.',
       requires: checkRegisterRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => registerCheck(deps, request),
     },
   },
@@ -144,7 +144,7 @@ const checkRoutes = (deps: RouteDeps): readonly Route[] => [
     PUT: {
       summary: 'Deregister a check',
       requires: checkWriteRequirement,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => deregisterCheck(deps, request),
     },
   },
@@ -158,7 +158,7 @@ const checkRoutes = (deps: RouteDeps): readonly Route[] => [
         reason: 'Shown as the output of the maintenance check.',
       },
       requires: { resource: 'node', access: 'write', name: () => deps.settings().nodeName },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => setMaintenance(deps, request, undefined),
     },
   },

@@ -15,7 +15,7 @@ export const agentSourcesRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'Lists each enabled entry of `sources` with `Name`, `Endpoint`, `Reachable` and the number of `Services`, and while it is unreachable with `Error` and `UnreachableSince`. `Diagnostics` has the problems of containers, each with `Origin`, `Severity`, `Code` and `Text`. They quote labels, so their origin and text require `service:read` on all services.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: ({ caller }) => {
         const readsAll = caller.authorizer.allowsAll('service', 'read')
         return json(

@@ -47,7 +47,7 @@ export const agentStreamRoutes = (deps: RouteDeps, memory = new StreamMemory()):
         patch: 'After the first response, send only the changed part.',
       },
       requires: 'nothing',
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => stream(deps, memory, request),
     },
   },

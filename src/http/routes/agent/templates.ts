@@ -15,7 +15,7 @@ export const agentTemplateRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         '`State` is `loading`, `waiting`, `ok` or `failed`. `FilteredByACLs` names up to 20 queries of which the token of the template cannot read every entry. `Redacted` is true if the output of a command or a computed key name is omitted, because the token cannot read all the data of the template.',
       requires: agentRead(deps),
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: ({ caller }) => {
         const reveal = revealTo(caller)
         const statuses = (deps.templates?.statuses() ?? []).map(status => templateJson(status, reveal))

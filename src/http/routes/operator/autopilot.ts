@@ -30,7 +30,7 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the autopilot configuration',
       requires: autopilotRead,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => configuration(deps),
     },
     PUT: {
@@ -38,7 +38,7 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: { cas: 'Update only if the `ModifyIndex` matches.' },
       body: 'The complete configuration, as returned by a read.',
       requires: autopilotWrite,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request => configure(deps, request),
     },
   },
@@ -48,7 +48,7 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the health of the servers',
       requires: autopilotRead,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => health(deps),
     },
   },
@@ -58,7 +58,7 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the autopilot state',
       requires: autopilotRead,
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: () => state(deps),
     },
   },

@@ -31,7 +31,7 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
     parameters: relayFactor,
     body: '`Key`: the key.',
     requires: keyringWrite,
-    filtersBy: 'nothing secret',
+    filtersBy: 'nothing',
     handler: async ({ query, body: bytes }) => {
       checkRelayFactor(query)
       if (isLocalOnly(query))
@@ -49,7 +49,7 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
         summary: 'List encryption keys',
         parameters: { 'local-only': 'Query only the local datacenter.', ...relayFactor },
         requires: keyringRead,
-        filtersBy: 'nothing secret',
+        filtersBy: 'nothing',
         handler: ({ query }) => list(deps, query),
       },
       POST: changing('install', 'Install a key on all agents'),

@@ -16,7 +16,7 @@ export const operatorUsageRoutes = (deps: RouteDeps): readonly Route[] => [
       summary: 'Count nodes and services and their instances',
       parameters: { ...freshness, global: 'Count in every known datacenter.' },
       requires: { resource: 'operator', access: 'read' },
-      filtersBy: 'nothing secret',
+      filtersBy: 'nothing',
       handler: request =>
         freshRead(deps, request, async () => ({
           members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,

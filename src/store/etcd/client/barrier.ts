@@ -19,7 +19,7 @@ interface BarrierDeps {
   readonly feed: WatchFeed
   readonly feedSync: FeedSync
   readonly keys: Keyspace
-  readonly lease: ReadLease | undefined
+  readonly readLease: ReadLease | undefined
 }
 
 /**
@@ -29,13 +29,13 @@ interface BarrierDeps {
  */
 export class Barrier {
   readonly #feed: WatchFeed
-  readonly #lease: ReadLease | undefined
+  readonly #readLease: ReadLease | undefined
   readonly #quorumRead: CoalescedRead
   readonly #holderRead: CoalescedRead
 
-  constructor({ client, feed, feedSync, keys, lease }: BarrierDeps) {
+  constructor({ client, feed, feedSync, keys, readLease }: BarrierDeps) {
     this.#feed = feed
-    this.#lease = lease
+    this.#readLease = readLease
     // This key is never written. It is read only for the revision in the response header.
     const key = keys.internalKey('barrier')
     const waitForRevision = async (newest: number): Promise<Revision> => {
@@ -49,7 +49,7 @@ export class Barrier {
     }
     this.#quorumRead = new CoalescedRead(readFromQuorum)
     this.#holderRead = new CoalescedRead(async () => {
-      const newest = await lease?.fetchHolderRevision()
+      const newest = await readLease?.fetchHolderRevision()
       return newest === undefined ? await readFromQuorum() : await waitForRevision(newest)
     })
   }
@@ -59,9 +59,9 @@ export class Barrier {
    * @param requireQuorum query an etcd quorum even if a server holds the read lease
    */
   wait(requireQuorum: boolean): Promise<Revision> {
-    if (requireQuorum || this.#lease === undefined) return this.#quorumRead.run()
-    if (this.#lease.readRevision() !== undefined) return Promise.resolve(this.#feed.hub.revision)
-    return this.#lease.isHeldRemotely ? this.#holderRead.run() : this.#quorumRead.run()
+    if (requireQuorum || this.#readLease === undefined) return this.#quorumRead.run()
+    if (this.#readLease.readRevision() !== undefined) return Promise.resolve(this.#feed.hub.revision)
+    return this.#readLease.isHeldRemotely ? this.#holderRead.run() : this.#quorumRead.run()
   }
 }
 

@@ -147,7 +147,7 @@ export class EtcdChannel {
         end: error => {
           // A login alone does not show that the user has the permissions.
           if (error === undefined ? method.path !== methods.authenticate.path : isAccessError(error))
-            this.#connection.onOutcome?.(endpoint, error && detailsOf(error))
+            this.#connection.onEndpointResult?.(endpoint, error && detailsOf(error))
           if (error !== undefined) reject(error)
           else if (response === undefined) reject(new GrpcError(grpcCode.internal, 'no message'))
           else {

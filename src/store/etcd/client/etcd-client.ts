@@ -27,7 +27,15 @@ export interface EtcdStoreEvent {
    * `full` and `writable`: etcd reached its quota, or has space again. The read lease lets one server serve reads
    * without a quorum; it has "changed" when this server acquired or released it.
    */
-  readonly kind: 'lost' | 'resumed' | 'compacted' | 'full' | 'writable' | 'limit' | 'lease' | 'lease-broken'
+  readonly kind:
+    | 'watch-lost'
+    | 'watch-resumed'
+    | 'watch-compacted'
+    | 'full'
+    | 'writable'
+    | 'txn-limit-detected'
+    | 'read-lease-changed'
+    | 'read-lease-revoked'
   readonly message: string
   readonly hint?: string
 }

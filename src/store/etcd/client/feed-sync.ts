@@ -71,8 +71,8 @@ export class FeedSync {
       if (!(error instanceof MusterError) || error.code !== 'STORE_FULL') throw error
       // etcd is full, so there are no new writes. Two progress requests in a row ensure that all earlier events have
       // arrived.
-      await this.#feed.progress()
-      const progressRevision = await this.#feed.progress()
+      await this.#feed.requestProgress()
+      const progressRevision = await this.#feed.requestProgress()
       this.#feed.advance(progressRevision)
       return progressRevision
     }

@@ -43,10 +43,10 @@ export class EtcdLeases {
   async grant(ttl: Duration): Promise<Lease> {
     if (!(ttl > 0)) throw invalidRequestError(`a lease's ttl must be above 0, not ${ttl}ms`)
     const { ID } = await this.#client.call(methods.leaseGrant, { TTL: Math.ceil(ttl / 1000) })
-    return this.handle(ID as LeaseId, ttl)
+    return this.handleFor(ID as LeaseId, ttl)
   }
 
-  handle(id: LeaseId, ttl: Duration): Lease {
+  handleFor(id: LeaseId, ttl: Duration): Lease {
     return { id, ttl, keepAlive: () => this.#keepAlive(id), revoke: () => this.#revoke(id) }
   }
 

@@ -147,7 +147,7 @@ class EtcdStore implements Store {
   }
 
   resumeLease(id: LeaseId, ttl: Duration): Lease {
-    const handle = async (): Promise<Lease> => (this.#components ?? (await this.#ready())).leases.handle(id, ttl)
+    const handle = async (): Promise<Lease> => (this.#components ?? (await this.#ready())).leases.handleFor(id, ttl)
     return {
       id,
       ttl,
@@ -223,7 +223,7 @@ class EtcdStore implements Store {
       history: this.#options.history,
       silenceTimeoutMs: this.#options.silenceTimeout ?? 5000,
       format: this.#format,
-      lease: readLease,
+      readLease,
     })
     const feedSync = new FeedSync(client, feed, keys)
     const fence = new Fence(client, keys, instance)
@@ -239,7 +239,7 @@ class EtcdStore implements Store {
       readLease,
       batcher: new CommitBatcher({ client, keys, feed, feedSync, fence }),
       leases: new EtcdLeases(client, feedSync),
-      barrier: new Barrier({ client, feed, feedSync, keys, lease: readLease }),
+      barrier: new Barrier({ client, feed, feedSync, keys, readLease }),
     }
   }
 

@@ -9,7 +9,7 @@ export interface EtcdConnection {
   readonly tls?: { readonly ca?: string; readonly cert?: string; readonly key?: string }
   readonly auth?: { readonly user: string; readonly password: string }
   /** Called when an endpoint responds, or with the reason if it cannot be connected to or rejects the user. */
-  readonly onOutcome?: (endpoint: string, error: string | undefined) => void
+  readonly onEndpointResult?: (endpoint: string, error: string | undefined) => void
   /** Receives a function that pauses the store's writes, for use during a planned etcd restart. */
   readonly setWritePauser?: (pauseWrites: PauseWrites) => void
 }

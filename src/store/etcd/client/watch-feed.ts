@@ -45,11 +45,11 @@ export class WatchFeed {
   readonly received: RevisionTracker
   readonly #client: EtcdClient
   readonly #keys: Keyspace
-  readonly #index = new Map<string, number>()
+  readonly #modifiedRevisionByKey = new Map<string, number>()
   /** Milliseconds of silence before a progress request. After twice as long, the watch is restarted. */
   readonly #silenceTimeoutMs: number
   readonly #format: FormatGuard
-  readonly #lease: ReadLease | undefined
+  readonly #readLease: ReadLease | undefined
   #stream: EtcdStream<WatchRequest> | undefined
   #endStream: ((ended: StreamEnd) => void) | undefined
   #lastResponseAt = 0
@@ -68,14 +68,14 @@ export class WatchFeed {
       readonly silenceTimeoutMs: number
       readonly format: FormatGuard
       /** Decides when watchers may see a change. Without it, they see every change immediately. */
-      readonly lease?: ReadLease | undefined
+      readonly readLease?: ReadLease | undefined
     },
   ) {
     this.#client = client
     this.#keys = keys
     this.#silenceTimeoutMs = options.silenceTimeoutMs
     this.#format = options.format
-    this.#lease = options.lease
+    this.#readLease = options.readLease
     this.published = new RevisionTracker(snapshot.revision)
     this.received = new RevisionTracker(snapshot.revision)
     this.hub = new WatchHub(
@@ -83,7 +83,7 @@ export class WatchFeed {
       async (after, at) => (await load(client, keys, { after, at })).entries,
       options.history,
     )
-    for (const { key, modified } of snapshot.entries) this.#index.set(key, modified)
+    for (const { key, modified } of snapshot.entries) this.#modifiedRevisionByKey.set(key, modified)
     void this.#run()
   }
 
@@ -94,7 +94,7 @@ export class WatchFeed {
 
   /** Whether the feed has seen a put or delete of the key after a revision. */
   changedAfter(key: string, after: number): boolean {
-    const modified = this.#index.get(key)
+    const modified = this.#modifiedRevisionByKey.get(key)
     return modified === undefined ? (this.hub.deletedAt(key) ?? 0) > after : modified > after
   }
 
@@ -107,7 +107,7 @@ export class WatchFeed {
    * Requests the watch's current revision from etcd without writing. The result may be ahead of changes that are still
    * in flight.
    */
-  progress(): Promise<number> {
+  requestProgress(): Promise<number> {
     return new Promise(resolve => {
       this.#progressWaiters.push(resolve)
       const request = (): void => {
@@ -231,7 +231,7 @@ export class WatchFeed {
     }
     if (this.#isWatchLost) {
       this.#isWatchLost = false
-      this.#client.report({ kind: 'resumed', message: 'resumed watching the store for changes' })
+      this.#client.report({ kind: 'watch-resumed', message: 'resumed watching the store for changes' })
     }
     if (response.created) return
     if (response.fragment) {
@@ -256,8 +256,8 @@ export class WatchFeed {
     const key = this.#keys.userKey(kv.key)
     if (key === undefined) {
       if (type !== eventType.delete) this.#format.observe(kv.key, kv.value)
-      if (this.#lease?.isRecord(kv.key) === true)
-        this.#lease.observe(type === eventType.delete ? undefined : kv.value, kv.modRevision)
+      if (this.#readLease?.isRecordKey(kv.key) === true)
+        this.#readLease.observe(type === eventType.delete ? undefined : kv.value, kv.modRevision)
       return undefined
     }
     return type === eventType.delete
@@ -280,8 +280,8 @@ export class WatchFeed {
   /** Publishes withheld changes that have become visible. Entries without changes wait only for those before them. */
   publishWithheld(): void {
     for (let next = this.#withheld[0]; next !== undefined; next = this.#withheld[0]) {
-      if (next.changes.length > 0 && this.#lease?.allows(next.revision) === false) {
-        this.#lease.notifyWhenAllowed(next.revision)
+      if (next.changes.length > 0 && this.#readLease?.allows(next.revision) === false) {
+        this.#readLease.notifyWhenAllowed(next.revision)
         return
       }
       this.#withheld.shift()
@@ -291,34 +291,34 @@ export class WatchFeed {
 
   #publish({ changes, revision: published }: ReceivedChanges): void {
     for (const change of changes) {
-      if (change.kind === 'put') this.#index.set(change.entry.key, change.entry.modified)
-      else this.#index.delete(change.key)
+      if (change.kind === 'put') this.#modifiedRevisionByKey.set(change.entry.key, change.entry.modified)
+      else this.#modifiedRevisionByKey.delete(change.key)
     }
     const last = changes.at(-1)
     if (last !== undefined) this.hub.publish({ revision: changeRevision(last), changes })
     this.published.advance(published)
-    this.#lease?.announceRevision(this.published.revision)
+    this.#readLease?.announceRevision(this.published.revision)
   }
 
   /** Catches up from the current state by emitting the keys written or deleted in the meantime. */
   async #reload(compacted: number): Promise<void> {
     this.#client.report({
-      kind: 'compacted',
+      kind: 'watch-compacted',
       message: `etcd compacted its history to revision ${compacted} before it was read; reloading`,
     })
     const snapshot = await load(this.#client, this.#keys)
     await this.#format.ensure()
-    await this.#lease?.loadRecord()
+    await this.#readLease?.loadRecord()
     // The reloaded snapshot includes the withheld changes.
     this.#withheld = []
     const presentKeys = new Set<string>()
     const changes: StoreChange[] = []
     for (const entry of snapshot.entries) {
       presentKeys.add(entry.key)
-      if (entry.modified > (this.#index.get(entry.key) ?? 0)) changes.push({ kind: 'put', entry })
+      if (entry.modified > (this.#modifiedRevisionByKey.get(entry.key) ?? 0)) changes.push({ kind: 'put', entry })
     }
     changes.sort((a, b) => changeRevision(a) - changeRevision(b))
-    for (const key of this.#index.keys())
+    for (const key of this.#modifiedRevisionByKey.keys())
       if (!presentKeys.has(key)) changes.push({ kind: 'delete', key, revision: snapshot.revision })
     this.#receive({ changes, revision: snapshot.revision })
   }
@@ -327,7 +327,7 @@ export class WatchFeed {
     if (this.#isWatchLost) return
     this.#isWatchLost = true
     this.#client.report({
-      kind: 'lost',
+      kind: 'watch-lost',
       message: `lost the watch on the store; retrying: ${detailsOf(error)}`,
     })
   }

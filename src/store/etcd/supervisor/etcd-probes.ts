@@ -37,8 +37,8 @@ export class EtcdProbes {
    * Whether etcd responds to peers or clients. A process that a previous agent started is queried on its peer port,
    * since that agent consumed the log line that shows its readiness.
    */
-  async isUp({ isAdopted }: SupervisedProcess): Promise<boolean> {
-    const servesPeers = isAdopted
+  async isUp({ isFromPreviousAgent }: SupervisedProcess): Promise<boolean> {
+    const servesPeers = isFromPreviousAgent
       ? (await this.fetchPeerMembers()) !== undefined
       : this.#deps.lockedDirectory.logParser?.servesPeers === true
     return servesPeers || servesClients(this.#deps.socket, pollIntervalMs.starting)
@@ -64,7 +64,7 @@ export class EtcdProbes {
       const self = list.find(({ id }) => id === member)
       if (isCurrent()) members.update(list)
       if (self === undefined || leader === '') return false
-      if (self.peerUrls.length === 1 && self.peerUrls[0] === peerUrl) return !relocation.isNeeded
+      if (self.peerUrls.length === 1 && self.peerUrls[0] === peerUrl) return !relocation.hasOutdatedAddress
       await admin.update(member, [peerUrl])
     } catch (error) {
       options.log.trace('etcd did not respond', { reason: errorMessage(error) })

@@ -80,7 +80,7 @@ function runEtcd(
       child.once('spawn', () => {
         child.unref()
         const pid = child.pid ?? 0
-        resolve({ pid, started: systemProcesses.started(pid) ?? '', isAdopted: false, exited })
+        resolve({ pid, started: systemProcesses.started(pid) ?? '', isFromPreviousAgent: false, exited })
       })
     })
   } finally {

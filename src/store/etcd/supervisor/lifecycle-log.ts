@@ -22,7 +22,7 @@ export class LifecycleLog {
 
   report(report: LifecycleReport): void {
     switch (report.what) {
-      case 'replaced':
+      case 'stopping-leftover':
         this.#log.info(
           'stopping the etcd process started by a previous agent because it does not match the current configuration',
           {
@@ -34,7 +34,7 @@ export class LifecycleLog {
         // The removal may be intended; if not, the agent logs a warning elsewhere.
         this.#log.info('etcd exited because it was removed from its cluster')
         return
-      case 'given-up': {
+      case 'exited-permanently': {
         const { reason, hint } = report.cause
         this.lastFailure = report.cause
         this.#log.error('etcd exited and will not be restarted', { reason, hint, lines: lastLines(report.lines) })
@@ -51,7 +51,7 @@ export class LifecycleLog {
         })
         return
       }
-      case 'not-launched': {
+      case 'relaunch-failed': {
         const reason = errorMessage(report.error)
         this.lastFailure = { reason, hint: report.error instanceof MusterError ? report.error.hint : undefined }
         this.#failures.log('error', 'etcd cannot be started', reason, { reason })

@@ -78,7 +78,7 @@ class EtcdSupervisor implements EtcdProcess {
     const lockedDirectory = new LockedDirectory(directory, clock, log)
     const connection = { endpoints: [this.endpoint] }
     const admin = withStartupFallback(openEtcdAdmin(connection), {
-      isWaiting: () => this.state === 'starting',
+      isWaitingForQuorum: () => this.state === 'starting',
       startupPosition: () => lockedDirectory.logParser?.startupPosition,
       fetchPeerMembers: () => probes.fetchPeerMembers(),
       version: () => effects.version,
@@ -160,12 +160,12 @@ class EtcdSupervisor implements EtcdProcess {
     return this.#runner.stop()
   }
 
-  relocate(name: string, address: string): void {
+  setPeerAddress(name: string, address: string): void {
     this.#relocation.setAddress(name, address)
     if (this.#relocation.needsProxy) this.#runner.dispatch({ on: 'proxy-needed' })
   }
 
-  secure(next: PeerSecurity): Promise<void> {
+  changePeerSecurity(next: PeerSecurity): Promise<void> {
     return (this.#securityChange ??= this.#changeSecurity(next).finally(() => {
       this.#securityChange = undefined
     }))
@@ -193,7 +193,7 @@ class EtcdSupervisor implements EtcdProcess {
     return this.hasData ? lastEntry(this.#directory) : undefined
   }
 
-  discard(options?: { readonly erase: boolean }): void {
+  discardData(options?: { readonly erase: boolean }): void {
     if (!mayStart(this.#runner.phase)) throw etcdRunningError()
     discardEtcdData(this.#directory, options)
     this.#members.clear()

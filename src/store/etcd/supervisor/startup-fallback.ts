@@ -26,7 +26,7 @@ export function parseStartupPosition(message: string): StartupPosition | undefin
 /** Sources of information about an etcd that does not serve clients yet. */
 export interface WaitingEtcd {
   /** False as soon as it serves clients. */
-  readonly isWaiting: () => boolean
+  readonly isWaitingForQuorum: () => boolean
   readonly startupPosition: () => StartupPosition | undefined
   readonly fetchPeerMembers: () => Promise<PeerResponse | undefined>
   readonly version: () => string
@@ -40,9 +40,9 @@ export interface WaitingEtcd {
  */
 export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): EtcdAdmin {
   return {
-    status: async () => (waiting.isWaiting() ? ((await statusOf(waiting)) ?? admin.status()) : admin.status()),
+    status: async () => (waiting.isWaitingForQuorum() ? ((await statusOf(waiting)) ?? admin.status()) : admin.status()),
     members: async linearizable => {
-      if (linearizable || !waiting.isWaiting()) return admin.members(linearizable)
+      if (linearizable || !waiting.isWaitingForQuorum()) return admin.members(linearizable)
       return (await waiting.fetchPeerMembers())?.members ?? admin.members(false)
     },
     addLearner: urls => admin.addLearner(urls),
@@ -62,7 +62,7 @@ export function withStartupFallback(admin: EtcdAdmin, waiting: WaitingEtcd): Etc
 async function statusOf(waiting: WaitingEtcd): Promise<EtcdStatus | undefined> {
   const startupPosition = waiting.startupPosition()
   const response = await waiting.fetchPeerMembers()
-  if (startupPosition === undefined || response === undefined || !waiting.isWaiting()) return undefined
+  if (startupPosition === undefined || response === undefined || !waiting.isWaitingForQuorum()) return undefined
   const size = sizeOf(join(dataFolder(waiting.directory), 'member', 'snap', 'db'))
   return {
     member: startupPosition.member,

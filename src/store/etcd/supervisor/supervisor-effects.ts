@@ -89,7 +89,7 @@ export class EtcdSupervisorEffects implements SupervisorEffects {
       return false
     credentials.adopt(found.args)
     options.log.info('adopted the etcd process started by a previous agent', { pid: found.pid })
-    lockedDirectory.logParser?.resume()
+    lockedDirectory.logParser?.recoverStartupPosition()
     return true
   }
 

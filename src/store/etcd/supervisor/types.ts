@@ -49,7 +49,7 @@ export interface EtcdProcess {
    * Records another member's current address: `name` is its node ID and `address` its Raft `ip:port`. Safe to call at
    * any time. Has an effect only if the address differs from the stored one and there is no quorum to update it.
    */
-  relocate(name: string, address: string): void
+  setPeerAddress(name: string, address: string): void
   /** The current peer TLS settings, and those that the agent's encryption keyring calls for. */
   readonly security: { readonly current: PeerSecurity; readonly target: PeerSecurity }
   /**
@@ -57,7 +57,7 @@ export interface EtcdProcess {
    * first and then restarts etcd, with writes paused. Resolves once the change has started. Rejects, leaving the
    * settings unchanged, if the cluster cannot be updated.
    */
-  secure(next: PeerSecurity): Promise<void>
+  changePeerSecurity(next: PeerSecurity): Promise<void>
   /** Registers the function that pauses the store's writes during a restart. */
   setWritePauser(pauseWrites: PauseWrites): void
   /** Whether the etcd at the Raft address `ip:port` responds to peers. */
@@ -73,7 +73,7 @@ export interface EtcdProcess {
    * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
    * while stopped. With `erase`, deletes the data instead.
    */
-  discard(options?: { readonly erase: boolean }): void
+  discardData(options?: { readonly erase: boolean }): void
 }
 
 /**

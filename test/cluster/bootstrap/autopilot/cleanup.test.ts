@@ -34,7 +34,7 @@ async function runForOneMinute({
     log: new RecordingLog(),
     servers: () => servers,
     knownServer: () => undefined,
-    configuration: {
+    configurationStore: {
       initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),

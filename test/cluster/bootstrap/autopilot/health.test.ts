@@ -21,7 +21,7 @@ t.test("autopilot on a follower checks server health on demand while the leader'
     log: new RecordingLog(),
     servers: () => servers,
     knownServer: () => undefined,
-    configuration: {
+    configurationStore: {
       initial: defaultAutopilot,
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),

@@ -74,7 +74,12 @@ t.test(
         peerSnapshot(['b', { id: 'c', cluster: 'x' }]),
         [{ do: 'join', id: 'c', cluster: 'x' }],
       ],
-      ['it has already voted', at('c', withVote), peerSnapshot(['a', 'b']), [{ do: 'verify', id: 'a', token: 't1' }]],
+      [
+        'it has already voted',
+        at('c', withVote),
+        peerSnapshot(['a', 'b']),
+        [{ do: 'verify-vote', id: 'a', token: 't1' }],
+      ],
       [
         'it has already voted, but a cluster exists',
         at('c', withVote),
@@ -191,7 +196,8 @@ class World {
     for (const action of actions) {
       if (action.do === 'request-votes')
         for (const to of action.ids) this.messages.push({ kind: 'request-votes', from: id, to, token: action.token })
-      if (action.do === 'verify') this.messages.push({ kind: 'verify', from: id, to: action.id, token: action.token })
+      if (action.do === 'verify-vote')
+        this.messages.push({ kind: 'verify', from: id, to: action.id, token: action.token })
       if (action.do === 'bootstrap') this.formed.set(id, `cluster of ${id}`)
       if (action.do === 'join') this.formed.set(id, action.cluster)
     }

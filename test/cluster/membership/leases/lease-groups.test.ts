@@ -72,7 +72,7 @@ void t.test('fifty client agents share one liveness lease, and their heartbeats 
 void t.test('client agents of a stopped server move to another server without being marked as failed', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
-  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'shared' as const, expect: 0 }
+  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'external-etcd' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
   const s2 = await startServer(t, serverInfo('s2', 'b', { address: '127.0.0.2' }), given)
   await pass(fake, 1000)
@@ -115,7 +115,7 @@ void t.test("time in which the store is stalled does not count toward a client a
 void t.test('a client agent that becomes a server moves from a shared liveness lease to its own lease', async t => {
   const fake = new FakeClock()
   const { store } = countingStore(fake)
-  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'shared' as const, expect: 0 }
+  const given = { memory: store, fake, network: fakeRpcNetwork(), store: 'external-etcd' as const, expect: 0 }
   const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
   await pass(fake, 1000)
   await Promise.all([speakUp(s1, 'x', 'b'), speakUp(s1, 'c1', 'c'), pass(fake, 10)])

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { heartbeatInterval, leaseTtl } from '../../../../src/cluster/index.js'
+import { heartbeatInterval, memberTtl } from '../../../../src/cluster/index.js'
 import { shouldReuseLease } from '../../../../src/cluster/membership/leases/lease-ttl.js'
 import { seconds } from '../../../../src/lib/time/duration.js'
 
@@ -17,9 +17,9 @@ void t.test(
       [1024, 32],
       [5000, 56],
     ] as const) {
-      t.equal(leaseTtl(members), seconds * 1000, `${members} members`)
+      t.equal(memberTtl(members), seconds * 1000, `${members} members`)
     }
-    t.equal(heartbeatInterval(leaseTtl(1)), 8000 / 3)
+    t.equal(heartbeatInterval(memberTtl(1)), 8000 / 3)
   },
 )
 

@@ -14,7 +14,7 @@ void t.test('a dead agent whose connection closed is marked as failed long befor
   const [gone, back, slow, held] = agents.slice(-4)
   for (const agent of [gone, back, slow, held]) t.match(await beat(agent), { ttl: 24_000 })
   const there = fakeRpcServer()
-  there.server.handle('join/hello', { from: 'anyone', requires: 'server', filtersBy: 'nothing secret' }, () =>
+  there.server.handle('join/hello', { from: 'anyone', requires: 'server', filtersBy: 'nothing' }, () =>
     Promise.resolve({ self: slow, datacenter: 'dc1', expect: 0, carries: false, servers: [] }),
   )
   network.endpoints.set(`${slow?.address}:8301`, there)

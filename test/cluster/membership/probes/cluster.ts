@@ -27,7 +27,14 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
   for (const info of infos) {
     const end = open(info.name)
     const hostResponds = (host: string) => Promise.resolve(network.connects(info.address, host))
-    const options = { memory: store, fake: clock, store: 'shared', expect: 0, calls: end.calls, hostResponds } as const
+    const options = {
+      memory: store,
+      fake: clock,
+      store: 'external-etcd',
+      expect: 0,
+      calls: end.calls,
+      hostResponds,
+    } as const
     servers.push({ ...(await startServer(t, info, options)), end })
   }
   const clients = new Map<string, { membership: ClientMembership; end: ReturnType<typeof open> }>()
@@ -38,7 +45,7 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
       ...{
         self: () => self,
         probeKey: `key of ${self.id}`,
-        anyAgent: end.client,
+        agentRpc: end.client,
         server: end.calls.server,
         port: 8301,
       },

@@ -35,7 +35,7 @@ void t.test('a disconnected etcd watch catches up with the current keys although
   }
   t.strictSame(plain(follower.entries.values()), await loadEntries(other))
   const kinds = events.map(({ kind }) => kind)
-  t.ok(kinds.includes('compacted') && kinds.includes('lost') && kinds.includes('resumed'))
+  t.ok(kinds.includes('watch-compacted') && kinds.includes('watch-lost') && kinds.includes('watch-resumed'))
 })
 
 void t.test('a resumed etcd watch sees a delete at exactly the compacted revision', async t => {

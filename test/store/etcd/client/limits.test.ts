@@ -58,7 +58,7 @@ void t.test('write batches shrink to fit low etcd limits, and only oversized tra
   const follower = await loadAndWatch(store)
   const outcomes = await Promise.all(Array.from({ length: 1000 }, (_, i) => store.commit(always(put(`k/${i}`)))))
   t.ok(outcomes.every(({ ok }) => ok))
-  t.match(events, [{ kind: 'limit', message: /40/, hint: /max-txn-ops/ }])
+  t.match(events, [{ kind: 'txn-limit-detected', message: /40/, hint: /max-txn-ops/ }])
   const mixed = await Promise.allSettled([
     store.commit(always(put('x'))),
     store.commit(always(...Array.from({ length: 41 }, (_, i) => put(`y/${i}`)))),

@@ -80,14 +80,14 @@ void t.test('the data of an orphaned etcd can be discarded only after that etcd 
   const next = await openChild(t, { directory, address: host.address })
   t.throws(
     () => {
-      next.process.discard()
+      next.process.discardData()
     },
     { code: 'ETCD_FAILED' },
     'discard fails while etcd runs',
   )
   await next.process.start({ how: 'restart' })
   await next.process.stop()
-  next.process.discard()
+  next.process.discardData()
   t.equal(livingPid(directory), undefined)
   await next.process.start({ how: 'bootstrap' })
 })

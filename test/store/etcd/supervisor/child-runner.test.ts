@@ -155,7 +155,7 @@ t.test('a failed etcd restart is retried every 10 s, as long as its data directo
   t.strictSame(etcds.states.slice(-2), ['restarting', 'failed'])
   t.strictSame(
     etcds.reports.map(({ what }) => what),
-    ['crashed', 'not-launched', 'not-launched'],
+    ['crashed', 'relaunch-failed', 'relaunch-failed'],
   )
   t.equal(clock.pending, 0)
 })

@@ -11,7 +11,7 @@ import {
 import type { FoundEtcd } from '../../../../src/store/etcd/supervisor/etcd-processes.js'
 import { parseLine } from '../../../../src/store/etcd/supervisor/logs/log-line.js'
 
-const child = { pid: 7, started: 's', isAdopted: false }
+const child = { pid: 7, started: 's', isFromPreviousAgent: false }
 const left = (pid: number): FoundEtcd => ({ pid, started: 's', args: [], proxyPort: undefined })
 const start = { how: 'restart' } as const
 const error = new Error('no')
@@ -28,19 +28,19 @@ const phases = {
   preStop: { kind: 'pre-stop', child },
   backingOff: { kind: 'backing-off', reportedState: 'restarting', backOffMs: 400 },
   relaunching: { kind: 'relaunching', reportedState: 'restarting', backOffMs: 400 },
-  cancelling: { kind: 'cancelling', reportedState: 'starting', isStarting: true, found: [left(3)] },
-  failed: { kind: 'halted', as: 'failed', isDamaged: true },
+  cancelling: { kind: 'cancelling', reportedState: 'starting', isStartPending: true, found: [left(3)] },
+  failed: { kind: 'halted', reportedState: 'failed', isDamaged: true },
 } as const satisfies Readonly<Record<string, SupervisorPhase>>
 
-const terminating = (then: AfterExit): SupervisorPhase => ({
+const terminating = (afterExit: AfterExit): SupervisorPhase => ({
   kind: 'terminating',
   child,
   reportedState: 'running',
-  then,
+  afterExit,
 })
-const stopAfter = (isStarting: boolean, ...found: readonly FoundEtcd[]): AfterExit => ({
+const stopAfter = (isStartPending: boolean, ...found: readonly FoundEtcd[]): AfterExit => ({
   do: 'stop',
-  isStarting,
+  isStartPending,
   found,
 })
 
@@ -118,7 +118,7 @@ t.test(
         phases.locking,
         { on: 'action-failed', error, hasData: true },
         'halted',
-        'cancel-timer, release, not started: error',
+        'cancel-timer, release-resources, not started: error',
       ],
       ['adoption succeeds', phases.adopting, { on: 'adopted' }, 'booting', 'await 3, probe booting'],
       ['not adopted', phases.adopting, { on: 'not-adopted' }, 'updating-peer-url', 'cancel-timer, update-peer-url 3'],
@@ -127,7 +127,7 @@ t.test(
         phases.updatingPeerUrl,
         { on: 'peer-url-update-finished' },
         'terminating',
-        'replaced, SIGTERM 3, timer 3000, await 3',
+        'stopping-leftover, SIGTERM 3, timer 3000, await 3',
       ],
       [
         'the first leftover has exited',
@@ -147,7 +147,13 @@ t.test(
       ['not up yet', phases.booting, { on: 'boot-probed', probeId: 0, isUp: false, at: 5 }, 'booting', 'timer 50'],
       ['the next boot probe is due', phases.booting, { on: 'timer' }, 'booting', 'probe booting'],
       ['up', phases.booting, { on: 'boot-probed', probeId: 0, isUp: true, at: 5 }, 'up', 'started, probe serving'],
-      ['etcd exits while booting', phases.booting, exited(), 'halted', 'cancel-timer, release, not started: exited'],
+      [
+        'etcd exits while booting',
+        phases.booting,
+        exited(),
+        'halted',
+        'cancel-timer, release-resources, not started: exited',
+      ],
       [
         'the boot probe fails',
         phases.booting,
@@ -160,7 +166,7 @@ t.test(
         terminating({ do: 'fail-start', error }),
         exited(),
         'halted',
-        'cancel-timer, release, not started: error',
+        'cancel-timer, release-resources, not started: error',
       ],
     ])
   },
@@ -232,7 +238,7 @@ t.test(
       ],
       ['etcd crashes', phases.serving, exited(), 'backing-off', 'crashed, timer 400'],
       ['etcd crashes after a minute', phases.serving, exited('', 60_001), 'backing-off', 'crashed, timer 100'],
-      ['its data is damaged', phases.serving, exited(damage), 'halted', 'cancel-timer, given-up'],
+      ['its data is damaged', phases.serving, exited(damage), 'halted', 'cancel-timer, exited-permanently'],
       ['its member was removed', phases.serving, exited(removal), 'halted', 'cancel-timer, removed'],
       ['the backoff ends', phases.backingOff, { on: 'timer' }, 'relaunching', 'cancel-timer, count-restart, launch'],
       ['etcd is relaunched', phases.relaunching, { on: 'launched', child, at: 5 }, 'up', 'probe serving'],
@@ -241,14 +247,14 @@ t.test(
         phases.relaunching,
         { on: 'action-failed', error, hasData: true },
         'backing-off',
-        'not-launched, timer 10000',
+        'relaunch-failed, timer 10000',
       ],
       [
         'its data is gone',
         phases.relaunching,
         { on: 'action-failed', error, hasData: false },
         'halted',
-        'not-launched',
+        'relaunch-failed',
       ],
       [
         'etcd exits for a planned restart',
@@ -262,7 +268,7 @@ t.test(
         terminating({ do: 'handle-exit', since: 0, backOffMs: 400 }),
         { on: 'exited', at: 1000, lines: [], isDiskFull: false, isDirectoryIntact: false },
         'halted',
-        'cancel-timer, given-up',
+        'cancel-timer, exited-permanently',
       ],
     ])
   },
@@ -271,7 +277,7 @@ t.test(
 t.test('in any phase, a stop request makes the supervisor terminate etcd and release its directory', async t => {
   const stop: SupervisorEvent = { on: 'stop' }
   check(t, [
-    ['nothing runs', phases.stopped, stop, 'stopped', 'resolve-stop'],
+    ['nothing runs', phases.stopped, stop, 'stopped', 'resolve-stop-calls'],
     ['locking', phases.locking, stop, 'cancelling', ''],
     ['adopting', phases.adopting, stop, 'cancelling', ''],
     ['updating-peer-url', phases.updatingPeerUrl, stop, 'cancelling', ''],
@@ -288,15 +294,27 @@ t.test('in any phase, a stop request makes the supervisor terminate etcd and rel
       'SIGTERM 7, timer 3000',
     ],
     ['reading the members times out', phases.preStop, { on: 'timer' }, 'terminating', 'SIGTERM 7, timer 3000'],
-    ['etcd exits before SIGTERM', phases.preStop, exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
+    [
+      'etcd exits before SIGTERM',
+      phases.preStop,
+      exited(),
+      'stopped',
+      'cancel-timer, release-resources, resolve-stop-calls',
+    ],
     ['etcd ignores SIGTERM', terminating(stopAfter(false)), { on: 'timer' }, 'terminating', 'SIGKILL 7'],
-    ['etcd exits', terminating(stopAfter(false)), exited(), 'stopped', 'cancel-timer, release, resolve-stop'],
+    [
+      'etcd exits',
+      terminating(stopAfter(false)),
+      exited(),
+      'stopped',
+      'cancel-timer, release-resources, resolve-stop-calls',
+    ],
     [
       'etcd exits during its start',
       terminating(stopAfter(true)),
       exited(),
       'stopped',
-      'cancel-timer, release, not started: exited, resolve-stop',
+      'cancel-timer, release-resources, not started: exited, resolve-stop-calls',
     ],
     [
       'etcd exits and a leftover process remains',
@@ -312,9 +330,9 @@ t.test('in any phase, a stop request makes the supervisor terminate etcd and rel
       'terminating',
       '',
     ],
-    ['backing off', phases.backingOff, stop, 'stopped', 'cancel-timer, release, resolve-stop'],
+    ['backing off', phases.backingOff, stop, 'stopped', 'cancel-timer, release-resources, resolve-stop-calls'],
     ['starting again', phases.relaunching, stop, 'cancelling', ''],
-    ['failed', phases.failed, stop, 'stopped', 'cancel-timer, release, resolve-stop'],
+    ['failed', phases.failed, stop, 'stopped', 'cancel-timer, release-resources, resolve-stop-calls'],
     [
       'a pending launch completes',
       phases.cancelling,
@@ -334,7 +352,7 @@ t.test('in any phase, a stop request makes the supervisor terminate etcd and rel
       phases.cancelling,
       { on: 'directory-locked', found: [] },
       'stopped',
-      'cancel-timer, release, not started: stopped, resolve-stop',
+      'cancel-timer, release-resources, not started: stopped, resolve-stop-calls',
     ],
   ])
 })

@@ -28,7 +28,7 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED' }, 'etcd is already running')
   t.throws(
     () => {
-      etcd.process.discard()
+      etcd.process.discardData()
     },
     { code: 'ETCD_FAILED' },
   )
@@ -41,7 +41,7 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
   t.match(await etcd.process.admin.status(), { member: status.member, cluster: status.cluster })
 
   await etcd.process.stop()
-  etcd.process.discard()
+  etcd.process.discardData()
   t.equal(etcd.process.hasData, false)
   t.strictSame(etcd.process.lastMembers, [])
   t.match(await caught(etcd.process.start({ how: 'restart' })), { code: 'ETCD_FAILED', message: /no etcd member data/ })
@@ -57,7 +57,7 @@ void t.test('a single etcd member can be bootstrapped, restarted and discarded i
     'another cluster',
   )
   await etcd.process.stop()
-  etcd.process.discard()
+  etcd.process.discardData()
   t.strictSame(
     fs.readdirSync(etcd.directory).filter(name => name.startsWith('former-')),
     ['former-2'],
@@ -180,7 +180,7 @@ void t.test('a second etcd joins as a learner, is promoted, and is not restarted
   t.match(rejection ?? { code: 'ETCD_REMOVED' }, { code: 'ETCD_REMOVED' })
   await until('the removal is detected again', () => second.process.state === 'removed')
   await second.process.stop()
-  second.process.discard()
+  second.process.discardData()
   const again = await addLearner(t, first, second)
   t.ok(again.id, 'it rejoins with empty data')
 })

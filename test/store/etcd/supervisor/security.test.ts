@@ -35,7 +35,7 @@ async function change(members: readonly Child[], at: number, next?: Partial<Peer
   if (member === undefined) throw new Error('no such member')
   await until('there is a leader', async () => (await member.admin.status()).leader !== '')
   await until('the member applies the TLS settings', () =>
-    member.secure({ ...member.security.target, ...next }).then(
+    member.changePeerSecurity({ ...member.security.target, ...next }).then(
       () => true,
       () => false,
     ),
@@ -115,7 +115,7 @@ void t.test('etcd members rotate to a new encryption key, and switch certificate
   for (const at of [0, 1]) await change(members, at)
   use([next, previous], true)
   const before = members.map(({ directory }) => livingPid(directory))
-  for (const { process } of members) await process.secure(process.security.target)
+  for (const { process } of members) await process.changePeerSecurity(process.security.target)
   t.strictSame(
     members.map(({ directory }) => livingPid(directory)),
     before,

@@ -50,7 +50,7 @@ export class TransactionLimits {
     }
     this.operations = Math.min(this.operations, accepted)
     this.#client.report({
-      kind: 'limit',
+      kind: 'txn-limit-detected',
       message: `etcd accepts at most ${accepted} operations per transaction`,
       hint: 'larger transactions are faster; start etcd with --max-txn-ops=10000',
     })

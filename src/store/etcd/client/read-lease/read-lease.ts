@@ -64,7 +64,7 @@ export class ReadLease implements ReadSource {
       isReachable: () => peers.address() !== '',
       onHeldChange: isHeld => {
         client.report({
-          kind: 'lease',
+          kind: 'read-lease-changed',
           message: isHeld
             ? 'this server acquired the read lease'
             : 'this server released the read lease because the read rate is low',
@@ -80,7 +80,7 @@ export class ReadLease implements ReadSource {
     this.#deps.peers.serve(this)
   }
 
-  isRecord(key: Buffer): boolean {
+  isRecordKey(key: Buffer): boolean {
     return key.equals(this.#key)
   }
 
@@ -92,7 +92,7 @@ export class ReadLease implements ReadSource {
     if (this.#record?.state === 'broken' && this.#record.runId === this.#deps.self.runId) {
       this.#localLease.onBroken()
       this.#deps.client.report({
-        kind: 'lease-broken',
+        kind: 'read-lease-revoked',
         message: 'another server revoked the read lease because this one was too slow to see its changes',
       })
     }

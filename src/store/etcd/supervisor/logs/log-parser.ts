@@ -56,7 +56,7 @@ export class EtcdLogParser {
   }
 
   /** Recovers the startup Raft position from the log of an etcd that a previous agent started. */
-  resume(): void {
+  recoverStartupPosition(): void {
     this.#tail.drain()
     const lines = readLog(this.#directory)
       .split('\n')

@@ -37,7 +37,7 @@ export class PeerRelocation {
   }
 
   /** Whether the cluster stores an address for any member that differs from that member's current one. */
-  get isNeeded(): boolean {
+  get hasOutdatedAddress(): boolean {
     return this.#stored.some(({ name, peerUrls }) => {
       const address = this.#current.get(name)
       return address !== undefined && !peerUrls.some(url => hostOf(url) === address)
@@ -46,7 +46,7 @@ export class PeerRelocation {
 
   /** Whether the proxy is needed but etcd was started without it. */
   get needsProxy(): boolean {
-    return this.#proxy === undefined && this.isNeeded
+    return this.#proxy === undefined && this.hasOutdatedAddress
   }
 
   /** Sets the members with the addresses that the cluster has stored. */
@@ -64,13 +64,13 @@ export class PeerRelocation {
   /** Opens the proxy and picks the previous URLs to listen on, if the next start needs them. */
   async prepare(): Promise<RelocationSettings> {
     this.close()
-    if (!this.isNeeded) return { previousUrls: [], proxyPort: undefined }
+    if (!this.hasOutdatedAddress) return { previousUrls: [], proxyPort: undefined }
     const { peerUrls = [], previousUrls: earlier = [] } =
       this.#stored.find(({ name }) => name === this.#self.name) ?? {}
-    const own = [...earlier, ...peerUrls]
+    const localUrls = [...earlier, ...peerUrls]
     const previousUrls = await listenableUrls(
       this.#self.listenAddress,
-      own
+      localUrls
         .filter(url => hostOf(url) !== this.#self.advertiseAddress && hostOf(url) !== this.#self.listenAddress)
         .reverse(),
     )
@@ -78,7 +78,7 @@ export class PeerRelocation {
     this.#updateRoutes()
     this.#log.info(
       'addresses of servers have changed; using the previous ones until the cluster has stored the new ones',
-      { former: own.join(','), listening: previousUrls.join(',') },
+      { former: localUrls.join(','), listening: previousUrls.join(',') },
     )
     return { previousUrls, proxyPort: this.#proxy.port }
   }

@@ -30,14 +30,14 @@ export type SupervisorAction =
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
   /** Releases the directory lock, the log tail and the proxy to members whose addresses have changed. */
-  | { readonly do: 'release' }
+  | { readonly do: 'release-resources' }
   /** Increments the `etcd.restarts` metric. */
   | { readonly do: 'count-restart' }
   | { readonly do: 'report'; readonly report: LifecycleReport }
   /** Resolves the pending `start` call if `failure` is undefined, and otherwise rejects it. */
   | { readonly do: 'finish-start-call'; readonly failure: StartFailure | undefined }
   /** Resolves all pending `stop` calls. */
-  | { readonly do: 'resolve-stop' }
+  | { readonly do: 'resolve-stop-calls' }
 
 /** A status query to etcd. Only the result of the latest probe counts. */
 export type Probe =
@@ -56,11 +56,11 @@ export type Probe =
 /** A lifecycle event to log. */
 export type LifecycleReport =
   /** A previous agent's etcd is being stopped so that a new one can start. */
-  | { readonly what: 'replaced'; readonly pid: number }
+  | { readonly what: 'stopping-leftover'; readonly pid: number }
   /** etcd exited because its cluster removed it. */
   | { readonly what: 'removed' }
   /** etcd exited and a restart would not help. */
-  | { readonly what: 'given-up'; readonly cause: ExitCause; readonly lines: readonly EtcdLine[] }
+  | { readonly what: 'exited-permanently'; readonly cause: ExitCause; readonly lines: readonly EtcdLine[] }
   | {
       readonly what: 'crashed'
       readonly cause: ExitCause
@@ -68,7 +68,7 @@ export type LifecycleReport =
       readonly delayMs: number
     }
   /** An automatic restart could not spawn etcd. */
-  | { readonly what: 'not-launched'; readonly error: unknown }
+  | { readonly what: 'relaunch-failed'; readonly error: unknown }
 
 /** Why a pending `start` call fails. */
 export type StartFailure =

@@ -6,7 +6,7 @@ export interface SupervisedProcess {
   readonly pid: number
   /** The process start time, which distinguishes it from a later process with the same PID. */
   readonly started: string
-  readonly isAdopted: boolean
+  readonly isFromPreviousAgent: boolean
 }
 
 /**
@@ -44,7 +44,7 @@ export type SupervisorPhase =
       readonly kind: 'terminating'
       readonly child: SupervisedProcess
       readonly reportedState: EtcdState
-      readonly then: AfterExit
+      readonly afterExit: AfterExit
     }
   /** Waiting to retry after a crash or a failed restart. */
   | { readonly kind: 'backing-off'; readonly reportedState: EtcdState; readonly backOffMs: number }
@@ -57,16 +57,16 @@ export type SupervisorPhase =
   | {
       readonly kind: 'cancelling'
       readonly reportedState: EtcdState
-      readonly isStarting: boolean
+      readonly isStartPending: boolean
       readonly found: readonly FoundEtcd[]
     }
   /** The process exited and is not restarted automatically. */
-  | { readonly kind: 'halted'; readonly as: 'failed' | 'removed'; readonly isDamaged: boolean }
+  | { readonly kind: 'halted'; readonly reportedState: 'failed' | 'removed'; readonly isDamaged: boolean }
 
 /** What to do once a signaled process has exited. */
 export type AfterExit =
   /** Finish stopping, and fail the `start` call if `isStartPending`. `found` lists other processes to stop first. */
-  | { readonly do: 'stop'; readonly isStarting: boolean; readonly found: readonly FoundEtcd[] }
+  | { readonly do: 'stop'; readonly isStartPending: boolean; readonly found: readonly FoundEtcd[] }
   /** Continue the first start. `found` lists other processes to stop first. */
   | { readonly do: 'continue-start'; readonly start: EtcdStart; readonly found: readonly FoundEtcd[] }
   /** Fail the first start with this error. */
@@ -109,8 +109,7 @@ export function publicState(phase: SupervisorPhase): EtcdState {
     case 'backing-off':
     case 'relaunching':
     case 'cancelling':
-      return phase.reportedState
     case 'halted':
-      return phase.as
+      return phase.reportedState
   }
 }

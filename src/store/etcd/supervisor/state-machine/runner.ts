@@ -152,7 +152,7 @@ export class SupervisorRunner {
       case 'cancel-timer':
         this.#timer?.cancel()
         return
-      case 'release':
+      case 'release-resources':
         effects.release()
         return
       case 'count-restart':
@@ -164,7 +164,7 @@ export class SupervisorRunner {
       case 'finish-start-call':
         this.#settleStart(action.failure)
         return
-      case 'resolve-stop':
+      case 'resolve-stop-calls':
         for (const resolve of this.#stopCalls.splice(0)) resolve()
     }
   }
@@ -186,14 +186,14 @@ export class SupervisorRunner {
     })
   }
 
-  async #probe(about: Probe, probeId: number): Promise<SupervisorEvent> {
+  async #probe(probe: Probe, probeId: number): Promise<SupervisorEvent> {
     const effects = this.#effects
     const { kind } = this.phase
     const isCurrent = (): boolean => this.#machine.state.lastProbeId === probeId && this.phase.kind === kind
-    switch (about.about) {
+    switch (probe.about) {
       case 'booting':
         try {
-          return { on: 'boot-probed', probeId, isUp: await effects.isUp(about.child), at: this.#clock.monotonic() }
+          return { on: 'boot-probed', probeId, isUp: await effects.isUp(probe.child), at: this.#clock.monotonic() }
         } catch (error) {
           return { on: 'boot-probe-failed', probeId, error }
         }

@@ -24,7 +24,7 @@ import {
 
 export const stopped: PhaseHandlers<'stopped'> = {
   start: (current, { start }) => moveTo(current, { kind: 'locking', start }, { do: 'lock-directory' }),
-  stop: current => stay(current, { do: 'resolve-stop' }),
+  stop: current => stay(current, { do: 'resolve-stop-calls' }),
 }
 
 export const locking: PhaseHandlers<'locking'> = {
@@ -42,7 +42,7 @@ export const locking: PhaseHandlers<'locking'> = {
 export const adopting: PhaseHandlers<'adopting'> = {
   'adopted': current => {
     const { pid, started } = current.phase.found
-    const child = { pid, started, isAdopted: true }
+    const child = { pid, started, isFromPreviousAgent: true }
     return probe(current, { kind: 'booting', child }, { about: 'booting', child }, { do: 'await-exit', child })
   },
   'not-adopted': current => stopLeftoversThenLaunch(current, current.phase.start, [current.phase.found]),
@@ -60,7 +60,7 @@ export const updatingPeerUrl: PhaseHandlers<'updating-peer-url'> = {
       start,
       found: others,
     })
-    return { state, actions: [{ do: 'report', report: { what: 'replaced', pid: first.pid } }, ...actions] }
+    return { state, actions: [{ do: 'report', report: { what: 'stopping-leftover', pid: first.pid } }, ...actions] }
   },
   'stop': current => cancel(current, current.phase.found),
 }
@@ -92,7 +92,8 @@ export const booting: PhaseHandlers<'booting'> = {
     const { cause, state } = causeOfExit(current, exit)
     return failStart(state, { why: 'exited', cause })
   },
-  'stop': current => stopProcess(current, current.phase.child, 'starting', { do: 'stop', isStarting: true, found: [] }),
+  'stop': current =>
+    stopProcess(current, current.phase.child, 'starting', { do: 'stop', isStartPending: true, found: [] }),
 }
 
 /** A stop was requested during an action; any process that the action finds or starts is stopped. */
@@ -104,7 +105,7 @@ export const cancelling: PhaseHandlers<'cancelling'> = {
   'launched': (current, { child }) =>
     stopProcess(current, child, current.phase.reportedState, {
       do: 'stop',
-      isStarting: current.phase.isStarting,
+      isStartPending: current.phase.isStartPending,
       found: [],
     }),
   'action-failed': current => finishCancel(current, current.phase.found),
@@ -129,12 +130,12 @@ export function stopLeftoversThenLaunch(
 
 /** Cancels the start once the action in progress has finished. */
 const cancel = (current: SupervisorState, found: readonly FoundEtcd[]): SupervisorTransition =>
-  moveTo(current, { kind: 'cancelling', reportedState: 'starting', isStarting: true, found })
+  moveTo(current, { kind: 'cancelling', reportedState: 'starting', isStartPending: true, found })
 
 function finishCancel(current: StateIn<'cancelling'>, found: readonly FoundEtcd[]): SupervisorTransition {
-  const { reportedState, isStarting } = current.phase
+  const { reportedState, isStartPending } = current.phase
   const [first, ...others] = found
   return first === undefined
-    ? toStopped(current, isStarting ? { why: 'stopped' } : undefined)
-    : stopLeftoverEtcd(current, first, reportedState, { do: 'stop', isStarting, found: others })
+    ? toStopped(current, isStartPending ? { why: 'stopped' } : undefined)
+    : stopLeftoverEtcd(current, first, reportedState, { do: 'stop', isStartPending, found: others })
 }

@@ -20,31 +20,33 @@ import { handleExit, relaunchAfterChange } from './up-phases.js'
  */
 export const terminating: PhaseHandlers<'terminating'> = {
   timer: current => stay(current, { do: 'signal', child: current.phase.child, signal: 'SIGKILL' }),
-  exited: (current, exit) => afterExit(current, exit),
+  exited: (current, exit) => continueAfterExit(current, exit),
   stop: current => {
-    const { then } = current.phase
-    const isStarting =
-      then.do === 'continue-start' || then.do === 'fail-start' || (then.do === 'stop' && then.isStarting)
-    const found = then.do === 'continue-start' || then.do === 'stop' ? then.found : []
-    return moveTo(current, { ...current.phase, then: { do: 'stop', isStarting, found } })
+    const { afterExit } = current.phase
+    const isStartPending =
+      afterExit.do === 'continue-start'
+      || afterExit.do === 'fail-start'
+      || (afterExit.do === 'stop' && afterExit.isStartPending)
+    const found = afterExit.do === 'continue-start' || afterExit.do === 'stop' ? afterExit.found : []
+    return moveTo(current, { ...current.phase, afterExit: { do: 'stop', isStartPending, found } })
   },
 }
 
-function afterExit(current: StateIn<'terminating'>, exit: SupervisorEventOf<'exited'>): SupervisorTransition {
-  const { then, reportedState } = current.phase
-  switch (then.do) {
+function continueAfterExit(current: StateIn<'terminating'>, exit: SupervisorEventOf<'exited'>): SupervisorTransition {
+  const { afterExit, reportedState } = current.phase
+  switch (afterExit.do) {
     case 'handle-exit':
-      return handleExit(current, exit, then)
+      return handleExit(current, exit, afterExit)
     case 'relaunch':
-      return relaunchAfterChange(current, exit, then)
+      return relaunchAfterChange(current, exit, afterExit)
     case 'continue-start':
-      return stopLeftoversThenLaunch(current, then.start, then.found)
+      return stopLeftoversThenLaunch(current, afterExit.start, afterExit.found)
     case 'fail-start':
-      return failStart(current, { why: 'error', error: then.error })
+      return failStart(current, { why: 'error', error: afterExit.error })
     case 'stop': {
-      const [next, ...others] = then.found
-      if (next !== undefined) return stopLeftoverEtcd(current, next, reportedState, { ...then, found: others })
-      if (!then.isStarting) return toStopped(current)
+      const [next, ...others] = afterExit.found
+      if (next !== undefined) return stopLeftoverEtcd(current, next, reportedState, { ...afterExit, found: others })
+      if (!afterExit.isStartPending) return toStopped(current)
       const { cause, state } = causeOfExit(current, exit)
       return toStopped(state, { why: 'exited', cause })
     }

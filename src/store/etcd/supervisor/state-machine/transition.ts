@@ -61,11 +61,11 @@ export const stopProcess = (
   current: SupervisorState,
   child: SupervisedProcess,
   reportedState: EtcdState,
-  then: AfterExit,
+  afterExit: AfterExit,
 ): SupervisorTransition =>
   moveTo(
     current,
-    { kind: 'terminating', child, reportedState, then },
+    { kind: 'terminating', child, reportedState, afterExit },
     { do: 'signal', child, signal: 'SIGTERM' },
     { do: 'start-timer', ms: stopTimeoutMs },
   )
@@ -75,10 +75,10 @@ export function stopLeftoverEtcd(
   current: SupervisorState,
   { pid, started }: FoundEtcd,
   reportedState: EtcdState,
-  then: AfterExit,
+  afterExit: AfterExit,
 ): SupervisorTransition {
-  const child = { pid, started, isAdopted: true }
-  const { state, actions } = stopProcess(current, child, reportedState, then)
+  const child = { pid, started, isFromPreviousAgent: true }
+  const { state, actions } = stopProcess(current, child, reportedState, afterExit)
   return { state, actions: [...actions, { do: 'await-exit', child }] }
 }
 
@@ -88,9 +88,9 @@ export const toStopped = (current: SupervisorState, failure?: StartFailure): Sup
     current,
     { kind: 'stopped', isDamaged: current.phase.kind === 'halted' && current.phase.isDamaged },
     { do: 'cancel-timer' },
-    { do: 'release' },
+    { do: 'release-resources' },
     ...(failure === undefined ? [] : [{ do: 'finish-start-call', failure } as const]),
-    { do: 'resolve-stop' },
+    { do: 'resolve-stop-calls' },
   )
 
 /** Moves to `halted`, releases the directory and rejects the pending start call. */
@@ -99,10 +99,10 @@ export const failStart = (current: SupervisorState, failure: StartFailure): Supe
     current,
     {
       kind: 'halted',
-      as: failure.why === 'exited' && failure.cause.kind === 'removed' ? 'removed' : 'failed',
+      reportedState: failure.why === 'exited' && failure.cause.kind === 'removed' ? 'removed' : 'failed',
       isDamaged: failure.why === 'exited' && failure.cause.kind === 'damaged',
     },
     { do: 'cancel-timer' },
-    { do: 'release' },
+    { do: 'release-resources' },
     { do: 'finish-start-call', failure },
   )

@@ -47,7 +47,7 @@ export const up: PhaseHandlers<'up'> = {
   'exited': (current, exit) => handleExit(current, exit, current.phase),
   'stop': current => {
     const { child, hasServed } = current.phase
-    if (!hasServed) return stopProcess(current, child, 'starting', { do: 'stop', isStarting: false, found: [] })
+    if (!hasServed) return stopProcess(current, child, 'starting', { do: 'stop', isStartPending: false, found: [] })
     // Persist the member list once more: the next start needs it before etcd runs.
     return probe(
       current,
@@ -78,8 +78,8 @@ export const relaunching: PhaseHandlers<'relaunching'> = {
       { about: 'serving' },
     ),
   'action-failed': (current, { error, hasData }) => {
-    const report = { do: 'report', report: { what: 'not-launched', error } } as const
-    if (!hasData) return moveTo(current, { kind: 'halted', as: 'failed', isDamaged: false }, report)
+    const report = { do: 'report', report: { what: 'relaunch-failed', error } } as const
+    if (!hasData) return moveTo(current, { kind: 'halted', reportedState: 'failed', isDamaged: false }, report)
     const { reportedState, backOffMs } = current.phase
     return moveTo(current, { kind: 'backing-off', reportedState, backOffMs }, report, {
       do: 'start-timer',
@@ -87,7 +87,12 @@ export const relaunching: PhaseHandlers<'relaunching'> = {
     })
   },
   'stop': current =>
-    moveTo(current, { kind: 'cancelling', reportedState: current.phase.reportedState, isStarting: false, found: [] }),
+    moveTo(current, {
+      kind: 'cancelling',
+      reportedState: current.phase.reportedState,
+      isStartPending: false,
+      found: [],
+    }),
 }
 
 export const halted: PhaseHandlers<'halted'> = {
@@ -113,15 +118,15 @@ export function handleExit(
   const cancel = { do: 'cancel-timer' } as const
   switch (cause.kind) {
     case 'removed':
-      return moveTo(state, { kind: 'halted', as: 'removed', isDamaged: false }, cancel, {
+      return moveTo(state, { kind: 'halted', reportedState: 'removed', isDamaged: false }, cancel, {
         do: 'report',
         report: { what: 'removed' },
       })
     case 'permanent':
     case 'damaged':
-      return moveTo(state, { kind: 'halted', as: 'failed', isDamaged: cause.kind === 'damaged' }, cancel, {
+      return moveTo(state, { kind: 'halted', reportedState: 'failed', isDamaged: cause.kind === 'damaged' }, cancel, {
         do: 'report',
-        report: { what: 'given-up', cause, lines },
+        report: { what: 'exited-permanently', cause, lines },
       })
     case 'crash': {
       const delayMs = restartDelay(run, exit.at)
@@ -173,4 +178,4 @@ const schedulePoll = (current: SupervisorState, ms: number): SupervisorTransitio
   stay(current, { do: 'start-timer', ms })
 
 const finishPreStop = (current: SupervisorState, { child }: StateIn<'pre-stop'>['phase']): SupervisorTransition =>
-  stopProcess(current, child, 'running', { do: 'stop', isStarting: false, found: [] })
+  stopProcess(current, child, 'running', { do: 'stop', isStartPending: false, found: [] })

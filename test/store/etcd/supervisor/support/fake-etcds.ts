@@ -98,7 +98,7 @@ export class FakeEtcds implements SupervisorEffects {
       if (this.alive.length > 0) this.violations.push('launched while another etcd runs')
       if (!this.isHeld) this.violations.push('launched without the lock')
       const { pid, exited } = this.#add(true)
-      return { pid, started: '', isAdopted: false, exited }
+      return { pid, started: '', isFromPreviousAgent: false, exited }
     })
   }
   async waitForExit({ pid }: SupervisedProcess): Promise<void> {

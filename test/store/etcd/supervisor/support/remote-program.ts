@@ -17,7 +17,7 @@ const calls: Readonly<Record<string, (...args: string[]) => unknown>> = {
   stop: () => etcd.stop(),
   state: () => etcd.state,
   relocate: (name = '', address = '') => {
-    etcd.relocate(name, address)
+    etcd.setPeerAddress(name, address)
   },
   status: () => etcd.admin.status(),
   members: () => etcd.admin.members(false),
