@@ -129,6 +129,20 @@ t.test('a leave without a quorum fails, and the server remains a member with its
   t.equal(last.phase, 'left')
 })
 
+t.test('a leave fails while the local etcd is down, unless the server is the only member', async t => {
+  const world = new MemoryServers()
+  const [, last] = await pair(world)
+  last.etcd.kill()
+  await t.rejects(world.settle(last.formation.leave()), { code: 'STORE_NO_LEADER' })
+  t.strictSame([last.phase, last.etcd.hasData], ['member', true])
+
+  const other = new MemoryServers()
+  const only = other.leader(await other.cluster(1))
+  only.etcd.kill()
+  await other.settle(only.formation.leave())
+  t.equal(only.phase, 'left')
+})
+
 t.test('servers that are all killed and restarted resume their membership without a join', async t => {
   const world = new MemoryServers()
   const all = await world.cluster(3)

@@ -16,12 +16,18 @@ export async function leaveCluster(
   raft: RaftOperator,
 ): Promise<void> {
   await member.poll()
-  const localMember = member.members.find(({ id }) => id === member.status?.member)
+  // While the local etcd does not respond, this is the last list that it returned.
   const voters = member.members.filter(({ learner }) => !learner)
-  if (localMember === undefined || (voters.length === 1 && voters[0]?.id === localMember.id)) {
+  if (voters.length === 1 && voters[0]?.name === self.id) {
     log.info('the last server of the cluster is leaving')
     return
   }
+  if (member.status === undefined)
+    throw new MusterError('STORE_NO_LEADER', 'No cluster leader', {
+      hint: "this server's etcd does not respond; stop the server, and run muster force-leave on another one",
+    })
+  const localMember = member.members.find(({ id }) => id === member.status?.member)
+  if (localMember === undefined) return
   if (member.leader.isSelf) await raft.transferLeader(undefined)
   await member.poll()
   const leader = knownServers.get(member.leaderNodeId)
