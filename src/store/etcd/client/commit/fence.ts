@@ -11,7 +11,7 @@ import { methods } from '../protocol/methods.js'
 export class Fence {
   /** The version that new batches use; 0 if the fence was never raised. */
   version = 0
-  /** The etcd revision of the last raise that this process saw succeed. */
+  /** The etcd revision of the raise that gave the key this version. */
   revision = 0
   readonly #client: EtcdClient
   readonly #key: Buffer
@@ -34,10 +34,11 @@ export class Fence {
     }))
   }
 
-  /** Rereads the version, which is outdated if the response to a raise was lost. */
+  /** Rereads the key, whose version is outdated if the response to a raise was lost. */
   async refresh(): Promise<void> {
     const { kvs } = await this.#client.call(methods.range, { key: this.#key })
     this.version = kvs[0]?.version ?? 0
+    this.revision = kvs[0]?.modRevision ?? 0
   }
 
   async #put(): Promise<void> {
