@@ -261,7 +261,7 @@ t.test(
         terminating({ do: 'relaunch', since: 0, backOffMs: 400 }),
         exited(),
         'relaunching',
-        'cancel-timer, count-restart, launch',
+        'cancel-timer, launch',
       ],
       [
         'etcd exits after its directory was moved',

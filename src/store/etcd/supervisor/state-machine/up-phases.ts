@@ -1,3 +1,4 @@
+import type { SupervisorAction } from './actions.js'
 import { causeOfExit } from './causes.js'
 import type { SupervisorEventOf } from './events.js'
 import { publicState, type SupervisorState } from './phases.js'
@@ -66,7 +67,7 @@ export const preStop: PhaseHandlers<'pre-stop'> = {
 }
 
 export const backingOff: PhaseHandlers<'backing-off'> = {
-  timer: current => relaunch(current, current.phase),
+  timer: current => relaunch(current, current.phase, { do: 'count-restart' }),
   stop: current => toStopped(current),
 }
 
@@ -153,14 +154,12 @@ export function relaunchAfterChange(
 const relaunch = (
   current: SupervisorState,
   { reportedState, backOffMs }: Pick<StateIn<'relaunching'>['phase'], 'reportedState' | 'backOffMs'>,
+  ...actions: readonly SupervisorAction[]
 ): SupervisorTransition =>
-  moveTo(
-    current,
-    { kind: 'relaunching', reportedState, backOffMs },
-    { do: 'cancel-timer' },
-    { do: 'count-restart' },
-    { do: 'launch', start: { how: 'restart' } },
-  )
+  moveTo(current, { kind: 'relaunching', reportedState, backOffMs }, { do: 'cancel-timer' }, ...actions, {
+    do: 'launch',
+    start: { how: 'restart' },
+  })
 
 /**
  * Restarts etcd to apply changed TLS settings, or to give it the agent's proxy, through which it reaches members whose
