@@ -66,7 +66,7 @@ export function assertChangeAllowed(
     responses.map(({ datacenter, agents }) => ({
       datacenter,
       agents: agents.map((agent): AgentKeyringResponse => {
-        if ('error' in agent) return { ...agent, keys: [] }
+        if ('error' in agent) return agent
         const rejection = keyringChangeError(change, id, agent.keys)
         return rejection === undefined ? agent : { name: agent.name, server: agent.server, error: rejection.message }
       }),

@@ -30,7 +30,6 @@ export class MemberStore {
         this.#store.resolve(store)
       },
       (error: unknown) => {
-        this.#opened = false
         this.#log.error('cannot open the store on the local etcd', { error: errorMessage(error) })
         this.#store.reject(error)
       },
