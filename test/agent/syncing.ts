@@ -66,8 +66,9 @@ export async function syncing(
     interval = 300_000,
     tokens,
     remote = false,
+    members = 1,
     onWrite = () => undefined,
-  }: { interval?: number; tokens?: AgentEntryTokens; remote?: boolean; onWrite?: () => void } = {},
+  }: { interval?: number; tokens?: AgentEntryTokens; remote?: boolean; members?: number; onWrite?: () => void } = {},
 ) {
   const store = openMemoryStore()
   const catalog = await Catalog.open({ store, clock: systemClock })
@@ -99,7 +100,7 @@ export async function syncing(
     node: () => node.data,
     consulService: servers,
     checkUpdateInterval: () => interval,
-    members: () => 1,
+    members: () => members,
     clock,
     random: () => 0.5,
     log,

@@ -2,14 +2,15 @@ import t from 'tap'
 import { LocalState } from '../../../src/agent/local-state.js'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { checkData, serviceData } from '../../../src/agent/sync/catalog-data.js'
-import { compare, sameNode } from '../../../src/agent/sync/compare.js'
+import { compare, sameNode, union } from '../../../src/agent/sync/compare.js'
+import type { Check } from '../../../src/catalog/index.js'
 import { checkFields } from '../../../src/model/catalog/check-fields.js'
 import { nodeFields } from '../../../src/model/catalog/node-fields.js'
 import { serviceFields } from '../../../src/model/catalog/service-fields.js'
 import { revision } from '../../../src/store/index.js'
 import { sampleOf } from '../../support/field-samples.js'
 import { check, service } from '../definitions.js'
-import { own } from '../syncing.js'
+import { own, servers } from '../syncing.js'
 
 const revisions = { created: revision(1), modified: revision(1) }
 
@@ -62,4 +63,59 @@ t.test("the catalog's entry for a node is out of date if any one field differs f
   t.ok(isSame({}))
   for (const { key, shape } of nodeFields.apiFields.filter(({ key }) => key !== 'node'))
     t.notOk(isSame({ [key]: sampleOf(shape) }), key)
+})
+
+t.test(
+  "a full anti-entropy sync rewrites a check that has its service's old name or tags, but logs no correction",
+  async t => {
+    const result = (stored: object, enableTagOverride = false) => {
+      const local = new LocalState({ discardOutput: false, now: () => 0 })
+      const web = service('web', { tags: ['new'], enableTagOverride, checks: [check('up')] })
+      local.putService(web, apiOrigin, { replaceChecks: 'none' })
+      const up = {
+        ...checkData('n1', local.checks().get('up')!),
+        serviceName: 'web',
+        serviceTags: ['new'],
+        ...revisions,
+      }
+      const services = [{ ...serviceData('n1', web), ...revisions }]
+      const remote = { node: { ...own, ...revisions }, services, checks: [{ ...up, ...stored }] }
+      const { changes, corrections } = compare(local, remote, own, { ignoreOutput: false, consulService: undefined })
+      return [changes.put.checks.length, corrections.length]
+    }
+    t.strictSame(result({}), [0, 0])
+    t.strictSame(result({ serviceName: 'old' }), [1, 0])
+    t.strictSame(result({ serviceTags: ['old'] }), [1, 0])
+    t.strictSame(result({ serviceTags: ['old'] }, true), [0, 0])
+  },
+)
+
+t.test(
+  'a full anti-entropy sync removes unknown checks, but not serfHealth or those of the consul service',
+  async t => {
+    const local = new LocalState({ discardOutput: false, now: () => 0 })
+    const checks = [
+      ['serfHealth', ''],
+      ['raft', 'consul'],
+      ['unknown', ''],
+    ].map(([id, serviceId]) => ({ id, serviceId }) as Check)
+    const remote = { node: { ...own, ...revisions }, services: [], checks }
+    t.strictSame(compare(local, remote, own, { ignoreOutput: false, consulService: servers }).changes.remove.checks, [
+      'unknown',
+    ])
+  },
+)
+
+t.test('the union of two sync requests has the entries of both, and those of the second win', async t => {
+  const request = (port: number, ...ids: string[]) => ({
+    node: own,
+    put: { services: ids.map(id => serviceData('n1', service(id, { port }))), checks: [] },
+    remove: { services: [], checks: ids },
+  })
+  const { put, remove } = union(request(1, 'a', 'b'), request(2, 'b', 'c'))
+  t.strictSame(
+    put.services.map(({ id, port }) => `${id}:${port}`),
+    ['a:1', 'b:2', 'c:2'],
+  )
+  t.strictSame(remove.checks, ['a', 'b', 'c'])
 })

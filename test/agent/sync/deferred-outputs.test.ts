@@ -1,0 +1,50 @@
+import t from 'tap'
+import { DeferredOutputs } from '../../../src/agent/sync/deferred-outputs.js'
+import { FakeClock } from '../../support/fake-clock.js'
+
+/** With an interval of 100 s, `defer` takes the delay in seconds: from 50 to 150. */
+async function setup() {
+  const clock = new FakeClock()
+  await clock.advance(1_000_000)
+  const start = clock.monotonic()
+  const sent: string[] = []
+  let random = 0
+  const outputs = new DeferredOutputs({ clock, random: () => random, checkUpdateInterval: () => 100_000 }, ids => {
+    sent.push(`${Math.round((clock.monotonic() - start) / 1000)} s: ${ids.join(' ')}`)
+  })
+  const defer = (id: string, seconds: number): void => {
+    random = (seconds - 50) / 100
+    outputs.defer(id)
+  }
+  return { clock, sent, outputs, defer }
+}
+
+t.test('each deferred check output is synced at its own time, together with those due within a second', async t => {
+  const { clock, sent, defer } = await setup()
+  defer('late', 140)
+  defer('first', 60)
+  defer('close', 60.5)
+  defer('middle', 100)
+  await clock.advance(200_000)
+  t.strictSame(sent, ['60 s: first close', '100 s: middle', '140 s: late'])
+  t.equal(clock.pending, 0)
+})
+
+t.test('a check whose output changes constantly does not postpone its deferred sync', async t => {
+  const { clock, sent, defer } = await setup()
+  for (let second = 0; second < 70; second += 10) {
+    defer('date', 65)
+    await clock.advance(10_000)
+  }
+  t.strictSame(sent, ['65 s: date'])
+})
+
+t.test('a deferred check output is dropped when the check is synced anyway, or at shutdown', async t => {
+  const { clock, sent, outputs, defer } = await setup()
+  defer('synced', 60)
+  outputs.forget('synced')
+  await clock.advance(200_000)
+  defer('pending', 60)
+  outputs.close()
+  t.strictSame([sent, clock.pending], [[], 0])
+})
