@@ -14,10 +14,10 @@ interface Locked {
   readonly libc?: readonly string[]
 }
 
-/** Runs npm without the test runner's hooks. Rejects if it fails. */
+/** Runs npm without the test runner's hooks or log level. Rejects if it fails. */
 async function npm(cwd: string, ...args: string[]): Promise<RunResult> {
   const [command, plain] = withoutNodeOptions('npm', args)
-  const outcome = await run(command, plain, { cwd, timeout: 600_000 })
+  const outcome = await run(command, plain, { cwd, env: { npm_config_loglevel: 'notice' }, timeout: 600_000 })
   if (outcome.code !== 0) throw new Error(`npm ${args.join(' ')}: ${outcome.err}`)
   return outcome
 }
