@@ -14,6 +14,8 @@ jobs:
         node: ['20.19', 'lts/*', latest]
     steps:
       - uses: actions/checkout@v7
+        # The rolling upgrade builds the last release from the history.
+        with: { fetch-depth: 0 }
       - uses: actions/setup-node@v7
         with: { node-version: '${{ matrix.node }}', cache: npm }
       - run: npm ci

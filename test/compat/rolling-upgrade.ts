@@ -103,14 +103,14 @@ export function testRollingUpgrade(release: Release): void {
         )
       for (const agent of [early, late]) await writeConcurrently(t, agent)
       await untilContains('local entries are intact', locals, () => Promise.all([readAgent(s1), readAgent(late)]))
-      for (const [cli, command] of [old, program].flatMap(cli =>
-        ['reload', 'plan', 'services'].map(one => [cli, one] as const),
-      ))
-        t.hasStrict(
-          await s2.command(cli, [command]),
-          { code: 0 },
-          `${command} of ${cli === old ? nameOf(release) : 'this build'}`,
-        )
+      // Both CLIs, against s2 just before and after its upgrade.
+      if (upgraded !== s1 && upgraded !== s2) continue
+      for (const [cli, name] of [
+        [old, nameOf(release)],
+        [program, 'this build'],
+      ] as const)
+        for (const command of ['reload', 'plan', 'services'])
+          t.hasStrict(await s2.command(cli, [command]), { code: 0 }, `${command} of ${name}`)
     }
     await until('the catalog has the named port', async () =>
       isDeepStrictEqual(await late.ports('_metrics._tcp.modern.service.consul'), [90]),
