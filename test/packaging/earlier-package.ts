@@ -18,6 +18,8 @@ async function packageOf(commit: string, kind: string, suffix: string): Promise<
     git archive "$1" | tar -x -C "$work"
     cd "$work"
     npm ci
+    # The earliest commits have no --node flag.
+    grep -q -e --node tools/package.mjs || set -- "$1" "$2"
     node tools/package.mjs --kind=${kind} --platform=linux-${process.arch} "\${@:3}"
     install -D release/*${suffix} "$2"`
   await must('bash', ['-e', '-o', 'pipefail', '-c', script, '-', commit, file, ...nodes])
