@@ -247,3 +247,13 @@ void t.test('after random ACL changes, cached token permissions equal freshly co
     { numRuns: 60 },
   )
 })
+
+void t.test("a server describes an ACL token to other agents with its expiry and its roles' rules", async t => {
+  const { catalog } = await openCatalog(t)
+  const permissions = permissionsIn(catalog)
+  t.strictSame(permissions.describe(''), { accessor: undefined, defaultPolicy: 'deny', parts: [] })
+  const role = await addRole(catalog, 'readers', { policies: [byId(await addPolicy(catalog, 'kv', read))] })
+  const { accessor, secret } = await addToken(catalog, { roles: [byId(role)], expirationTtl: minutes(5) })
+  t.hasStrict(permissions.describe(secret), { accessor, expires: now + 300_000, parts: [{ rules: read }] })
+  t.notOk('expires' in permissions.describe((await addToken(catalog)).secret))
+})

@@ -6,6 +6,7 @@ import {
   destroySession,
   kvAcquire,
   kvPut,
+  kvRelease,
   pushNode,
   register,
   removeNode,
@@ -307,4 +308,45 @@ void t.test('a session renewed just as its expiry is about to be written stays a
   t.ok(catalog.sessions.get(uuid('a')), 'the renewal counts')
   await clock.advance(1)
   t.equal(catalog.sessions.get(uuid('a')), undefined, 'the session expires twice its TTL after the renewal')
+})
+
+void t.test('a session that holds a lock can write the key again or release it, and no other session can', async t => {
+  const { catalog } = await openCatalog(t)
+  await prepare(catalog)
+  for (const digit of ['a', 'b']) await create(catalog, { id: uuid(digit), ttl: '24h' })
+  const acquire = (digit: string, value: string) =>
+    catalog.execute(kvAcquire({ ...entry('k'), value: Buffer.from(value) }, uuid(digit)))
+  const { revision } = await acquire('a', 'first')
+  t.strictSame(await acquire('a', 'first'), { result: true, revision }, 'the same value writes nothing')
+  t.strictSame([(await acquire('a', 'second')).result, (await acquire('b', 'other')).result], [true, false])
+  t.hasStrict(catalog.kv.get('k'), { value: Buffer.from('second'), session: uuid('a'), lockIndex: 1 })
+  const release = async (digit: string) => (await catalog.execute(kvRelease(entry('k'), uuid(digit)))).result
+  t.strictSame([await release('b'), await release('A'), await release('a')], [false, true, false])
+})
+
+void t.test('destroying a session leaves none of its records in the store, and a repeat changes nothing', async t => {
+  const { catalog, store } = await openCatalog(t)
+  await prepare(catalog)
+  const keys = async () => (await store.load()).entries.map(({ key }) => key).sort()
+  const before = await keys()
+  await create(catalog, { id: uuid('a'), behavior: 'delete' })
+  await catalog.execute(kvAcquire(entry('k'), uuid('a')))
+  const destroy = async () => (await catalog.execute(destroySession(uuid('a')))).result
+  t.strictSame([await destroy(), await destroy()], [true, false])
+  t.strictSame(await keys(), before)
+})
+
+void t.test('a check of type session passes while the session that it names exists', async t => {
+  const { catalog } = await openCatalog(t)
+  const checks = [
+    { id: 'mine', type: 'session', definition: { SessionName: 'job' } },
+    { id: 'other', type: 'session', definition: { SessionName: 'other' } },
+    { id: 'ttl', type: 'ttl', definition: { SessionName: 'job' } },
+  ]
+  await catalog.execute(register({ node: 'n1', address: '192.0.2.1', checks }))
+  const passing = () => checks.map(({ id }) => id).filter(id => catalog.checks.get('n1', id)?.status === 'passing')
+  await create(catalog, { id: uuid('a'), name: 'job', nodeChecks: ['mine'] })
+  t.strictSame(passing(), ['mine'])
+  await catalog.execute(destroySession(uuid('a')))
+  t.strictSame(passing(), [])
 })

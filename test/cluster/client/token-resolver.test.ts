@@ -180,3 +180,23 @@ void t.test(
     t.notOk(resolver.of('x') instanceof Promise)
   },
 )
+
+void t.test('ACL down policy deny denies everything during an outage, even if the default policy is allow', async t => {
+  const { server, sees } = setUp({ downPolicy: 'deny', defaultPolicy: 'allow' })
+  server.response = gone
+  t.equal(await sees(), false)
+})
+
+void t.test("a client agent applies the server's default policy and legacy rules to an ACL token", async t => {
+  const { server, resolver, sees } = setUp()
+  server.response = { defaultPolicy: 'allow', parts: [] }
+  t.equal(await sees('open'), true)
+  const legacy = { id: 'p2', policy: 'old', rules: 'node "n" { policy = "read" }', language: 'legacy' }
+  server.response = { ...reads, parts: [legacy] }
+  t.equal(await sees('legacy'), true, 'a legacy rule matches by prefix')
+  t.strictSame([resolver.secretOf('a1'), resolver.secretOf('a2')], ['legacy', undefined])
+  for (const key of ['id', 'policy', 'rules']) {
+    server.response = { ...reads, parts: [{ ...legacy, [key]: 1 }] }
+    t.hasStrict(await resolver.of(key), { unresolved: true }, `a response with an invalid ${key}`)
+  }
+})

@@ -1,0 +1,232 @@
+import t, { type Test } from 'tap'
+import { authorizeDeregister, authorizeRegister } from '../../src/catalog/acl/authorize-registration.js'
+import { SyncAuthorizer } from '../../src/catalog/commands/sync-authorizer.js'
+import { nodeContents, pushNode, register, type RegisterRequest, type TxnOp } from '../../src/catalog/index.js'
+import { denialOf } from '../../src/catalog/txn/authorize.js'
+import { errorCode } from '../../src/lib/errors.js'
+import type { Caller } from '../../src/model/acl/access.js'
+import { callerAllowed } from '../support/caller.js'
+import { checkData, nodeData, openCatalog, serviceData, uuid } from './samples.js'
+
+const address = '192.0.2.1'
+const [node, web, db] = ['node:write:n1', 'service:write:web', 'service:write:db']
+
+/** Node n1 has the check disk, the service web with ID web1 and the check web-up, and the service db. */
+async function setup(t: Test) {
+  const { catalog } = await openCatalog(t)
+  const checks = [{ id: 'disk' }, { id: 'web-up', serviceId: 'web1' }]
+  await catalog.execute(register({ node: 'n1', id: uuid('a'), address, service: { id: 'web1', name: 'web' }, checks }))
+  await catalog.execute(register({ node: 'n1', id: uuid('a'), address, service: { name: 'db' } }))
+  return catalog
+}
+
+function passes(authorize: () => void): boolean {
+  try {
+    authorize()
+    return true
+  } catch (error) {
+    if (errorCode(error) !== 'ACL_DENIED') throw error
+    return false
+  }
+}
+
+/** Asserts that the permissions suffice, and that each of them is needed. */
+function requiresExactly(
+  t: Test,
+  permissions: readonly string[],
+  allows: (caller: Caller) => boolean,
+  of: object,
+): void {
+  const needed = permissions.filter(one => !allows(callerAllowed(...permissions.filter(other => other !== one))))
+  t.strictSame([allows(callerAllowed(...permissions)), needed], [true, permissions], JSON.stringify(of))
+}
+
+t.test('a catalog registration requires write permission on each node and service that it changes', async t => {
+  const catalog = await setup(t)
+  const cases: readonly (readonly [Partial<RegisterRequest>, ...string[]])[] = [
+    [{}],
+    [{ id: uuid('a') }],
+    [{ address: '192.0.2.2' }, node],
+    [{ address: '192.0.2.2', skipNodeUpdate: true }],
+    [{ id: uuid('b') }, node],
+    [{ meta: { a: 'b' } }, node],
+    [{ taggedAddresses: { wan: '192.0.2.2' } }, node],
+    [{ locality: { region: 'eu', zone: '' } }, node],
+    [{ node: 'N1', address: '192.0.2.2' }, node],
+    [{ node: 'n2' }, 'node:write:n2'],
+    [{ node: 'n2', id: uuid('a') }, 'node:write:n2', node],
+    [{ service: { id: 'web2', name: 'web' } }, web],
+    [{ service: { id: 'web2', name: 'WEB' } }, 'service:write:WEB', web],
+    [{ service: { id: 'web1', name: 'db' } }, db, web],
+    [{ checks: [{ id: 'new' }] }, node],
+    [{ checks: [{ id: 'new', serviceId: 'web1' }] }, web],
+    [{ checks: [{ id: 'web-up', serviceId: 'db' }] }, db, web],
+    [{ checks: [{ id: 'disk', serviceId: 'db' }] }, db, node],
+    [{ service: { id: 'db2', name: 'db' }, checks: [{ id: 'new', serviceId: 'db2' }] }, db],
+  ]
+  for (const [request, ...permissions] of cases)
+    requiresExactly(
+      t,
+      permissions,
+      caller =>
+        passes(() => {
+          authorizeRegister(caller, catalog, { node: 'n1', address, ...request })
+        }),
+      request,
+    )
+  for (const check of [
+    { id: 'new', node: 'n2' },
+    { id: 'new', serviceId: 'absent' },
+  ])
+    t.throws(
+      () => {
+        authorizeRegister(callerAllowed(node), catalog, { node: 'n1', address, checks: [check] })
+      },
+      { code: 'REGISTER_INVALID' },
+    )
+})
+
+t.test("a catalog deregistration requires write permission on the node, or on the entry's service", async t => {
+  const catalog = await setup(t)
+  for (const [request, expected] of [
+    [{}, [node]],
+    [{ node: 'N1' }, [node]],
+    [{ node: 'n2' }, []],
+    [{ checkId: 'disk' }, [node]],
+    [{ checkId: 'web-up' }, [node, web]],
+    [{ serviceId: 'web1' }, [node, web]],
+  ] as const) {
+    const sufficient = [node, web, db].filter(one =>
+      passes(() => {
+        authorizeDeregister(callerAllowed(one), catalog, { node: 'n1', ...request })
+      }),
+    )
+    t.strictSame(sufficient, expected, JSON.stringify(request))
+  }
+  for (const request of [{ serviceId: 'absent' }, { checkId: 'absent' }])
+    t.throws(
+      () => {
+        authorizeDeregister(callerAllowed(web), catalog, { node: 'n1', ...request })
+      },
+      { code: 'DEREGISTER_INVALID' },
+    )
+})
+
+t.test(
+  'each operation of a transaction requires permission on the keys, nodes and services that it writes',
+  async t => {
+    const catalog = await setup(t)
+    const kv = (verb: string) => ({ kind: 'kv', verb, data: { key: 'a/' } })
+    const cases: readonly (readonly [object, ...string[]])[] = [
+      [kv('get')],
+      [kv('get-or-empty')],
+      [kv('get-tree')],
+      [kv('check-index'), 'key:read:a/'],
+      [kv('check-session'), 'key:read:a/'],
+      [kv('set'), 'key:write:a/'],
+      [kv('delete-tree'), 'key:write:a/*'],
+      [{ kind: 'node', verb: 'get', node: { node: 'n1' } }],
+      [{ kind: 'node', node: { node: 'N1' } }, node],
+      [{ kind: 'node', node: { node: 'db' } }, 'node:write:db'],
+      [{ kind: 'node', node: { node: 'n2', id: uuid('a') } }, 'node:write:n2', node],
+      [{ kind: 'service', node: 'n1', service: { id: 'web2', name: 'WEB' } }, 'service:write:WEB', web],
+      [{ kind: 'service', node: 'n1', service: { id: 'web1', name: 'db' } }, db, web],
+      [{ kind: 'service', verb: 'delete', node: 'n1', service: { id: 'web1' } }, web],
+      [{ kind: 'check', check: { node: 'N1', id: 'new' } }, node],
+      [{ kind: 'check', check: { node: 'n2', id: 'new' } }, 'node:write:n2'],
+      [{ kind: 'check', check: { node: 'n1', id: 'new', serviceId: 'web1' } }, web],
+      [{ kind: 'check', check: { node: 'n1', id: 'new', serviceId: 'absent' } }, 'service:write:absent'],
+      [{ kind: 'check', check: { node: 'n1', id: 'web-up', serviceId: 'db' } }, db, web],
+      [{ kind: 'check', check: { node: 'n1', id: 'disk', serviceId: 'db' } }, db, node],
+    ]
+    const allows = (op: object) => (caller: Caller) =>
+      denialOf(caller, { verb: 'set', ...op } as TxnOp, catalog) === undefined
+    for (const [op, ...permissions] of cases) requiresExactly(t, permissions, allows(op), op)
+    t.notOk(allows(kv('delete-tree'))(callerAllowed('key:write:a/*', 'key:read:a/b')), 'a key in the tree is read-only')
+  },
+)
+
+t.test(
+  "node:write lets an agent sync a service's failing check, and a passing one only if the check exists",
+  async t => {
+    const catalog = await setup(t)
+    const withService = serviceData({ id: 'web1', name: 'web' })
+    for (const [id, serviceId, status, service, expected] of [
+      ['web-up', 'web1', 'critical', undefined, true],
+      ['web-up', 'web1', 'critical', withService, true],
+      ['web-up', 'web1', 'passing', undefined, true],
+      ['web-up', 'web1', 'passing', withService, false],
+      ['new', 'web1', 'critical', undefined, true],
+      ['new', 'web1', 'passing', undefined, false],
+      ['web-up', 'db', 'critical', undefined, false],
+      ['new', 'absent', 'critical', undefined, false],
+    ] as const) {
+      const allows = (caller: Caller) =>
+        new SyncAuthorizer(catalog, caller).check('n1', checkData({ id, serviceId, status }), service)
+      t.strictSame(
+        [allows(callerAllowed(node)), allows(callerAllowed())],
+        [expected, false],
+        `${id} of ${serviceId}, ${status}`,
+      )
+    }
+  },
+)
+
+t.test(
+  'an anti-entropy sync removes only what its token may write, and names only services that it may read',
+  async t => {
+    const catalog = await setup(t)
+    const denials = async (caller: Caller) => {
+      const remove = { services: ['web1'], checks: ['web-up', 'disk'] }
+      const request = { node: nodeData({ node: 'n1', id: uuid('a') }), put: { services: [], checks: [] }, remove }
+      return (await pushNode(catalog, request, undefined, caller)).denials.map(({ id, permission }) => [id, permission])
+    }
+    const ofNode = ['disk', 'node:write on "n1"']
+    t.strictSame(await denials(callerAllowed(db)), [['web1', undefined], ['web-up', undefined], ofNode])
+    const ofWeb = 'service:write on "web"'
+    t.strictSame(await denials(callerAllowed('service:read:web')), [['web1', ofWeb], ['web-up', ofWeb], ofNode])
+    t.equal(catalog.checks.ofNode('n1').length, 2)
+    t.strictSame(await denials(callerAllowed(web)), [ofNode])
+    t.strictSame(
+      catalog.checks.ofNode('n1').map(({ id }) => id),
+      ['disk'],
+    )
+  },
+)
+
+t.test("an anti-entropy sync whose token may not create the node denies all of the node's entries", async t => {
+  const { catalog } = await openCatalog(t)
+  const put = { services: [serviceData({ id: 'web' })], checks: [checkData({ id: 'up', serviceId: 'web' })] }
+  const request = { node: nodeData({ node: 'n1' }), put, remove: { services: [], checks: [] } }
+  const { writes, denials } = await pushNode(catalog, request, undefined, { ...callerAllowed(web), secret: '' })
+  t.strictSame(
+    [writes, denials.map(({ kind, id, accessor }) => [kind, id, accessor])],
+    [
+      0,
+      [
+        ['node', 'n1', ''],
+        ['service', 'web', ''],
+        ['check', 'up', ''],
+      ],
+    ],
+  )
+})
+
+t.test("an agent's read of its node omits the entries that its token cannot read, and reports that", async t => {
+  const catalog = await setup(t)
+  const read = (...permissions: string[]) => {
+    const { node, services, checks, leftOut } = nodeContents(catalog, 'n1', callerAllowed(...permissions))
+    return [
+      node?.node,
+      [...services, ...checks]
+        .map(({ id }) => id)
+        .sort()
+        .join(),
+      leftOut,
+    ]
+  }
+  t.strictSame(read(node, web, db), ['n1', 'db,disk,web-up,web1', undefined])
+  t.strictSame(read(node, web), ['n1', 'disk,web-up,web1', true])
+  t.strictSame(read(node, db), ['n1', 'db,disk', true])
+  t.strictSame(read(web, db), [undefined, '', true])
+})
