@@ -80,11 +80,7 @@ void t.test('concurrent and repeated TCP checks each get the result of their own
 })
 
 void t.test('a TCP check connects to an IPv6 address, with or without a zone', async t => {
-  const port = await listening(t, createServer(), '::1').catch(() => undefined)
-  if (port === undefined) {
-    t.comment('no IPv6 here')
-    return
-  }
+  const port = await listening(t, createServer(), '::1')
   t.match(await kinds.tcp.run({ type: 'tcp', address: `[::1]:${port}`, useTls: false, ...timed, ...tls }, context()), {
     status: 'passing',
   })

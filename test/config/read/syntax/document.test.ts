@@ -199,7 +199,6 @@ t.test('a config file is decoded as UTF-8, and the first invalid byte is reporte
 
 t.test('every JSON and HCL config file in the Consul conformance test cases can be parsed', async t => {
   const folder = 'test/conformance/cases'
-  if (!fs.existsSync(folder)) return
   for (const name of fs.readdirSync(folder).filter(name => name.endsWith('.json'))) {
     const { config = {} } = JSON.parse(fs.readFileSync(`${folder}/${name}`, 'utf8')) as {
       config?: Record<string, unknown>
