@@ -1,4 +1,4 @@
-import type { Decisions } from '../model/acl/access.js'
+import type { AclAuthorizer } from '../model/acl/access.js'
 import { unrestrictedCaller } from '../policy/index.js'
 import {
   exposedKinds,
@@ -98,10 +98,10 @@ export class MirrorProtection {
   }
 
   /** Returns the permissions of a request without a token, on agents with and without this server's default token. */
-  async #anonymousPermissions(): Promise<readonly Decisions[]> {
+  async #anonymousPermissions(): Promise<readonly AclAuthorizer[]> {
     const { callers, tokens } = this.#deps
     if (callers === undefined || this.#unrestrictedReason() !== undefined) return [unrestrictedCaller.authorizer]
-    const permissions: Decisions[] = []
+    const permissions: AclAuthorizer[] = []
     for (const secret of new Set(['', tokens.default])) {
       try {
         permissions.push((await callers.of(secret)).authorizer)

@@ -1,16 +1,16 @@
-import type { Caller, Decisions, NamedResource, ResultFilter } from '../model/acl/access.js'
+import type { Caller, AclAuthorizer, NamedResource, ResultFilter } from '../model/acl/access.js'
 
 /**
  * Filters the entries of a response by the caller's permissions. Only the resources that the endpoint or RPC declares
  * in `filtersBy` may be checked, since callers with the same permissions on those resources share cached responses.
  */
 export class AclFilter {
-  readonly #authorizer: Decisions | undefined
+  readonly #authorizer: AclAuthorizer | undefined
   readonly #filtersBy: ResultFilter
   #filtered = false
 
   /** @param authorizer undefined disables filtering */
-  constructor(authorizer: Decisions | undefined, filtersBy: ResultFilter) {
+  constructor(authorizer: AclAuthorizer | undefined, filtersBy: ResultFilter) {
     this.#authorizer = authorizer
     this.#filtersBy = filtersBy
   }

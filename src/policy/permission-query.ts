@@ -1,4 +1,4 @@
-import type { Access, Decisions, Resource } from '../model/acl/access.js'
+import type { Access, AclAuthorizer, Resource } from '../model/acl/access.js'
 import { MusterError } from '../lib/errors.js'
 import { Authorizer } from './authorizer.js'
 import { ruleFor } from './denials/rule-for.js'
@@ -43,7 +43,7 @@ export interface PermissionExplanation {
  * Returns whether the access is allowed.
  * @throws MusterError ACL_QUESTION (400) with Consul's message if the resource or access level is unknown
  */
-export function evaluatePermissionQuery(permissions: Decisions, query: PermissionQuery): boolean {
+export function evaluatePermissionQuery(permissions: AclAuthorizer, query: PermissionQuery): boolean {
   const { resource, access } = validateQuery(query)
   const { segment } = query
   return access === 'write-prefix'
@@ -55,7 +55,7 @@ export function evaluatePermissionQuery(permissions: Decisions, query: Permissio
  * Evaluates a permission query and returns the reason.
  * @throws MusterError ACL_QUESTION (400), also for `write-prefix`, which no single rule decides
  */
-export function explainPermissionQuery(permissions: Decisions, query: PermissionQuery): PermissionExplanation {
+export function explainPermissionQuery(permissions: AclAuthorizer, query: PermissionQuery): PermissionExplanation {
   if (!(permissions instanceof Authorizer)) throw invalidQuery('Bad request: there is no rule behind these rights')
   const { resource, access } = validateQuery(query)
   if (access === 'write-prefix')

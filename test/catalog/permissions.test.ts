@@ -173,7 +173,7 @@ t.test(
 )
 
 t.test(
-  'an anti-entropy sync removes only what its token may write, and names only services that it may read',
+  'an anti-entropy sync removes only what its token may write, and its denials name only readable services',
   async t => {
     const catalog = await setup(t)
     const denials = async (caller: Caller) => {
@@ -212,7 +212,7 @@ t.test("an anti-entropy sync whose token may not create the node denies all of t
   )
 })
 
-t.test("an agent's read of its node omits the entries that its token cannot read, and reports that", async t => {
+t.test("a node's services and checks are filtered by ACL token for anti-entropy, and marked as incomplete", async t => {
   const catalog = await setup(t)
   const read = (...permissions: string[]) => {
     const { node, services, checks, leftOut } = nodeContents(catalog, 'n1', callerAllowed(...permissions))

@@ -7,7 +7,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const nobody = 65534
 
-void t.test("muster validate and doctor report files that the agent's system user cannot read", async t => {
+void t.test("the commands validate and doctor report files that the agent's system user cannot read", async t => {
   const directory = temporaryDirectory(t)
   const at = (name: string) => path.join(directory, name)
   fs.chmodSync(directory, 0o755)

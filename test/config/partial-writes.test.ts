@@ -147,22 +147,25 @@ t.test('rewriting an HCL file block by block never removes a service', t => {
   t.end()
 })
 
-t.test('a service is removed without delay on a manual reload, or if its config file is deleted or is JSON', t => {
-  const explicit = hcl(t, block('a') + block('b'))
-  explicit.at(0, block('a'))
-  const load = explicit.source.load()
-  t.strictSame([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
-  const removed = hcl(t, block('a'))
-  removed.remove('a.hcl')
-  t.strictSame(services(removed.at(0)), [], 'with a deleted file')
-  const json = openConf(t, { 'a.json': { services: [{ name: 'a' }, { name: 'b' }] } })
-  json.source.load()
-  json.write('a.json', { services: [{ name: 'a' }] })
-  t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'with a JSON file')
-  const likeJson = hcl(t, '{"service": {"name": "a"}, "check": {"name": "c", "ttl": "1m"}}')
-  t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'with JSON syntax in an HCL file')
-  t.end()
-})
+t.test(
+  'the 2 s delay before removing a service dropped from HCL does not apply to JSON, deleted files or manual reloads',
+  t => {
+    const explicit = hcl(t, block('a') + block('b'))
+    explicit.at(0, block('a'))
+    const load = explicit.source.load()
+    t.strictSame([services(load), load.waiting], [['a:1'], []], 'with an explicit reload')
+    const removed = hcl(t, block('a'))
+    removed.remove('a.hcl')
+    t.strictSame(services(removed.at(0)), [], 'with a deleted file')
+    const json = openConf(t, { 'a.json': { services: [{ name: 'a' }, { name: 'b' }] } })
+    json.source.load()
+    json.write('a.json', { services: [{ name: 'a' }] })
+    t.strictSame(services(json.source.load(new Set([json.path('a.json')]), 0)), ['a:0'], 'with a JSON file')
+    const likeJson = hcl(t, '{"service": {"name": "a"}, "check": {"name": "c", "ttl": "1m"}}')
+    t.equal(likeJson.at(0, '{"service": {"name": "a"}}').declared.checks.size, 0, 'with JSON syntax in an HCL file')
+    t.end()
+  },
+)
 
 t.test('a service dropped from an HCL file can move to another file before its delayed removal', t => {
   for (const other of ['0.json', 'z.json']) {

@@ -20,7 +20,7 @@ function setup() {
   return { token, denied, access }
 }
 
-t.test('DNS reports each node and service that its ACL token cannot read', async t => {
+t.test('an ACL denial is recorded for each node and service that is hidden from DNS answers', async t => {
   const { access, denied } = setup()
   t.strictSame([access.service('web'), access.service('db'), access.node('web')], [true, false, false])
   t.strictSame(denied, ['service db', 'node web'])

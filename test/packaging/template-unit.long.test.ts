@@ -23,7 +23,7 @@ t.test('the muster-template@ systemd units render templates and reload system se
   await machine.get('apt-get install -y /root/muster.deb nginx haproxy dnsmasq && muster ready -wait=60s')
   await machine.get('systemd-run python3 -m http.server -d /srv 8080 && muster kv put haproxy/bind :81')
 
-  await t.test("doctor suggests the muster-template@ unit if systemd's sandbox blocks a template", async t => {
+  await t.test("muster doctor suggests the muster-template@ unit if systemd's sandbox blocks a template", async t => {
     const templates = [
       { contents: 'a', destination: '/etc/haproxy/haproxy.cfg' },
       { contents: 'b', destination: '/var/lib/muster/b', command: 'systemctl reload haproxy' },
@@ -47,7 +47,7 @@ t.test('the muster-template@ systemd units render templates and reload system se
     t.match(await machine.sh('muster doctor'), { code: 0 })
   })
 
-  await t.test('systemctl and doctor show a failed template, and HAProxy continues to serve', async t => {
+  await t.test('systemctl and muster doctor show a failed template, and HAProxy continues to serve', async t => {
     await machine.get('muster kv put haproxy/bind nonsense')
     t.ok(await prints('systemctl status muster-template@haproxy', /Status: "Problems: template-failed/))
     t.match(await machine.sh('muster doctor'), {

@@ -1,5 +1,5 @@
 // Finds data that requires a token in the source of a migration, but would not in its destination.
-import type { Decisions } from '../../model/acl/access.js'
+import type { AclAuthorizer } from '../../model/acl/access.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { objectsOf } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
@@ -32,7 +32,7 @@ export async function findExposed(
 
 /** The filter for a cluster whose requests without a token get any of these permissions. */
 export const publicBy =
-  (...permissions: readonly Decisions[]): PublicFilter =>
+  (...permissions: readonly AclAuthorizer[]): PublicFilter =>
   objects =>
     Promise.resolve(
       objects.filter(({ resource, name }) =>

@@ -22,8 +22,8 @@ export interface UpstreamCandidates {
 const maxTries = 5
 
 /**
- * An attempt that failed only after this many ms counts as a blocking query that the agent had been serving. `up`
- * applies if some agent is known to respond. Otherwise all may be silent, and each attempt takes seconds to time out.
+ * A forwarded request that fails only after this many ms must have been accepted, as a blocking query. `up` applies if
+ * some agent is known to respond, and `unknown` otherwise, when a mere connection attempt can take seconds to time out.
  */
 const acceptedAfterMs = { up: 500, unknown: 10_000 }
 
@@ -43,7 +43,7 @@ function* attempts(candidates: UpstreamCandidates, clock: Clock): Iterable<strin
   }
 }
 
-/** Forwards requests to the first reachable candidate. If none is, `proxy` yields false and `request` undefined. */
+/** Forwards requests to the first reachable candidate. If none is, `proxy` returns false, `request` undefined. */
 export function upstreamRoute(
   rpc: RpcClient,
   candidates: UpstreamCandidates,

@@ -9,7 +9,7 @@ export type Resource = NamedResource | WholeResource | 'intention'
 export type Access = 'read' | 'list' | 'write'
 
 /** Makes ACL decisions for a token. Names are case-sensitive. */
-export interface Decisions {
+export interface AclAuthorizer {
   /** Changes when any rule does. Equal fingerprints imply equal permissions. */
   readonly fingerprint: string
   /** Omit `name` for resources without names; pass '' for an entry that has no name. */
@@ -27,7 +27,7 @@ export interface Caller {
   /** The request's token or the agent's default token; '' for none. Never logged or displayed. */
   readonly secret: string
   readonly token: { readonly accessor: string } | undefined
-  readonly authorizer: Decisions
+  readonly authorizer: AclAuthorizer
   /** True if ACLs are disabled: everything is allowed and checks can be skipped. */
   readonly unrestricted: boolean
   /** No server could be reached to resolve the token, so `acl.down_policy` decides. */

@@ -19,18 +19,21 @@ async function setup() {
   return { clock, sent, outputs, defer }
 }
 
-t.test('each deferred check output is synced at its own time, together with those due within a second', async t => {
-  const { clock, sent, defer } = await setup()
-  defer('late', 140)
-  defer('first', 60)
-  defer('close', 60.5)
-  defer('middle', 100)
-  await clock.advance(200_000)
-  t.strictSame(sent, ['60 s: first close', '100 s: middle', '140 s: late'])
-  t.equal(clock.pending, 0)
-})
+t.test(
+  'a change of check output is synced after its random delay, batched with others that are due within a second',
+  async t => {
+    const { clock, sent, defer } = await setup()
+    defer('late', 140)
+    defer('first', 60)
+    defer('close', 60.5)
+    defer('middle', 100)
+    await clock.advance(200_000)
+    t.strictSame(sent, ['60 s: first close', '100 s: middle', '140 s: late'])
+    t.equal(clock.pending, 0)
+  },
+)
 
-t.test('a check whose output changes constantly does not postpone its deferred sync', async t => {
+t.test('a check whose output changes constantly does not postpone the delayed sync of that output', async t => {
   const { clock, sent, defer } = await setup()
   for (let second = 0; second < 70; second += 10) {
     defer('date', 65)
@@ -39,7 +42,7 @@ t.test('a check whose output changes constantly does not postpone its deferred s
   t.strictSame(sent, ['65 s: date'])
 })
 
-t.test('a deferred check output is dropped when the check is synced anyway, or at shutdown', async t => {
+t.test("the delayed sync of a check's output is canceled if the check is synced earlier, and at shutdown", async t => {
   const { clock, sent, outputs, defer } = await setup()
   defer('synced', 60)
   outputs.forget('synced')

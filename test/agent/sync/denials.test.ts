@@ -30,47 +30,50 @@ function setup() {
   return { local, tokens }
 }
 
-t.test('an ACL denial of a local entry names the missing permission and a command that grants it', async t => {
-  const context = { ...setup(), node: 'n1', datacenter: 'dc1' }
-  const [node, renew, create] = ['node:write on "n1"', 'muster acl agent-tokens', 'muster acl token create']
-  const inFile = '  # then set it as "token" in the file'
-  const cases: readonly (readonly [DeniedSyncEntry['kind'], string, string, string, Partial<DeniedSyncEntry>?])[] = [
-    ['node', 'n1', node, renew],
-    ['check', 'disk', node, renew],
-    ['check', 'removed', node, renew],
-    ['service', 'removed', node, renew],
-    ['service', 'filed', 'service:write on "filed"', renew],
-    ['check', 'filed-up', 'service:write on "filed"', renew],
-    ['service', 'own', 'service:write on "own"', `${create} -service-identity own${inFile}`],
-    ['check', 'own-up', 'service:write on "own"', `${create} -service-identity own${inFile}`],
-    ['check', 'memory', node, `${create} -node-identity n1:dc1${inFile}`],
-    ['service', 'No Identity', 'service:write on "No Identity"', `${create} -policy-name POLICY${inFile}`],
-    [
-      'service',
-      'posted',
-      'service:write on "posted"',
-      `${create} -service-identity posted  # then register again with it`,
-    ],
-    [
-      'service',
-      'boxed',
-      'service:write on "boxed"',
-      `${create} -service-identity boxed  # then set it as sources.docker.token`,
-    ],
-    ['service', 'own', node, renew, { permission: node }],
-    [
-      'service',
-      'own',
-      'service:write on "own"',
-      'muster acl token update -id 7 -append-service-identity own && muster reload',
-      { accessor: '7' },
-    ],
-  ]
-  for (const [kind, id, permission, fix, more] of cases)
-    t.hasStrict(describeDenial({ kind, id, reason: '', ...more }, context), { permission, fix }, `${kind} ${id}`)
-})
+t.test(
+  'an ACL denial of a service or check sync names the missing permission and a command that grants it',
+  async t => {
+    const context = { ...setup(), node: 'n1', datacenter: 'dc1' }
+    const [node, renew, create] = ['node:write on "n1"', 'muster acl agent-tokens', 'muster acl token create']
+    const inFile = '  # then set it as "token" in the file'
+    const cases: readonly (readonly [DeniedSyncEntry['kind'], string, string, string, Partial<DeniedSyncEntry>?])[] = [
+      ['node', 'n1', node, renew],
+      ['check', 'disk', node, renew],
+      ['check', 'removed', node, renew],
+      ['service', 'removed', node, renew],
+      ['service', 'filed', 'service:write on "filed"', renew],
+      ['check', 'filed-up', 'service:write on "filed"', renew],
+      ['service', 'own', 'service:write on "own"', `${create} -service-identity own${inFile}`],
+      ['check', 'own-up', 'service:write on "own"', `${create} -service-identity own${inFile}`],
+      ['check', 'memory', node, `${create} -node-identity n1:dc1${inFile}`],
+      ['service', 'No Identity', 'service:write on "No Identity"', `${create} -policy-name POLICY${inFile}`],
+      [
+        'service',
+        'posted',
+        'service:write on "posted"',
+        `${create} -service-identity posted  # then register again with it`,
+      ],
+      [
+        'service',
+        'boxed',
+        'service:write on "boxed"',
+        `${create} -service-identity boxed  # then set it as sources.docker.token`,
+      ],
+      ['service', 'own', node, renew, { permission: node }],
+      [
+        'service',
+        'own',
+        'service:write on "own"',
+        'muster acl token update -id 7 -append-service-identity own && muster reload',
+        { accessor: '7' },
+      ],
+    ]
+    for (const [kind, id, permission, fix, more] of cases)
+      t.hasStrict(describeDenial({ kind, id, reason: '', ...more }, context), { permission, fix }, `${kind} ${id}`)
+  },
+)
 
-t.test('the denial for a deleted ACL token identifies the token by its config key, never by its secret', async t => {
+t.test('a sync error for a deleted ACL token identifies the token by its config key, never by its secret', async t => {
   const { tokens } = setup()
   const changes = { node: own, put: { services: [{ id: 'web' } as ServiceData], checks: [] }, remove: none }
   for (const [token, entries, source] of [
@@ -88,7 +91,7 @@ t.test('the denial for a deleted ACL token identifies the token by its config ke
   }
 })
 
-t.test('the ACL token of a removed entry is retained only until its removal has been sent', async t => {
+t.test('the ACL token of a deregistered service or check is retained only until its removal is synced', async t => {
   const { tokens } = setup()
   const previous = () => [tokens.previous('service', 'a'), tokens.previous('check', 'a')]
   tokens.onRemovedLocally('service', 'a', 'x')
@@ -100,19 +103,22 @@ t.test('the ACL token of a removed entry is retained only until its removal has 
   t.strictSame(previous(), ['a', 'a'])
 })
 
-t.test('the log names at most 20 entries whose sync ACLs denied, and a later write clears its own denials', async t => {
-  const log = new RecordingLog()
-  const denials = new SyncDenials(log)
-  const ids = Array.from({ length: 23 }, (_, i) => `s${i}`)
-  denials.record(
-    'all',
-    ids.map(id => ({ kind: 'service', id, reason: 'denied' })),
-  )
-  t.strictSame(log.lines[0]?.fields, {
-    entries: ids.slice(0, 20).map(id => `service ${id}`),
-    more: 3,
-    reason: 'denied',
-  })
-  denials.record({ node: own, put: { services: [{ id: 's1' } as ServiceData], checks: [] }, remove: none }, [])
-  t.strictSame([log.lines[1]?.fields, denials.count], [{ entries: ['service s1'] }, 22])
-})
+t.test(
+  "a warning lists at most 20 services that ACLs denied, and a service's denial is cleared once it syncs",
+  async t => {
+    const log = new RecordingLog()
+    const denials = new SyncDenials(log)
+    const ids = Array.from({ length: 23 }, (_, i) => `s${i}`)
+    denials.record(
+      'all',
+      ids.map(id => ({ kind: 'service', id, reason: 'denied' })),
+    )
+    t.strictSame(log.lines[0]?.fields, {
+      entries: ids.slice(0, 20).map(id => `service ${id}`),
+      more: 3,
+      reason: 'denied',
+    })
+    denials.record({ node: own, put: { services: [{ id: 's1' } as ServiceData], checks: [] }, remove: none }, [])
+    t.strictSame([log.lines[1]?.fields, denials.count], [{ entries: ['service s1'] }, 22])
+  },
+)

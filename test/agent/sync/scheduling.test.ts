@@ -161,7 +161,7 @@ t.test('anti-entropy logs the first 50 entries that it removes from the catalog,
 })
 
 t.test(
-  "a removal that ACLs denied is retried within seconds, even if the agent's token cannot read the entry",
+  'a service deregistration that ACLs denied is retried within seconds, even if the agent cannot read the service',
   async t => {
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
     const agent = await syncing(t, { tokens })

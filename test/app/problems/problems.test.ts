@@ -29,7 +29,7 @@ const untilCodes = (agent: AgentProcess, ...codes: readonly string[]) =>
     return problems
   })
 
-void t.test('the API, doctor, web UI, metrics and systemd status list the same agent problems until fixed', async t => {
+void t.test('the API, CLI, web UI, metrics and systemd status list the same agent problems until fixed', async t => {
   const folder = temporaryDirectory(t)
   const [notified, blocker] = [path.join(folder, 'notified'), path.join(folder, 'blocker')]
   fs.writeFileSync(path.join(folder, 'systemd-notify'), `#!/bin/sh\necho "$*" >> ${notified}\n`, { mode: 0o755 })

@@ -61,28 +61,31 @@ t.test('ACL tokens share cached HTTP responses only if they can read the same da
   t.equal(callers.cacheKeyOf(resolve('key:read:a')), callers.cacheKeyOf(resolve('key:write:a')))
 })
 
-t.test('the response cache finds the ACL token in raw headers, and is bypassed if the token is in doubt', async t => {
-  const { callers, resolve } = setup()
-  const [a, b] = ['key:read:a', 'key:read:b']
-  for (const [headers, secret] of [
-    [['Host', 'x'], 'default'],
-    [['X-Other-Header', a, 'Cache-Control', `Bearer ${a}`], 'default'],
-    [['Host', 'x', 'X-Consul-Token', a], a],
-    [['Host', 'x', 'AUTHORIZATION', `bearer ${a}`], a],
-    [['Authorization', `Bearer ${b}`, 'x-consul-token', a], a],
-    [['X-Consul-Token', '', 'Authorization', `Bearer ${b}`], b],
-    [['Authorization', `Basic ${b}`], 'default'],
-    [['X-Consul-Token', a, 'X-Consul-Token', b]],
-    [['Authorization', `Bearer ${a}`, 'Authorization', `Bearer ${b}`]],
-    [['X-Consul-Token', 'unknown']],
-    [['X-Consul-Token', 'later']],
-  ] as const)
-    t.equal(
-      callers.cacheKeyFromHeaders([...headers], false),
-      secret && callers.cacheKeyOf(resolve(secret)),
-      headers.join(),
-    )
-})
+t.test(
+  'the HTTP response cache is keyed by ACL token, and bypassed for a duplicate, unknown or unresolved token',
+  async t => {
+    const { callers, resolve } = setup()
+    const [a, b] = ['key:read:a', 'key:read:b']
+    for (const [headers, secret] of [
+      [['Host', 'x'], 'default'],
+      [['X-Other-Header', a, 'Cache-Control', `Bearer ${a}`], 'default'],
+      [['Host', 'x', 'X-Consul-Token', a], a],
+      [['Host', 'x', 'AUTHORIZATION', `bearer ${a}`], a],
+      [['Authorization', `Bearer ${b}`, 'x-consul-token', a], a],
+      [['X-Consul-Token', '', 'Authorization', `Bearer ${b}`], b],
+      [['Authorization', `Basic ${b}`], 'default'],
+      [['X-Consul-Token', a, 'X-Consul-Token', b]],
+      [['Authorization', `Bearer ${a}`, 'Authorization', `Bearer ${b}`]],
+      [['X-Consul-Token', 'unknown']],
+      [['X-Consul-Token', 'later']],
+    ] as const)
+      t.equal(
+        callers.cacheKeyFromHeaders([...headers], false),
+        secret && callers.cacheKeyOf(resolve(secret)),
+        headers.join(),
+      )
+  },
+)
 
 t.test('streaming responses on a client agent look up their ACL token every 2 s, once for all streams', async t => {
   const { callers, resolve, refreshed } = setup()

@@ -50,22 +50,25 @@ t.test('the API hides a config file unless the ACL token can read everything tha
   }
 })
 
-t.test('a reload report omits a change unless the ACL token can read the entry both before and after it', async t => {
-  const changes = [
-    { kind: 'service', declared: { definition: { name: 'web' } } },
-    { kind: 'service', before: { definition: { name: 'db' } }, declared: { definition: { name: 'web' } } },
-    { kind: 'check', before: { definition: { serviceId: 'web1' } } },
-    { kind: 'check', declared: { definition: { serviceId: '' } } },
-    { kind: 'policy' },
-    { kind: 'template' },
-  ]
-  const shown = (...permissions: string[]) =>
-    reloadFor({ changes }, ...permissions).changes.map(change => changes.indexOf(change as never))
-  t.strictSame(shown(), [5])
-  t.strictSame(shown('service:read:web'), [0, 2, 5])
-  t.strictSame(shown('service:read:*'), [0, 1, 2, 5])
-  t.strictSame(shown('node:read:n1', 'acl:read'), [3, 4, 5])
-})
+t.test(
+  'a reload report omits a changed service or check unless the ACL token can read its old and new version',
+  async t => {
+    const changes = [
+      { kind: 'service', declared: { definition: { name: 'web' } } },
+      { kind: 'service', before: { definition: { name: 'db' } }, declared: { definition: { name: 'web' } } },
+      { kind: 'check', before: { definition: { serviceId: 'web1' } } },
+      { kind: 'check', declared: { definition: { serviceId: '' } } },
+      { kind: 'policy' },
+      { kind: 'template' },
+    ]
+    const shown = (...permissions: string[]) =>
+      reloadFor({ changes }, ...permissions).changes.map(change => changes.indexOf(change as never))
+    t.strictSame(shown(), [5])
+    t.strictSame(shown('service:read:web'), [0, 2, 5])
+    t.strictSame(shown('service:read:*'), [0, 1, 2, 5])
+    t.strictSame(shown('node:read:n1', 'acl:read'), [3, 4, 5])
+  },
+)
 
 t.test('a reload report replaces the diagnostics of files that ACLs hide with one summary', async t => {
   const diagnostics = [
@@ -82,16 +85,21 @@ t.test('a reload report replaces the diagnostics of files that ACLs hide with on
   t.strictSame(shown('service:read:*', 'node:read:n1', 'acl:read'), all)
 })
 
-t.test("the API lists a denied sync only to tokens that can read the entry's service, or else its node", async t => {
-  const denials = [
-    { kind: 'service', id: 'web1', service: 'web', origin: {} },
-    { kind: 'node', id: 'n1', service: '' },
-    { kind: 'check', id: 'disk', service: '', origin: {} },
-    { kind: 'service', id: 'removed', service: '' },
-  ]
-  const shown = (...permissions: string[]) =>
-    visibleDenials({ ...agent, syncDenials: () => denials } as never, callerAllowed(...permissions)).map(({ id }) => id)
-  t.strictSame(shown('service:read:*'), ['web1'])
-  t.strictSame(shown('node:read:n1', 'service:read:db'), ['n1', 'disk'])
-  t.strictSame(shown('node:read:n1', 'service:read:*'), ['web1', 'n1', 'disk', 'removed'])
-})
+t.test(
+  'the API lists a service or check that failed to sync only to ACL tokens that can read its service or node',
+  async t => {
+    const denials = [
+      { kind: 'service', id: 'web1', service: 'web', origin: {} },
+      { kind: 'node', id: 'n1', service: '' },
+      { kind: 'check', id: 'disk', service: '', origin: {} },
+      { kind: 'service', id: 'removed', service: '' },
+    ]
+    const shown = (...permissions: string[]) =>
+      visibleDenials({ ...agent, syncDenials: () => denials } as never, callerAllowed(...permissions)).map(
+        ({ id }) => id,
+      )
+    t.strictSame(shown('service:read:*'), ['web1'])
+    t.strictSame(shown('node:read:n1', 'service:read:db'), ['n1', 'disk'])
+    t.strictSame(shown('node:read:n1', 'service:read:*'), ['web1', 'n1', 'disk', 'removed'])
+  },
+)

@@ -1,4 +1,4 @@
-import type { Decisions } from '../../../model/acl/access.js'
+import type { AclAuthorizer } from '../../../model/acl/access.js'
 import type { CatalogReads } from '../../../catalog/index.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf } from '../../../lib/data/plain-data.js'
@@ -11,7 +11,7 @@ export interface ExposureDeps {
   readonly source: ConsulApi
   readonly prefixes: readonly string[]
   /** The permissions that anyone has in this cluster. */
-  readonly anyone: readonly Decisions[]
+  readonly anyone: readonly AclAuthorizer[]
 }
 
 /** What a mirror serves to anyone, although its source requires a token for it. */
@@ -44,7 +44,7 @@ export async function findExposure(deps: ExposureDeps, closed: AbortSignal): Pro
   return { objects, isEstablished: hasRun && (existing.length === 0 || existing.some(one => isCopied(catalog, one))) }
 }
 
-const readsSomething = (permissions: Decisions): boolean =>
+const readsSomething = (permissions: AclAuthorizer): boolean =>
   permissions.allows('acl', 'write')
   || (['key', 'node', 'service'] as const).some(resource => permissions.allowsSome(resource, 'read'))
 

@@ -2,7 +2,7 @@ import type { CatalogSummary } from '../../server-messages.js'
 
 /**
  * Elects exactly one bootstrap server among servers that know each other and belong to no cluster. The functions are
- * pure: they take events and return actions. A server that previously ran alone, without etcd, may have a catalog.
+ * pure: they return the next state and actions. A server that previously ran alone, without etcd, may have a catalog.
  * Only the winner's catalog is imported into the cluster, so such a server is preferred.
  *
  * A server gives its bootstrap vote to one candidate at a time and persists it across restarts. A vote is for a token,

@@ -44,10 +44,15 @@ export type JobOutcome =
   | { readonly type: 'join-incomplete' }
   /** A voter's periodic check found no sign that it has lost its membership. */
   | { readonly type: 'membership-checked'; readonly at: number }
+  /** The delay before the next search, check or retry is over. */
   | { readonly type: 'pause-elapsed' }
+  /** etcd's data was moved aside. */
   | { readonly type: 'data-discarded' }
+  /** This server, a voter, was removed from the Raft configuration. */
   | { readonly type: 'left-raft' }
+  /** The other servers were requested to remove this one, whose join a leave had interrupted. */
   | { readonly type: 'membership-released' }
+  /** The other servers were notified that this one has left. */
   | { readonly type: 'leave-announced' }
   | { readonly type: 'etcd-stopped' }
   | { readonly type: 'failed'; readonly job: JobName; readonly error: unknown }

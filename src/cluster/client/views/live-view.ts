@@ -1,5 +1,5 @@
 import { AclFilter } from '../../../policy/index.js'
-import type { Decisions } from '../../../model/acl/access.js'
+import type { AclAuthorizer } from '../../../model/acl/access.js'
 import type { CatalogReads, Topic } from '../../../catalog/index.js'
 import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
@@ -27,7 +27,7 @@ interface EncodedChange {
  */
 export class LiveView {
   readonly id: ViewId
-  readonly #authorizer: Decisions | undefined
+  readonly #authorizer: AclAuthorizer | undefined
   #isFiltered = false
   #rows: EncodedRows = new Map()
   #index = 0
@@ -36,7 +36,7 @@ export class LiveView {
   #changes: EncodedChange[] = []
 
   /** @param authorizer filters the view's entries; undefined if ACLs are disabled */
-  constructor(id: ViewId, authorizer: Decisions | undefined) {
+  constructor(id: ViewId, authorizer: AclAuthorizer | undefined) {
     this.id = id
     this.#authorizer = authorizer
   }

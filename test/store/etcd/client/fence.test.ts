@@ -3,10 +3,13 @@ import { Fence } from '../../../../src/store/etcd/client/commit/fence.js'
 import type { EtcdClient } from '../../../../src/store/etcd/client/etcd-client.js'
 import { Keyspace } from '../../../../src/store/etcd/client/keyspace.js'
 
-t.test('the etcd key that cancels writes in flight has its revision reread along with its version', async t => {
-  // A write with an unknown outcome is retried once the watch has reached that revision.
-  const client = { call: () => Promise.resolve({ kvs: [{ version: 2, modRevision: 90 }] }) } as unknown as EtcdClient
-  const fence = new Fence(client, new Keyspace('muster/'), 's1')
-  await fence.refresh()
-  t.strictSame([fence.version, fence.revision], [2, 90])
-})
+t.test(
+  'refreshing the fencing key, which cancels etcd writes in flight, updates both its version and its revision',
+  async t => {
+    // A write with an unknown outcome is retried once the watch has reached that revision.
+    const client = { call: () => Promise.resolve({ kvs: [{ version: 2, modRevision: 90 }] }) } as unknown as EtcdClient
+    const fence = new Fence(client, new Keyspace('muster/'), 's1')
+    await fence.refresh()
+    t.strictSame([fence.version, fence.revision], [2, 90])
+  },
+)
