@@ -139,7 +139,7 @@ t.test('every muster command that the docs mention exists and accepts the flags 
   }
 })
 
-t.test("the validators of the docs' code blocks report invalid examples", async t => {
+t.test("the validators of the docs' code blocks return errors for invalid examples", async t => {
   const errorsOf = async (language: string, text: string): Promise<readonly string[]> =>
     (await validators[language]?.({ language, text, line: 1 }, 'docs/getting-started.md:1')) ?? []
   t.match(await errorsOf('json5', '{ service: { nmae: "web" } }'), [/nmae/])

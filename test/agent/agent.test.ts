@@ -134,7 +134,7 @@ t.test('a -dev agent does not create a data directory', async t => {
   t.equal(fs.existsSync(at.dataDir), false)
 })
 
-t.test('the agent rejects script checks sent over the API by default, and unknown service or check IDs', async t => {
+t.test('by default the API cannot register script checks; calls on unknown service or check IDs fail', async t => {
   const at = agentDirs(t)
   const { agent } = await startNode(t, at)
   const script = check('s', { kind: { type: 'script', args: ['true'], interval: 1000, timeout: 1000 } })

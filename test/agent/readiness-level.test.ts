@@ -9,7 +9,7 @@ const writable = { writable: true } as const
 const cutOff = { writable: false, serving: true, reason: 'no leader', hint: 'start them' } as const
 const blind = { writable: false, serving: false, reason: 'nobody answers', hint: 'start one' } as const
 
-t.test('the agent reports whether it is started, serving and writable, with a reason if it is not', async t => {
+t.test('each readiness level (started, serving, writable) is either met or gives the reason why not', async t => {
   const cases: readonly [what: string, facts: ReadinessFacts, started: string, serving: string, writable: string][] = [
     ['healthy', { agent: ready, singleServer: false, loaded: true, cluster: writable }, 'yes', 'yes', 'yes'],
     [

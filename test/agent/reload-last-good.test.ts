@@ -36,7 +36,7 @@ t.test('an emptied config file falls back to its last good content, also across 
   t.equal(second.agent.services().get('web')?.definition.port, 81, 'also after a restart')
 })
 
-t.test('a service missing from a changed HCL file is removed only after a delay or an explicit reload', async t => {
+t.test('a service deleted from a watched HCL file is removed after a delay, or on an explicit reload', async t => {
   const block = (name: string): string => `services {\n  name = "${name}"\n}\n`
   const at = agentDirs(t, { 'a.hcl': block('a') + block('b') })
   const { agent, log } = await startNode(t, at, { watch: true })

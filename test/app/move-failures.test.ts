@@ -3,7 +3,7 @@ import { MoveFailures } from '../../src/app/roles/move-failures.js'
 
 const error = new Error('the disk is full')
 
-void t.test('an LMDB-to-etcd migration error counts as persistent after three attempts or 15 seconds', async t => {
+void t.test('an LMDB-to-etcd migration is deemed unlikely to succeed after three failed attempts or 15 s', async t => {
   let now = 100_000
   const failures = new MoveFailures({ monotonic: () => now })
   const fail = (): boolean => {

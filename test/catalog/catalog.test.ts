@@ -200,7 +200,7 @@ void t.test('a catalog that lags behind the store catches up before it responds'
     t.equal(behind.checks.get('n1', 'c')?.serviceName, 'web')
   })
 
-  await t.test('a lagging catalog does not skip a write as redundant if another server undid it', async t => {
+  await t.test('a lagging catalog does not skip a repeated registration if another server deregistered it', async t => {
     const { ahead, behind, slow } = await setUp()
     slow.release()
     slow.hold()
@@ -263,7 +263,7 @@ void t.test('catalog read barriers requested in the same tick share one barrier 
   t.equal(barriers, 2)
 })
 
-void t.test('the catalog reports a stored entry that it cannot decode, and treats it as absent', async t => {
+void t.test('the catalog calls onUnreadable for a stored entry it cannot decode, and treats it as absent', async t => {
   const store = openMemoryStore()
   await store.commit({
     when: [],

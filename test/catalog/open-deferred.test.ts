@@ -96,7 +96,7 @@ void t.test('a blocking-query index is the same whether first requested before o
   await store.close()
 })
 
-void t.test('a failure to load the catalog from the store is reported and retried', async t => {
+void t.test('a failure to load the catalog from the store is passed to onLoadFailure and retried', async t => {
   const clock = new FakeClock()
   const store = openMemoryStore({ clock })
   let failures = 2

@@ -147,7 +147,7 @@ t.test(
 )
 
 t.test(
-  "node:write lets an agent sync a service's failing check, and a passing one only if the check exists",
+  "with only node:write, a service's check can be synced as critical, but as passing only if already registered",
   async t => {
     const catalog = await setup(t)
     const withService = serviceData({ id: 'web1', name: 'web' })
@@ -173,7 +173,7 @@ t.test(
 )
 
 t.test(
-  'an anti-entropy sync removes only what its token may write, and its denials name only readable services',
+  'an anti-entropy sync removes only what its token may write; a denial names the service only if it is readable',
   async t => {
     const catalog = await setup(t)
     const denials = async (caller: Caller) => {
@@ -194,7 +194,7 @@ t.test(
   },
 )
 
-t.test("an anti-entropy sync whose token may not create the node denies all of the node's entries", async t => {
+t.test("if anti-entropy's token may not create the node, its services and checks are denied too", async t => {
   const { catalog } = await openCatalog(t)
   const put = { services: [serviceData({ id: 'web' })], checks: [checkData({ id: 'up', serviceId: 'web' })] }
   const request = { node: nodeData({ node: 'n1' }), put, remove: { services: [], checks: [] } }
@@ -212,7 +212,7 @@ t.test("an anti-entropy sync whose token may not create the node denies all of t
   )
 })
 
-t.test("a node's services and checks are filtered by ACL token for anti-entropy, and marked as incomplete", async t => {
+t.test('anti-entropy reads only the services and checks its token may see, flagged if some are hidden', async t => {
   const catalog = await setup(t)
   const read = (...permissions: string[]) => {
     const { node, services, checks, leftOut } = nodeContents(catalog, 'n1', callerAllowed(...permissions))

@@ -200,7 +200,7 @@ void t.test('the catalog uses node IDs to find nodes, rename them and reserve th
   const b = uuid('b')
   const serfHealth = (status: string) => ({ id: 'serfHealth', status })
 
-  await t.test('a known node ID with a new name renames the node and removes its services and checks', async t => {
+  await t.test('registering a node ID with a new name renames the node and drops its services and checks', async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ ...node, id: a, service: { name: 'web' }, checks: [serfHealth('passing')] }))
     await catalog.execute(register({ ...node, node: 'y', id: a }))

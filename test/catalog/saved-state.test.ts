@@ -88,7 +88,7 @@ void t.test('a snapshot restore is batched by size and count, and an oversized e
   t.end()
 })
 
-void t.test("a snapshot restore gives each cluster member's ID to the node of that name, and to no other", t => {
+void t.test('a snapshot restore gives a node the ID of the member of that name; no other node retains it', t => {
   const nodes = { n1: 'a', N2: 'b', old: 'c', ext: '', other: 'd' }
   const saved = Object.entries(nodes).map(([node, id]) => ({
     key: nodeKey(node),

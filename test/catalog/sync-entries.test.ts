@@ -11,7 +11,7 @@ const request = (services: ServiceData[], checks: CheckData[], more = {}) => ({
 })
 const [web, up] = [serviceData({ id: 'web' }), checkData({ id: 'up', serviceId: 'web' })]
 
-t.test('an anti-entropy sync that renames a service also updates the checks that it does not include', async t => {
+t.test('when anti-entropy renames a service, all its checks get the name, even those not in the sync', async t => {
   const { catalog } = await openCatalog(t)
   const other = checkData({ id: 'other', serviceId: 'web' })
   await pushNode(catalog, request([web], [up, other]))
@@ -22,7 +22,7 @@ t.test('an anti-entropy sync that renames a service also updates the checks that
   )
 })
 
-t.test('an anti-entropy sync does not remove a registered service or check that it also writes', async t => {
+t.test('an anti-entropy sync that both writes and removes an unchanged service or check is a no-op', async t => {
   const { catalog } = await openCatalog(t)
   await pushNode(catalog, request([web], [up]))
   const { writes } = await pushNode(catalog, request([web], [up], { remove: { services: ['web'], checks: ['up'] } }))

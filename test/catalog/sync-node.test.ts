@@ -61,7 +61,7 @@ void t.test("a check gets its service's new tags and name when anti-entropy sync
   t.strictSame(catalog.checks.ofService('web'), [])
 })
 
-void t.test("an anti-entropy sync removes only the listed checks and services, and those services' checks", async t => {
+void t.test("anti-entropy removes only the checks and services it is given, and those services' checks", async t => {
   const { catalog } = await openCatalog(t)
   await catalog.execute(syncNode(first))
   await catalog.execute(

@@ -147,7 +147,7 @@ void t.test('tombstones for blocking-query indexes are bounded, and dropping the
   t.equal(catalog.health.topics.instances('s39').index, ends.get('s39'))
 })
 
-void t.test('blocking-query state for unknown names is garbage collected, unless it is still in use', async t => {
+void t.test('the index tracked for an unknown service name is garbage collected once no query holds it', async t => {
   setFlagsFromString('--expose-gc')
   const collect = runInNewContext('gc') as () => void
   const { catalog } = await openCatalog(t)

@@ -28,7 +28,7 @@ const cases: readonly (readonly [string, readonly CatalogCommand<unknown>[], Rea
   ['a bootstrap token', [builtIn, bootstrapAcl({ accessor: uuid('d'), secret: uuid('e') }, 1)], { 'ACL objects': 1 }],
 ]
 
-void t.test('the count of user data in the catalog omits entries that the agent would recreate itself', async t => {
+void t.test('counting the data that a single server would lose skips its own node and configured ACLs', async t => {
   for (const [what, commands, expected] of cases) {
     const { catalog } = await openCatalog(t)
     for (const command of commands) await catalog.execute(command)

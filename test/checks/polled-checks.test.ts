@@ -97,7 +97,7 @@ void t.test('checks that are due at nearly the same time run together, without c
 })
 
 void t.test('the first run of a check is staggered', t => {
-  void t.test('a check that is registered on its own first runs within 200 ms, whatever its interval', async t => {
+  void t.test('a new check first runs within 200 ms, whatever its interval, if no others start with it', async t => {
     const { clock, started, start } = setup({ random: () => 0.999 })
     start('a', 3_600_000)
     await clock.advance(200)
@@ -157,7 +157,7 @@ void t.test('no more checks run at once than the concurrency limit, and every qu
   t.equal(new Set(started.map(b => b.address)).size, 10)
 })
 
-void t.test('a stopped check reports nothing and does not run again', async t => {
+void t.test('a stopped check discards the result of its current run and does not run again', async t => {
   const { clock, started, reports, start, checks } = setup({ took: () => 500 })
   start('a', 1000)
   start('queued', 1000)
@@ -186,7 +186,7 @@ void t.test('a check run that throws gives a critical result, and the check stay
   t.strictSame(reports, Array(2).fill({ status: 'critical', output: 'the check could not be run: no luck' }))
 })
 
-void t.test('a check is reported as critical only after failures_before_critical failures in a row', async t => {
+void t.test('a check turns critical only after failures_before_critical failures in a row', async t => {
   const clock = new FakeClock()
   const reports: string[] = []
   const statuses = ['passing', 'critical', 'critical', 'critical', 'passing'] as const

@@ -189,7 +189,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
     ])
   })
   void t.test(
-    'an alias check is re-evaluated when its target changes and every minute, and reports only new results',
+    'an alias check is re-evaluated when its target changes and every minute, and emits a result only if it differs',
     async t => {
       const { clock, reports, targets, listeners, changed, runner } = setup()
       targets.set('db', [check('a', 'passing')])
@@ -211,7 +211,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
       t.equal(clock.pending, 0)
     },
   )
-  void t.test('two alias checks that mirror each other stop reporting eventually', async t => {
+  void t.test('two alias checks that mirror each other eventually stop producing new results', async t => {
     const { clock, reports, targets, runner } = setup()
     const last = (id: string): string => reports.findLast(line => line.startsWith(`${id} `)) ?? `${id} critical `
     const seen = (id: string): AliasedCheck[] => [
@@ -230,7 +230,7 @@ void t.test('an alias check mirrors the worst status of its target', t => {
 
 void t.test('deregister_critical_service_after reaps a service that stays critical', t => {
   void t.test(
-    'the timer that deregisters a service starts at the first critical result, and then fires every 30 s',
+    'deregister_critical_service_after counts from the first critical result; once due, it fires every 30 s',
     async t => {
       const { clock, reaped, runner } = setup()
       runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
@@ -251,7 +251,7 @@ void t.test('deregister_critical_service_after reaps a service that stays critic
       t.equal(clock.pending, 0)
     },
   )
-  void t.test('a non-critical result or a replaced check resets the timer that deregisters its service', async t => {
+  void t.test('a non-critical result or replacing the check resets deregister_critical_service_after', async t => {
     const { clock, reaped, runner } = setup()
     runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))
     runner.start(definition(ttl(3_600_000), { id: 'node', serviceId: '', deregisterCriticalServiceAfter: 60_000 }))

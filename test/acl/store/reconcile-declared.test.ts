@@ -139,7 +139,7 @@ const builtin = ['Anonymous Token', 'builtin/global-read-only', 'global-manageme
 const holding = (...names: readonly string[]): string => [...builtin, ...names].sort().join()
 
 for (const engine of engines(t)) {
-  void t.test(`ACL objects are synced with config files; API-created objects remain (${engine.name})`, async t => {
+  void t.test(`ACL objects track the config files that declare them; API-made ones stay (${engine.name})`, async t => {
     const { catalog, startReconciler, secrets, errors } = await open(t, engine)
     await addPolicy(catalog, 'by-hand')
     const files = new Files()
@@ -177,7 +177,7 @@ for (const engine of engines(t)) {
   })
 }
 
-void t.test('a new leader deletes ACL objects missing from its config files, unless those declare none', async t => {
+void t.test('a new leader deletes ACL objects that its config no longer declares, unless it declares none', async t => {
   const [engine] = engines(t)
   if (engine === undefined) throw new Error('there is no engine')
   const { catalog, startReconciler } = await open(t, engine)

@@ -248,7 +248,7 @@ void t.test('after random ACL changes, cached token permissions equal freshly co
   )
 })
 
-void t.test("a server describes an ACL token to other agents with its expiry and its roles' rules", async t => {
+void t.test('a token resolved for another agent includes its expiry and the ACL rules of its roles', async t => {
   const { catalog } = await openCatalog(t)
   const permissions = permissionsIn(catalog)
   t.strictSame(permissions.describe(''), { accessor: undefined, defaultPolicy: 'deny', parts: [] })

@@ -77,7 +77,7 @@ t.test('each status change of a check is logged once, and an output-only change 
   t.equal(summarizeOutput('x'.repeat(1000)).length, 201)
 })
 
-t.test('a restarted agent logs a TTL check that expired while it was down, but not restored statuses', async t => {
+t.test('a restart logs a status change for a TTL that expired meanwhile, but not for restored checks', async t => {
   const at = agentDirs(t)
   const lines = ({ log }: { readonly log: RecordingLog }) =>
     log.lines

@@ -362,7 +362,7 @@ t.test('a failed write of registrations is retried at shutdown, and logged as lo
   }
 })
 
-t.test('without a data directory, registrations are not saved, and fallback configs are held in memory', async t => {
+t.test('without a data directory, registrations are not saved, and last good configs stay in memory', async t => {
   const persistence = noPersistence()
   await persistence.putService(service('web'))
   persistence.lastGood.set('a', '{}')

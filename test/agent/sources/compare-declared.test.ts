@@ -55,7 +55,7 @@ t.test("a reload finds no changes if the agent's services and checks match the c
   t.end()
 })
 
-t.test('a reload reports a service edited in its file as one change, even if the API had replaced it', t => {
+t.test('a reload counts a service edited in its file as one change, even if the API had replaced it', t => {
   const local = running(before)
   local.putService(web, apiOrigin, { replaceChecks: 'none' })
   const after = declared([[service('web', { port: 1 }), at(5)]], [[ofWeb, origins[1]]])
@@ -80,7 +80,7 @@ t.test('a configured service or check that the API removed or replaced is re-add
   t.end()
 })
 
-t.test('a reload re-adds a configured check that the API removed only if its service will still exist', t => {
+t.test('if the API removed a configured check, a reload re-adds it only if its service will exist', t => {
   const local = running(before)
   local.removeCheck('extra')
   const after = declared([], [[ofWeb, origins[1]]])
@@ -106,7 +106,7 @@ t.test('a reload re-adds a configured service if the API moved its check to a se
   t.end()
 })
 
-t.test('a service or check that only changed its line in the config file is reported as moved', t => {
+t.test('a reload treats a service or check on a new line of its config file as moved, not changed', t => {
   const after = declared([[web, at(3)]], [[ofWeb, at(4)]])
   t.strictSame(compared(before, after, running(before), all), { changes: [], missing: [], moved: ['web 3', 'extra 4'] })
   t.end()

@@ -55,7 +55,7 @@ t.test('if two sources (such as files and Docker) declare one service ID, the fi
   t.strictSame(running(), [])
 })
 
-t.test('a service with a script check is skipped if it comes from a source that may not run scripts', async t => {
+t.test('a declared service with a script check is skipped if its source (e.g. Docker) forbids scripts', async t => {
   const { first, running, log } = await twoSources()
   const kind = { type: 'script', args: ['true'] } as unknown as CheckDefinition['kind']
   first.declare(service('db'), service('web', { checks: [check('web:1', { serviceId: 'web', kind })] }))

@@ -37,7 +37,7 @@ t.test("anti-entropy groups changes by ACL token, and only the agent's token upd
   ])
 })
 
-t.test('anti-entropy retries only denied changes, and only if they have another ACL token to try', async t => {
+t.test('anti-entropy resends a change that ACLs denied only if there is another token to try for it', async t => {
   const retried = (changes: SyncRequest, services: string[], checks: string[], earlier: string[] = []) => {
     const entries = (kind: DeniedSyncEntry['kind'], ids: string[]) => ids.map(id => ({ kind, id, reason: '' }))
     const denied = [...entries('service', services), ...entries('check', checks)]

@@ -57,7 +57,7 @@ t.test('a full anti-entropy sync that ignores check output still corrects the st
   t.strictSame(corrections({}, { status: 'warning' }, true).written, ['disk'])
 })
 
-t.test("the catalog's entry for a node is out of date if any one field differs from the agent's", async t => {
+t.test('anti-entropy treats the node in the catalog as out of date if any one of its fields differs', async t => {
   const isSame = (change: object) =>
     sameNode({ node: { ...own, ...revisions, ...change }, services: [], checks: [] }, own)
   t.ok(isSame({}))
@@ -66,7 +66,7 @@ t.test("the catalog's entry for a node is out of date if any one field differs f
 })
 
 t.test(
-  "a full anti-entropy sync rewrites a check that has its service's old name or tags, but logs no correction",
+  "a full anti-entropy sync updates a check's outdated service name or tags, without logging it as a correction",
   async t => {
     const result = (stored: object, enableTagOverride = false) => {
       const local = new LocalState({ discardOutput: false, now: () => 0 })
@@ -106,7 +106,7 @@ t.test(
   },
 )
 
-t.test('the union of two sync requests has the entries of both, and those of the second win', async t => {
+t.test('merging two anti-entropy requests retains all services and checks; the second wins per ID', async t => {
   const request = (port: number, ...ids: string[]) => ({
     node: own,
     put: { services: ids.map(id => serviceData('n1', service(id, { port }))), checks: [] },

@@ -104,7 +104,7 @@ t.test('the ACL token of a deregistered service or check is retained only until 
 })
 
 t.test(
-  "a warning lists at most 20 services that ACLs denied, and a service's denial is cleared once it syncs",
+  'the warning about services that ACLs denied lists at most 20, and a service that syncs stops counting as denied',
   async t => {
     const log = new RecordingLog()
     const denials = new SyncDenials(log)

@@ -35,7 +35,7 @@ t.test('a local change is pushed to the catalog without a full anti-entropy sync
   t.strictSame(agent.written(), [], 'a full sync that finds no difference writes nothing')
 })
 
-t.test('the delay of a full anti-entropy sync after a server returns grows with the cluster, up to 3 s', async t => {
+t.test('the delay of a full sync after the list of servers changes grows with the cluster, up to 3 s', async t => {
   for (const [members, delayMs] of [
     [64, 750],
     [128, 1500],
@@ -132,7 +132,7 @@ t.test('a full anti-entropy sync corrects check output only if check_update_inte
 })
 
 t.test(
-  'a full anti-entropy sync does not replace tags that have just changed locally with those of the catalog',
+  'with enable_tag_override, a full anti-entropy sync does not overwrite tags that have just changed locally',
   async t => {
     const { catalog, local, sync } = await syncing(t)
     local.putService(service('web', { tags: ['old'], enableTagOverride: true }), apiOrigin, add)

@@ -4,7 +4,7 @@ import { isWorking, next, type SyncEvent, type AntiEntropyState } from '../../..
 const states: readonly AntiEntropyState[] = ['idle', 'full', 'pushing', 'behind', 'trying', 'stopped']
 const events: readonly SyncEvent[] = ['full-due', 'changes-due', 'succeeded', 'failed', 'stop']
 
-t.test('the anti-entropy state machine moves between idle, syncing and retrying as its table specifies', async t => {
+t.test('the anti-entropy state machine has the expected next state for every state and event', async t => {
   const table = Object.fromEntries(states.map(state => [state, events.map(event => next(state, event)).join(' ')]))
   t.strictSame(table, {
     idle: 'full pushing idle idle stopped',
@@ -16,7 +16,7 @@ t.test('the anti-entropy state machine moves between idle, syncing and retrying 
   })
 })
 
-t.test('an anti-entropy sync that succeeds or fails does not immediately start over', async t => {
+t.test('the anti-entropy state machine leaves a syncing state when the sync succeeds or fails', async t => {
   for (const state of states.filter(isWorking)) t.strictNotSame(next(state, 'succeeded'), state)
   for (const state of states.filter(isWorking)) t.equal(isWorking(next(state, 'failed')), false)
 })

@@ -24,7 +24,7 @@ const put = (
   checks: Parameters<typeof pushNode>[1]['put']['checks'] = [],
 ) => pushNode(catalog, { node: own, put: { services, checks }, remove: { services: [], checks: [] } })
 
-t.test("the time of a check's last status change is synced with the status, but alone causes no write", async t => {
+t.test("a check's status-change time is synced with its status; a differing time alone is not synced", async t => {
   const { catalog, local, sync, written } = await syncing(t)
   local.putCheck(check('old'), api, () => ({ status: 'passing', output: '', reported: true, since: 5 }))
   local.putCheck(check('unknown'), api, () => ({ status: 'passing', output: '', reported: true }))
@@ -139,7 +139,7 @@ t.test('a local change made during an anti-entropy sync is pushed immediately af
   await one
 })
 
-t.test('waiting for an anti-entropy sync ends with the write in flight, even if changes never stop', async t => {
+t.test('a wait for anti-entropy to sync a change ends even if further changes never stop', async t => {
   let port = 0
   let unchanged: Promise<void> | undefined
   const change = (): void => {
@@ -293,7 +293,7 @@ t.test('a failed anti-entropy sync is retried with the next change, or by a full
   t.strictSame(log.messages('warn'), [], 'delayed local changes are not logged as corrections')
 })
 
-t.test('a check that changes before the first anti-entropy sync succeeds is sent with its service', async t => {
+t.test('if the first anti-entropy sync failed, a changed check is synced together with its service', async t => {
   const { clock, local, sync, outage, written, log } = await syncing(t, { remote: true })
   local.putService(service('web'), api, { replaceChecks: 'none' })
   local.putCheck(check('up', { serviceId: 'web' }), api)
@@ -321,7 +321,7 @@ t.test('syncing a check restores its service if the catalog has lost it, without
   t.strictSame(log.messages('error'), [])
 })
 
-t.test('a wait of at most 1 s for a stalled catalog sync is counted from the oldest unsynced change', async t => {
+t.test('a 1 s wait for a stalled anti-entropy sync ends when the oldest unsynced change is 1 s old', async t => {
   const { clock, local, sync, outage } = await syncing(t)
   await sync.start()
   const server = deferred()

@@ -75,7 +75,7 @@ for (const [where, remote] of [
   })
 
   void t.test(
-    `${where}: a service whose sync ACLs deny is logged once, blocks no other service, and syncs once allowed`,
+    `${where}: if ACLs deny a service's sync, that is logged once, others still sync, and it syncs once allowed`,
     async t => {
       const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
       const tried = await syncing(t, { tokens, remote })
@@ -222,7 +222,7 @@ for (const remote of [false, true]) {
     t.strictSame(catalog.services.ofNode('n1'), [])
   })
 
-  void t.test(`${where}: a check status that no token may sync is listed as denied until it reverts`, async t => {
+  void t.test(`${where}: a check status that ACLs deny counts as a sync denial until it changes back`, async t => {
     const { sync, report, revoke } = await withWeb(t, 'node "n1" { policy = "read" } service "web" { policy = "read" }')
     await revoke()
     t.equal(await report('critical'), 'passing')

@@ -108,7 +108,7 @@ void t.test("the token persistence setting decides which of an agent's ACL token
   await t.test('with token persistence on, every agent token is persisted', async t => {
     t.strictSame(await setTokens(t, 'all'), { persisted: [true, true, true], file: { default: 'd1', agent: 'a2' } })
   })
-  await t.test('by default, an agent token is saved only on request, or if it replaces a saved token', async t => {
+  await t.test('by default, an agent token is saved only if the caller opts in or it replaces a saved one', async t => {
     t.strictSame(await setTokens(t, 'on-request'), { persisted: [false, true, true], file: { agent: 'a2' } })
   })
   await t.test('with token persistence off, no agent token is persisted', async t => {

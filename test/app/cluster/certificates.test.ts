@@ -8,7 +8,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
-void t.test('a deleted TLS key file is reported once, and the agent uses the loaded key until it is back', async t => {
+void t.test('a deleted TLS key file gives one config error, and the loaded key is used until it is back', async t => {
   const folder = temporaryDirectory(t)
   const ca = testCa()
   const files = writePem(folder, ca.sign('a.test'))

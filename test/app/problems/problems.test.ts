@@ -96,7 +96,7 @@ void t.test('/v1/agent/problems and /metrics show only the services that the tok
   t.match(await get(agent, '/metrics'), /^consul_catalog_service_healthy_instances\{service_name="vault"\} 0$/m)
 })
 
-void t.test('the agent reports an untrusted certificate of an external etcd, and a CA that expires soon', async t => {
+void t.test("an external etcd's untrusted certificate and an expiring CA are listed as agent problems", async t => {
   const etcd = tls.createServer(testCa('Other CA').sign('etcd')).listen(0, '127.0.0.1')
   t.teardown(() => etcd.close())
   await once(etcd, 'listening')

@@ -20,7 +20,7 @@ void t.test('docs/troubleshooting.md lists every problem code with its severity'
   t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
 })
 
-void t.test('the agent lists problems such as a stale cache or a full etcd only when they apply', async t => {
+void t.test('agent problems such as a stale cache or a full etcd are listed only while their cause holds', async t => {
   const clock = new FakeClock()
   const facts = {
     state: undefined,
@@ -73,7 +73,7 @@ void t.test('etcd counts as unreachable after two seconds of failures, until any
   t.strictSame(failures.problems(), [])
 })
 
-void t.test('certificates and CAs are reported as problems before and after they expire', async t => {
+void t.test('a certificate or CA is listed as an agent problem when it is about to expire or has expired', async t => {
   const day = 86_400_000
   // Both CAs expire in nine days.
   const [own, other] = [testCa(), testCa('Other CA')]

@@ -135,7 +135,7 @@ void t.test('keys imported from a Consul snapshot retain their flags, binary val
   t.match(leftOut, [{ what: 'key', why: 'name is not valid UTF-8', count: 1 }])
 })
 
-void t.test('unsupported records and fields of a Consul snapshot are reported, and the rest is imported', async t => {
+void t.test('a Consul snapshot import skips unsupported records and fields, and lists them in its notes', async t => {
   const read = await consulEntries(
     [
       record(0, { Node: 'n', Address: '192.0.2.1', Rack: { Row: 'r' }, Partition: 'default' }),
@@ -191,7 +191,7 @@ void t.test('a Consul snapshot with a malformed record is rejected', async t => 
   })
 })
 
-void t.test('imported Consul ACL rules with repeated fields are enforced; unparsable rules are reported', async t => {
+void t.test('imported Consul ACL rules that repeat a field are enforced; unparsable rules are left out', async t => {
   const policy = (n: number, Name: string, Rules: string): ConsulRecord =>
     record(19, { ID: `aaaaaaaa-0000-4000-8000-00000000000${n}`, Name, Rules })
   const twice = 'operator = "write" operator = "read" key "a" { policy = "deny" policy = "read" }'

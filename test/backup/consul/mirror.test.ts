@@ -119,7 +119,7 @@ void t.test('writes and locks on keys and nodes that are mirrored from Consul ar
 })
 
 void t.test(
-  'a joining agent takes over its node mirrored from Consul, and external nodes remain when mirroring stops',
+  'an agent that joins takes over its node mirrored from Consul; nodes without an agent outlast the mirroring',
   async t => {
     const [source, target] = await Promise.all([serve(t), serve(t)])
     const { catalog } = target

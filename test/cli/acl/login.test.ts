@@ -5,7 +5,7 @@ import t from 'tap'
 import { startApiStub } from '../../support/api-stub.js'
 import { runCommand } from './command-line.js'
 
-t.test('muster login validates its flags in order, and writes the token secret to a file with mode 0600', async t => {
+t.test('muster login names the first missing flag, and writes the token to a file with mode 0600', async t => {
   const dir = mkdtempSync(path.join(os.tmpdir(), 'login-'))
   t.teardown(() => {
     rmSync(dir, { recursive: true })

@@ -223,7 +223,7 @@ t.test('a stopping container stays marked as stopping while the Docker engine is
   t.ok(isStopping(next), 'also after a reload changes the Docker host')
 })
 
-t.test('if a Docker restart resets a container to "starting", its health is derived from past probes', async t => {
+t.test('if a Docker restart resets health to "starting", it is derived from past HEALTHCHECK runs', async t => {
   const read = (spec: ScriptedContainerSpec) => readContainer('a', inspectResponse('a', { startedAt: 1000, ...spec }))
   const runs = (...codes: number[]) => codes.map((code, i) => [2000 + i, code] as const)
   const cases: readonly (readonly [string, ScriptedContainerSpec['probes'], string, ScriptedContainerSpec?])[] = [
@@ -367,7 +367,7 @@ t.test("an API client that replaces a container's service does not inherit the c
   await becomes(t, node, ['web:a 2'])
 })
 
-t.test('a stopping container does not reclaim a service ID from an API client', async t => {
+t.test('a stopping container does not overwrite a service that the API registered under the same ID', async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1))
   engine.start('b', web(3))

@@ -83,7 +83,7 @@ t.test('a config error is logged when it appears, on each explicit reload, and w
   t.end()
 })
 
-t.test('the log line of a reload omits empty lists and prints an empty setting as "none"', async t => {
+t.test('the reload log omits empty lists, and shows a setting whose value is empty as "none"', async t => {
   const log = new RecordingLog()
   const needsRestart = [{ key: 'log_file', running: 'x.log', written: '' }]
   const empty = { changes: [], settings: [], removalsWait: [], files: [], diagnostics: [] }

@@ -132,7 +132,7 @@ t.test('a check that a reload moves to another service retains its status', asyn
   t.matchStrict(catalog.checks.get('n1', 'moving'), { serviceId: '' })
 })
 
-t.test('a broken config file falls back to its last good content and is reported, also after a restart', async t => {
+t.test('a broken config file is logged and its last good content is used, also after a restart', async t => {
   const at = agentDirs(t, { 'web.json': web })
   const first = await startNode(t, at)
   at.write('web.json', '{"service": {"name": "web"')
