@@ -11,7 +11,7 @@ function fileOf(t: Test, content: object): string {
   return file
 }
 
-t.test('muster check runs health checks once and exits with the worst status, ignoring tags_from_checks', async t => {
+t.test('muster check runs checks once; its exit code is the worst status, not counting tag-setting checks', async t => {
   const [web, down] = [await startWebServer(t), await startWebServer(t)]
   down.status = 503
   const http = (port: number) => ({ http: `http://127.0.0.1:${port}/`, interval: '1h', failures_before_critical: 3 })

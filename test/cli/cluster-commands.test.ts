@@ -275,7 +275,7 @@ t.test("services deregister finds the service's node, and requires -node if seve
   t.equal(two.requests.at(-1), 'PUT /v1/catalog/deregister {"Node":"n3","ServiceID":"web1"}')
 })
 
-t.test('services deregister removes an external service, and warns about unknown and file-declared IDs', async t => {
+t.test('services deregister removes an external service, and warns of an unknown or config-file service', async t => {
   const agent = await startAgent(t, { conf: { 'web.json': { service: { name: 'web' } } } })
   await agent.api('/v1/catalog/register', {
     method: 'PUT',

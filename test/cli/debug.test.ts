@@ -68,7 +68,7 @@ t.test('muster debug captures CPU and heap profiles, and skips them if enable_de
   t.strictSame(fs.readdirSync(`${output}2`), ['index.json'])
 })
 
-t.test('debug -archive=false writes only the requested targets, and leaves no files after an error', async t => {
+t.test('debug -archive=false writes only the data named by -capture; a failed run leaves no files', async t => {
   const agent = await startAgent(t, { dev: true })
   const output = path.join(agent.directory, 'folder')
   const { code, out } = await muster(

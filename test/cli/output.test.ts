@@ -54,7 +54,7 @@ t.test('key=value flags are split at the first "=", and rejected if they contain
   t.throws(() => pairs(flags, 'bad'), { code: 'USAGE' })
 })
 
-t.test('in reload output, "needs a restart" shows an empty value as "none" and omits an unknown location', async t => {
+t.test('reload prints "needs a restart" with "none" for an empty value, and file:line only if known', async t => {
   const NeedsRestart = [
     { Key: 'log_file', Running: 'x.log', Written: '', Origin: '' },
     { Key: 'retry_join', Running: [], Written: ['a'], Origin: 'a.json:1:2' },

@@ -56,7 +56,7 @@ t.test('template -config skips dotfiles, backups and unrelated files with a warn
   t.notMatch(err(), 'hunter2')
 })
 
-t.test('template -config fails on a syntax error in a top-level .hcl file or a file it loaded before', async t => {
+t.test('template -config fails on bad syntax in a top-level .hcl file, or on reload in any file in use', async t => {
   t.throws(() => configured(t, { 'a.hcl': template('a'), 'b.hcl': 'template {' }).read(), /has errors/)
   const { directory, read } = configured(t, { 'a.hcl': template('a'), 'b': template('b'), 'notes': '' })
   const running = read()

@@ -61,7 +61,7 @@ void t.test('ACL denial counts from several agents are merged by token and permi
 })
 
 void t.test(
-  'a client agent reports new ACL denials to a server using the denied token, and retries failed reports',
+  'a client agent sends its ACL denials to a server, authenticated by the denied token, and retries on failure',
   async t => {
     const clock = new FakeClock()
     const server = serverAt(clock)
@@ -129,7 +129,7 @@ void t.test(
   },
 )
 
-void t.test('a server rejects a malformed report of ACL denials, and caps exaggerated counts and times', async t => {
+void t.test('a server rejects malformed ACL denial reports, and caps huge counts and future times', async t => {
   const clock = new FakeClock()
   const { call, tracker } = serverAt(clock)
   const report = (overrides: object) =>
@@ -143,7 +143,7 @@ void t.test('a server rejects a malformed report of ACL denials, and caps exagge
   )
 })
 
-void t.test('ACL denials are collected from all servers, and unresponsive servers are named', async t => {
+void t.test('listing ACL denials merges those of all servers, and names the unresponsive servers', async t => {
   const clock = new FakeClock()
   const [here, there] = [newTracker(clock), serverAt(clock)]
   here.addWithoutLogging('app', reads('x'))

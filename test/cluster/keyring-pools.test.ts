@@ -11,7 +11,7 @@ if (one === undefined || two === undefined || join === undefined) throw new Erro
 
 const agent = (name: string, keys: AgentKeys, server = false): AgentKeyringResponse => ({ name, server, keys })
 
-t.test('keyring keys are counted per datacenter, and across the servers of all datacenters', t => {
+t.test('the keyring listing counts the agents that hold each key, per LAN pool and for the WAN pool', t => {
   const responses = [
     { datacenter: 'dc1', agents: [agent('c1', [join]), agent('s1', [two, one], true)] },
     { datacenter: 'dc2', agents: [agent('s2', [one], true), { name: 'c2', server: false, error: 'it is away' }] },

@@ -8,7 +8,7 @@ const shared = { encrypt: Buffer.alloc(32, 7).toString('base64'), performance: {
 const acl = (tokens: object) => ({ enabled: true, default_policy: 'allow', tokens })
 
 void t.test(
-  'agents that are restarting or cannot send heartbeats remain passing, and the CLI and UI show them as absent',
+  'a restarting agent or one that cannot send heartbeats stays passing, and the CLI and UI show why it is silent',
   async t => {
     const cluster = newCluster(t)
     const conf = { 'a.json': { ...shared, acl: acl({ initial_management: root }) } }

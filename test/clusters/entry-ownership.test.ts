@@ -28,7 +28,7 @@ t.test('the agent that registered a service remains its owner when other agents 
   )
 
   await t.test(
-    "a catalog write to a live agent's node returns a warning, and the agent reverts and logs it",
+    "a service written to the catalog under a live agent's node gets a warning; the agent removes it and logs that",
     async t => {
       const {
         Member: { Addr },

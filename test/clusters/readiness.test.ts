@@ -3,7 +3,7 @@ import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 import { readinessLevels } from './readiness-levels.js'
 
-t.test('the first of three servers reports that it has started and is waiting for the other servers', async t => {
+t.test('muster ready shows a server as started but not ready while it waits for the other two servers', async t => {
   const cluster = newCluster(t)
   const server = await cluster.add({ name: 's1', role: 'server', expect: 3 })
   await server.start()

@@ -8,7 +8,7 @@ import { startEtcd } from '../support/etcd.js'
 import { until } from '../support/until.js'
 
 t.test(
-  'the catalog in etcd records its format version, and a newer version makes running and starting stores fail',
+  'the catalog in etcd records its format version, and a store fails on a newer one, at startup or while running',
   async t => {
     const { endpoint } = await startEtcd(t)
     const channel = new EtcdChannel({ endpoints: [endpoint] })

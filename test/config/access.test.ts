@@ -31,7 +31,7 @@ void t.test("the agent's ACL tokens are read from both current and legacy Consul
   }
 })
 
-void t.test('enable_token_persistence selects which agent tokens are persisted', async t => {
+void t.test('enable_token_persistence persists all agent tokens or none; if unset, only on request', async t => {
   const persistenceOf = (acl: object): unknown =>
     openConf(t, { 'a.json': { acl } }).source.load().settings?.acl.tokenPersistence
   t.equal(persistenceOf({}), 'on-request')

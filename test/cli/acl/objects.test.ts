@@ -303,7 +303,7 @@ t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2
   t.match(await explain('service:web'), { code: 1, err: /a resource and an access level are required/ })
 })
 
-t.test('acl update commands preserve unspecified fields and warn about the fields that they remove', async t => {
+t.test('acl update commands preserve unspecified fields, and warn if a new list or config drops entries', async t => {
   const k8s = { ...method, Type: 'kubernetes', Config: { Host: 'https://old', ServiceAccountJWT: 'secret' } }
   const stub = await startApiStub(t, {
     [`GET /v1/acl/token/${accessor}`]: { body: { ...token, Policies: [{ Name: 'a' }], Roles: [{ Name: 'r' }] } },

@@ -72,7 +72,7 @@ t.test('the age of a check status is formatted with its two largest time units',
   for (const [time, shown] of cases) t.equal(age(time, now), shown)
 })
 
-t.test("services list shows a service's worst check as its status and reason, ranking maintenance worst", async t => {
+t.test("services list takes a service's status and reason from maintenance, else from its worst check", async t => {
   const check = (id: string, Status: string, Output: string, more: Partial<CheckRow> = {}): CheckRow => ({
     Node: 'n1',
     CheckID: id,

@@ -250,7 +250,7 @@ t.test('raft/peers.json: of two survivors, the one with the longer Raft log reco
   )
 })
 
-t.test('raft/peers.json fails the start if it omits this server, and is deleted if there is no data', async t => {
+t.test('raft/peers.json fails startup if it omits this server, and is deleted if etcd has no data', async t => {
   const world = new MemoryServers()
   const one = world.make({ expect: 1 })
   writeSurvivors(one, '["10.0.9.9:8300"]')
@@ -289,7 +289,7 @@ t.test(
 )
 
 t.test(
-  'a server that has run as a single server bootstraps the new cluster and imports its own catalog once',
+  'a previously single server bootstraps the new cluster and imports its catalog, retrying a failed import',
   async t => {
     const world = new MemoryServers()
     let attempts = 0

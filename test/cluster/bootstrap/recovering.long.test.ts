@@ -107,7 +107,7 @@ t.test('the cluster survives when all servers change their addresses at once', a
   await servers.waitForCluster(all)
   t.equal(await all[1]?.get('k'), 'v')
 
-  t.test("the servers remember each other's new addresses after another restart", async t => {
+  t.test('servers whose addresses changed form their cluster again after a second restart', async t => {
     await Promise.all(all.map(server => server.stop()))
     await Promise.all(all.map(server => server.start()))
     await servers.waitForCluster(all)
@@ -116,7 +116,7 @@ t.test('the cluster survives when all servers change their addresses at once', a
 })
 
 t.test(
-  'a server that has run as a single server bootstraps the new cluster and imports its own catalog once',
+  'a previously single server bootstraps the new cluster and imports its catalog, retrying a failed import',
   async t => {
     const servers = new TestServers(t)
     let failures = 1

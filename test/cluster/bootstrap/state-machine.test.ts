@@ -305,7 +305,7 @@ t.test(
 )
 
 t.test(
-  'a server that leaves before it is a voter aborts its current startup task, then gives up its Raft membership',
+  'a server that leaves before it is a voter aborts the startup step in progress, then gives up Raft membership',
   async t => {
     const jobsByPhase: Readonly<Partial<Record<FormationPhase, readonly JobName[]>>> = {
       'starting': ['read-disk'],

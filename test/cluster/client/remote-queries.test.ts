@@ -49,7 +49,7 @@ void t.test('a client agent serves the last result of a prepared query while no 
 })
 
 void t.test(
-  'a client agent treats prod as an existing DNS name if prepared query web.prod exists and its token can see it',
+  'a client agent treats the DNS name prod as the parent of prepared query web.prod only if its token sees the query',
   async t => {
     const { catalog } = await openCatalog(t)
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))

@@ -95,7 +95,7 @@ void t.test('an agent accepts a user event only if its node, service and tag fil
   t.end()
 })
 
-void t.test("a server's event feed delivers new events in order, and the catalog drops old ones", async t => {
+void t.test('a server delivers new user events in order, and its catalog drops the oldest ones', async t => {
   const catalog = await opened(t)
   await catalog.execute(fireEvent(event('before')))
   const names = collectNames(t, catalogFeed(catalog, systemClock))

@@ -44,7 +44,7 @@ for (const [old, now, reason] of [
   )
 }
 
-void t.test('a leader change is reported with the node name and a reason', t => {
+void t.test("a leader change is logged with the leader's node name and a reason", t => {
   const members = [member('c1'), server('s1', '192.0.2.1'), server('s2', '192.0.2.2')]
   t.equal(leaderChange('192.0.2.1:8300', '192.0.2.1:8300', members), undefined)
   t.matchStrict(leaderChange('', '192.0.2.2:8300', members), {

@@ -128,7 +128,7 @@ void t.test('a new leader restarts the TTL of all sessions', async t => {
   t.equal(s2.catalog.sessions.get(uuid('1')), undefined)
 })
 
-void t.test('a server that leaves rejects member RPCs, is removed from the catalog, and loses leadership', async t => {
+void t.test('a server that leaves rejects membership RPCs, and another deregisters it and takes over', async t => {
   const { s1, s2, fake } = await twoServers(t)
   await Promise.all([s1.membership.leave(), pass(fake, 3000)])
   const client = agentInfo('c1', 'c')

@@ -148,7 +148,7 @@ void t.test('restarting a single server writes nothing to the catalog', async t 
 })
 
 void t.test(
-  "periodic reconciliation restores a live member's serfHealth check, and removes agent nodes that are not members",
+  "periodic reconciliation resets a live member's serfHealth, and removes non-member nodes that have that check",
   async t => {
     const { catalog, clock } = await startServer(t, serverInfo('n1', 'a'))
     await catalog.execute(

@@ -64,7 +64,7 @@ void t.test(
 )
 
 void t.test(
-  'during a continuously repeated long poll, the RPC peer is pinged at the lowest rate from the start',
+  'an RPC marked as a continuous long poll pings its silent peer only every 15 s, without faster pings at first',
   async t => {
     const { address, clock, client, pingsWithin } = await silentServer(t)
     const waiting = failure(client.call(address, 'test/events', 1, { timeout: 65_000, isContinuous: true }))

@@ -142,7 +142,7 @@ void t.test('a slow read does not delay the other reads that are forwarded to a 
 })
 
 void t.test(
-  'a forwarded read that fails, is too large or cannot be batched is resent alone, and not batched next time',
+  'a batched read that fails, has a large response or is declined is resent alone, and is not batched again',
   async t => {
     const seen: string[] = []
     const { address, alone } = await open(t, ({ target }) => {

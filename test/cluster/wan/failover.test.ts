@@ -163,7 +163,7 @@ void t.test(
   },
 )
 
-void t.test('a server responds to WAN pings while it cannot resolve tokens', async t => {
+void t.test('a server responds to WAN pings even while its ACL token resolution hangs', async t => {
   const [dc1] = datacenters(t, 'dc1') as [TestDatacenter]
   const server = testRpcServer({ authorizer: { admit: hang, isServer: () => false } })
   const e1 = await dc1.start('e1', { server })

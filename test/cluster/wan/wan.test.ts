@@ -317,7 +317,7 @@ void t.test('malformed WAN RPCs are rejected and change nothing', async t => {
 })
 
 void t.test(
-  'with ACLs, an untrusted WAN caller gets a response, but the servers that it reports are ignored',
+  'with ACLs, a server with an unknown token can WAN-join, but the joined server does not add it as a member',
   async t => {
     const [east, west, south] = datacenters(t, 'east', 'west', 'south') as [
       TestDatacenter,

@@ -31,7 +31,7 @@ const at = (self: string, record: BootstrapRecord = {}, hasCatalog = false): Boo
   initialBootstrapState(self, Number(hasCatalog), record)
 
 t.test(
-  'a server decides whether to bootstrap the cluster from its persisted vote and the reachable servers',
+  'a server uses its persisted vote and the set of reachable servers to decide whether to bootstrap the cluster',
   async t => {
     const withVote = { vote: { to: 'a', token: 't1' } }
     const rows: readonly (readonly [string, BootstrapState, PeerSnapshot, unknown])[] = [

@@ -39,7 +39,7 @@ for (const [what, plans, expected] of [
   })
 
 void t.test(
-  'a cluster formed from single servers starts at their highest revision, and logs whose data it did not import',
+  'a cluster formed from single servers starts at their highest store revision, and logs whose catalog it omits',
   async t => {
     const servers = await bootstrap([{ records: 0 }, { records: 1 }, { records: 2 }])
     t.equal(servers[2]?.etcd.firstRevision, 900)

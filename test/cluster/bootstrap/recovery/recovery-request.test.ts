@@ -11,7 +11,7 @@ async function survivor(world: MemoryServers, code: string): Promise<MemoryServe
   return server
 }
 
-void t.test('raft/peers.json in a directory owned by another user triggers the recovery exactly once', async t => {
+void t.test('raft/peers.json in a directory without write permission triggers recovery only once', async t => {
   const world = new MemoryServers()
   const server = (await survivor(world, 'EACCES')).start()
   await world.settle(server.formation.started)

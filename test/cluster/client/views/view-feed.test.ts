@@ -77,7 +77,7 @@ void t.test(
   },
 )
 
-void t.test('after an ACL denial, a client agent requests the catalog data again at the next lookup', async t => {
+void t.test('a client agent does not cache an ACL denial of a catalog lookup, so the next can succeed', async t => {
   const token = { exists: false }
   const callerOf = () => {
     if (!token.exists) throw new MusterError('ACL_NOT_FOUND', 'ACL not found', { status: 403 })

@@ -24,7 +24,7 @@ void t.test(
 )
 
 void t.test(
-  'a member replaces a liveness lease whose TTL is slightly wrong at a random time, and a very wrong one at once',
+  'a liveness lease is replaced at random if its TTL is near the TTL for the cluster size, and always if far off',
   async t => {
     const stays = (ttl: number, due: number, random: number): boolean =>
       shouldReuseLease(seconds(ttl), seconds(due), random)

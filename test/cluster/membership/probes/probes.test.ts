@@ -96,7 +96,7 @@ void t.test(
 )
 
 void t.test(
-  'a server that receives heartbeats marks a dead node as failed, even if no agent helps it to probe the node',
+  'a server that still gets other heartbeats marks a dead node as failed, even if all indirect probes hang',
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
     for (const { end } of cluster.clients.values())
@@ -107,7 +107,7 @@ void t.test(
 )
 
 void t.test(
-  'a node that only peers can reach is marked as failed within a lease TTL of dying, or as left by force-leave',
+  'a node reachable only via client agents can be force-left, and is marked as failed within a lease TTL of dying',
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
     cluster.cut(['c1', 'c2'], ['s1'])
@@ -162,7 +162,7 @@ void t.test(
 )
 
 void t.test(
-  'a server that cannot write its heartbeat is not marked as failed, but client agents stop using it',
+  'a running server that stops renewing its liveness lease is not marked as failed, but client agents avoid it',
   async t => {
     const cluster = await memoryCluster(t, { servers: 3, clients: 1 })
     void cluster.servers[2]?.membership.announceRestart({ grace: 0, leaves: false })
@@ -198,7 +198,7 @@ for (const leaves of [false, true]) {
 }
 
 void t.test(
-  'with leave_after_restart_grace, a stopped node is marked as left even if its lease outlasts the grace period',
+  'with leave_after_restart_grace, a node that never returns from a restart is marked as left despite a live lease',
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
     const { catalog, clock } = cluster
@@ -214,7 +214,7 @@ void t.test(
 )
 
 void t.test(
-  'with leave_after_restart_grace, a stopped node is marked as left even if no client agent is reachable',
+  'with leave_after_restart_grace, the only client agent is marked as left if it never returns from a restart',
   async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 1 })
     const announced = cluster.client('c1').membership.announceRestart({ grace: 10_000, leaves: true })
