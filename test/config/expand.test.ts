@@ -110,7 +110,7 @@ t.test('config errors never quote a secret that was expanded from a variable or 
     }
 })
 
-t.test('a reload rereads each ${file:...} reference in the config, and its content is never persisted', async t => {
+t.test("a reload rereads each file that ${file:...} refers to, and never persists that file's content", async t => {
   const file = path.join(temporaryDirectory(t), 'secret')
   fs.writeFileSync(file, 'first')
   const conf = openConf(t, { 'a.json': { service: { name: 'a', token: `\${file:${file}}` } } }, [], { expandFrom: {} })
@@ -155,7 +155,7 @@ t.test('an expanded variable counts as a secret in a URL password, a token param
   }
 })
 
-t.test('a reference like ${DB_PASSWORD} does not make the config text around it be masked as a secret', async t => {
+t.test('config errors do not mask values that merely follow a reference like ${DB_PASSWORD}', async t => {
   for (const reference of ['${DB_PASSWORD}', '${file:/run/secrets/token}', '${NAME:-default}']) {
     const text = `service { name = "a" tags = ["${reference}"] check { ttl = "often" } }`
     t.equal(withoutSecretValues(text), text)

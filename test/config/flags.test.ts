@@ -152,7 +152,7 @@ const wrong: readonly [string[], string][] = [
   [['-bind=nowhere'], 'error bad-address'],
 ]
 for (const [flags, expected] of wrong) {
-  t.test(`the agent flag ${flags.join(' ')} is reported as "${expected}"`, t => {
+  t.test(`loading the config with the flag ${flags.join(' ')} gives the diagnostic "${expected}"`, t => {
     t.strictSame(findings(openConf(t, { 'agent.json': {} }, flags).source.load()), [expected])
     t.end()
   })

@@ -38,7 +38,7 @@ const partialConfigs: readonly (readonly [
 const found = ({ diagnostics }: Validation): string[] => diagnostics.map(({ severity, code }) => `${severity} ${code}`)
 
 for (const [name, code, content, [services, checks]] of partialConfigs) {
-  t.test(`${name} is a warning when validating one file, and an error for a directory`, t => {
+  t.test(`${name} is a warning when validating its file alone, and an error when validating its directory`, t => {
     const folder = t.testdir()
     const file = path.join(folder, 'part.json')
     const text = JSON.stringify(content)
@@ -56,7 +56,7 @@ for (const [name, code, content, [services, checks]] of partialConfigs) {
   })
 }
 
-t.test('a config error that no other file could resolve is an error even when validating one file', t => {
+t.test('validating a single config file reports an error, not a warning, if no other file could fix it', t => {
   for (const content of [
     { server: false, bootstrap_expect: 3 },
     { server: false, retry_join_wan: ['10.1.0.1'] },

@@ -148,7 +148,7 @@ t.test('rewriting an HCL file block by block never removes a service', t => {
 })
 
 t.test(
-  'the 2 s delay before removing a service dropped from HCL does not apply to JSON, deleted files or manual reloads',
+  'a service dropped from a config file is removed at once for a JSON file, a deleted file or a manual reload',
   t => {
     const explicit = hcl(t, block('a') + block('b'))
     explicit.at(0, block('a'))
@@ -199,7 +199,7 @@ t.test('checks, watches and settings dropped from an HCL file are removed once i
   t.end()
 })
 
-t.test('an HCL file that changes constantly has only a bounded number of services awaiting removal', t => {
+t.test('rapid edits of an HCL file leave at most 16 dropped services waiting for their delayed removal', t => {
   const { at } = hcl(t, block('first'))
   const sizes = Array.from({ length: 40 }, (_, i) => at(i, block(`s${i}`)).declared.services.size)
   t.equal(Math.max(...sizes), 17)

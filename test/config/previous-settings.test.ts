@@ -72,7 +72,7 @@ const securityChanges = {
 }
 for (const [name, change] of Object.entries(securityChanges))
   for (const broken of ['new.json', 'agent.json'])
-    void t.test(`the agent does not start if an error in ${broken} blocks a new "${name}" setting`, async t => {
+    void t.test(`the agent does not start if "${name}" was changed and ${broken} has a syntax error`, async t => {
       const conf = openConf(t, { 'agent.json': { log_level: 'WARN' } })
       conf.source.load()
       conf.write('security.json', change)
@@ -82,7 +82,7 @@ for (const [name, change] of Object.entries(securityChanges))
       t.match(load.diagnostics[0]?.message, `because ${name} changed`)
     })
 
-void t.test('with a broken config file, the agent does not start if a security-relevant flag is new', async t => {
+void t.test('with a broken config file, adding a flag like -client prevents a restart; -node does not', async t => {
   const conf = openConf(t, { 'web.json': web })
   conf.source.load()
   conf.write('security.json', '{a b}')
@@ -93,21 +93,21 @@ void t.test('with a broken config file, the agent does not start if a security-r
   ])
 })
 
-void t.test('a config file that breaks blocks changes to settings only if it has a security key like acl', async t => {
+void t.test("a broken config file blocks other files' new settings only if it has a key such as acl", async t => {
   const conf = openConf(t, { 'web.json': web })
   conf.source.load()
   t.equal(conf.change({ 'web.json': '{service: {', 'a.json': { log_level: 'WARN' } }).settings?.log.level, 'warn')
   t.equal(conf.change({ 'web.json': '{acl: {', 'a.json': { log_level: 'ERROR' } }).settings?.log.level, 'warn')
 })
 
-void t.test('a broken new config file is not reported as blocking the settings if no setting changed', async t => {
+void t.test('a new config file with a syntax error gives only that error if no agent setting changed', async t => {
   const conf = openConf(t, { 'a.json': { log_level: 'WARN' } })
   conf.source.load()
   const load = conf.change({ 'web.json': '{service: {' })
   t.strictSame([load.settingsRejected, errors(load)], [false, ['syntax']])
 })
 
-void t.test('with a broken config, the agent starts from the valid copies that an older release saved', async t => {
+void t.test('with a broken config, the agent starts from last good file copies in the older format', async t => {
   const conf = openConf(t, { 'b.json': { log_level: 'WARN' }, 'a.json': { log_level: 'ERROR', ...acl } })
   for (const name of ['b.json', 'a.json'])
     conf.remembered.set(conf.path(name), fs.readFileSync(conf.path(name), 'utf8'))

@@ -45,7 +45,7 @@ t.test('an incremental merge of one changed config file gives the same services 
   t.equal(first.declared.services.get('web')?.definition.port, 80)
 })
 
-t.test('config files are not merged incrementally if IDs, script checks or the set of files change', async t => {
+t.test('config files need a full merge after a file is added or an ID, script or top-level check changes', async t => {
   const changes: Readonly<Record<string, readonly [readonly unknown[], readonly unknown[]]>> = {
     'another id': [
       [web(80), db],

@@ -109,7 +109,7 @@ t.test('the config schemas are valid JSON Schema, and every default is valid for
   t.end()
 })
 
-t.test('the generated key table has every config schema key, and the validator rejects an unknown key', t => {
+t.test('configKeys lists every key of the config schema, and validateConfig rejects an unknown key', t => {
   const known = (node: KeyNode, path: string): string[] =>
     Object.entries(node.keys ?? {}).flatMap(([key, child]) => [`${path}${key}`, ...known(child, `${path}${key}.`)])
   const table = new Set(known(configKeys, ''))

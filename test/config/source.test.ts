@@ -39,7 +39,7 @@ t.test('the location of a service in its config file is a plain object with file
   t.end()
 })
 
-t.test('unchanged settings and declarations are the same objects after a reload', t => {
+t.test('a reload reuses the objects of unchanged agent settings and service definitions', t => {
   const conf = openConf(t, {
     'a.json': web(1),
     'b.json': { service: { name: 'api' } },
@@ -186,7 +186,7 @@ t.test('top-level checks and service checks share one ID namespace', t => {
   t.end()
 })
 
-t.test('a check whose service is missing is an error, and is registered again when the service returns', t => {
+t.test("a config file's check is removed with an error if its service disappears, and returns with it", t => {
   const bound = { check: { name: 'x', ttl: '5s', service_id: 'web' } }
   const conf = openConf(t, { 'a.json': web(1), 'b.json': bound })
   t.strictSame(findings(conf.source.load()), [])
@@ -260,7 +260,7 @@ t.test('an invalid setting prevents the first start of an agent', t => {
   t.end()
 })
 
-t.test('a changed setting is reported as reloadable, or as needing a restart along with its file location', t => {
+t.test('a settings diff separates reloadable changes from those that need a restart', t => {
   const conf = openConf(
     t,
     { '1.json': '{\n "recursors": ["192.0.2.1"], "log_level": "WARN" }', '2.json': { recursors: ['192.0.2.2'] } },

@@ -20,7 +20,7 @@ function setup() {
   return { token, denied, access }
 }
 
-t.test('an ACL denial is recorded for each node and service that is hidden from DNS answers', async t => {
+t.test('the DNS permission check reports each denied node and service to its onDenied callback', async t => {
   const { access, denied } = setup()
   t.strictSame([access.service('web'), access.service('db'), access.node('web')], [true, false, false])
   t.strictSame(denied, ['service db', 'node web'])

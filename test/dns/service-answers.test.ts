@@ -224,7 +224,7 @@ void t.test('service_ttl matches the exact name, then the longest prefix, then t
   t.strictSame(got, ['5', '7', '7', '8'])
 })
 
-void t.test("a prepared query over DNS gets the client's address, and sets the answer's TTL and order", async t => {
+void t.test("DNS passes the client's address to a prepared query, and uses its result's TTL and order", async t => {
   const catalog = await openCatalog(t, [web('a', '10.0.0.1'), web('b', '10.0.0.2'), web('c', '10.0.0.3')])
   const instances = catalog.health.instances('web')
   const seen: string[] = []
@@ -284,7 +284,7 @@ void t.test('DNS answers omit the nodes and services that the ACL token used for
   t.equal(await count(), 2)
 })
 
-void t.test('a service or node whose address is a host name returns a CNAME for every query type', async t => {
+void t.test('every DNS query type gets a CNAME for a service or node whose address is a host name', async t => {
   const service = (name: string, id: string, address: string, node = 'n') => ({
     node,
     address: '10.0.0.1',

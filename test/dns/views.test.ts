@@ -171,7 +171,7 @@ void t.test("a client agent's DNS returns SERVFAIL if its cached catalog data is
   t.equal(await result('web.service'), 'SERVFAIL')
 })
 
-void t.test("for a service it cannot fetch, a client agent's DNS falls back to healthy local instances", async t => {
+void t.test("if a client agent cannot fetch a service, DNS answers with the agent's own healthy instances", async t => {
   const local = await openCatalog(t)
   for (const name of ['web', 'own', 'sick', 'hidden']) {
     const checks = [{ name, serviceId: name, status: name === 'sick' ? 'critical' : 'passing' }]

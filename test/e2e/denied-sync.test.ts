@@ -7,7 +7,7 @@ import { until } from '../support/until.js'
 const root = 'c0ffee00-0000-4000-8000-000000000001'
 const monitor = 'c0ffee00-0000-4000-8000-000000000002'
 
-void t.test('a catalog sync that ACLs deny is reported, and the suggested command fixes it', async t => {
+void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent-tokens fixes it', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root } }
   const agent = await startAgent(t, { conf: { 'agent.json': { acl }, 'web.json': { service: { name: 'web' } } } })
   const run = (...args: string[]) => muster(args, { agent, env: { CONSUL_HTTP_TOKEN: root } })

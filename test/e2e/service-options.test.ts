@@ -68,7 +68,7 @@ t.test('named ports, locality and priority of a service survive a snapshot resto
       t.equal(((await get(`/v1/${route}?filter=${encodeURIComponent(filter)}`)) as unknown[]).length, length, filter)
   })
 
-  await t.test('the catalog rejects an invalid locality, a peer name and conflicting ports', async t => {
+  await t.test('/v1/catalog/register rejects a zone without a region, a PeerName, and a Port not in Ports', async t => {
     t.equal(
       await put('/v1/catalog/register', { ...external, Locality: { Zone: 'a' } }),
       '400 zone cannot be set without region',

@@ -101,7 +101,7 @@ t.test("muster plan and template status show a template's data only to tokens th
   await holds('db', 'hunter2\nmore\n')
 })
 
-t.test('a rendered template retains its entries when its token loses a permission, even after a restart', async t => {
+t.test("a template's output file is unchanged when its token loses a permission, even after a restart", async t => {
   const own = await startAgent(t, {
     conf: { 'acl.json': { acl: { enabled: true, default_policy: 'deny', tokens: { initial_management: root } } } },
   })
@@ -226,7 +226,7 @@ t.test("muster template reloads and exits on the signals set in consul-template'
   t.match(await as('', ...args, '-reload-signal=SIGTERM'), { code: 1, err: /"SIGTERM" is not a signal that is free/ })
 })
 
-t.test('after a restart, an agent renders a template whose source file is gone from its last known source', async t => {
+t.test('after a restart, the agent renders a template from a saved copy if its source file is gone', async t => {
   const own = await startAgent(t)
   const [source, destination] = [file('lost.ctmpl'), file('lost')]
   fs.writeFileSync(source, '{{keyOrDefault "a" "none"}}')

@@ -117,7 +117,7 @@ void t.test('registering an unchanged service again wakes no blocking query', as
   await waiting.reply
 })
 
-void t.test('300 blocking queries get the same response, and a query ends when its client disconnects', async t => {
+void t.test('one write wakes 300 blocking queries with the same body; a disconnect cancels a query', async t => {
   const served = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 0 } })
   await register(served, 'a', 'web')
   const index = indexOf(await served.get('/v1/health/service/web'))
@@ -151,7 +151,7 @@ void t.test('on shutdown, the HTTP server responds to blocking queries and close
   await t.rejects(served.get('/v1/status/leader'), { code: 'ECONNREFUSED' })
 })
 
-void t.test('with an external store, default reads wait for the cache to catch up and ?stale reads do not', async t => {
+void t.test('with a store like etcd, reads wait for the local catalog to catch up, unless ?stale', async t => {
   const served = await serve(t, {}, { alwaysCurrent: false })
   await register(served, 'a', 'web')
   let barriers = 0

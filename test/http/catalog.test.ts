@@ -242,7 +242,7 @@ void t.test("catalog responses have exactly the same fields as Consul's response
   t.strictSame(await shown('/v1/catalog/services'), { Cache: ['x'], web: ['v1', 'v2'] })
 })
 
-void t.test('query parameters select and order the entries of catalog and health responses', async t => {
+void t.test('?node-meta and ?filter narrow catalog and health results, and ?near sorts them', async t => {
   const served = await serve(t)
   await populate(served)
   const ids: readonly [string, string, readonly string[]][] = [

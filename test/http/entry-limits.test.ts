@@ -61,7 +61,7 @@ void t.test("a catalog write is rejected if a check's output exceeds the size li
   t.match(await put('/v1/txn', [{ Check: { Verb: 'set', Check } }]), { status: 409, body })
 })
 
-void t.test('an anti-entropy sync over the size limits succeeds: check output is cut and tags are stored', async t => {
+void t.test('an anti-entropy sync truncates oversized check output and accepts tags over the limit', async t => {
   const { catalog, get } = await serve(t)
   const request = {
     node: { node: 'n', id: '', address: '192.0.2.1', taggedAddresses: null, meta: null },

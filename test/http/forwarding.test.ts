@@ -89,7 +89,7 @@ void t.test("forwarded session creation and ?near=_agent use the client agent's 
   t.ok(forged.status >= 400, 'the HTTP port ignores muster-agent, and n1 is not registered')
 })
 
-void t.test('writes forwarded in a batch get the same size and endpoint checks as individual writes', async t => {
+void t.test('a server rejects oversized values and agent-local paths in a batch of forwarded writes', async t => {
   const s1 = await server(t, { limits: { ...settingsWith().limits, kvMaxValueSize: 4 } }, { debug: true })
   const batch = [
     ['/v1/kv/a?flags=7', [], 'PUT', btoa('abcd')],

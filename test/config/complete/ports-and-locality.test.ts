@@ -9,7 +9,7 @@ const problems = (service: Partial<WrittenService>): string[] =>
     ({ severity, path, message }) => `${severity} ${path.join('.')}: ${message}`,
   )
 
-t.test('the entry of "ports" marked as default becomes the port of the service and its tagged addresses', async t => {
+t.test('the default entry in a service\'s "ports" sets its port and the port of its tagged addresses', async t => {
   const ports = [{ name: 'metrics', port: 90 }, http, { name: 'again', port: 80 }]
   t.hasStrict(completeService({ name: 'web', address: '192.0.2.1', ports }, limits).definition, {
     port: 80,

@@ -56,7 +56,7 @@ for (const [name, contents, path, body] of kinds)
     t.strictSame([rig.read('out'), status.filtered.map(({ text }) => text)], ['bc', [name]])
   })
 
-t.test('a template is not rendered if entries vanish at the moment that ACLs start to filter its query', async t => {
+t.test('a template is not re-rendered if a query result both shrinks and becomes ACL-filtered', async t => {
   const rig = new Rig(t)
   rig.api.set(web, instances('abc'))
   rig.declare({ out })
@@ -74,7 +74,7 @@ t.test('a template is not rendered if entries vanish at the moment that ACLs sta
   await rig.holds('out', 'b')
 })
 
-t.test('a template rereads an ACL-filtered result when its blocking query returns without a change', async t => {
+t.test('a template refetches an ACL-filtered result without blocking if its index did not advance', async t => {
   // As on a client agent: new permissions end the wait with the old result, and do not move the index.
   const responses = [
     { index: '1', body: 'ab' },
@@ -95,7 +95,7 @@ t.test('a template rereads an ACL-filtered result when its blocking query return
   t.equal(responses.length, 0)
 })
 
-t.test('after a restart, a template whose data ACLs newly hide is rendered only if its file is missing', async t => {
+t.test('if ACLs hide more data after a restart, a template renders only if its output file is missing', async t => {
   const baselines = new Map<string, string | undefined>()
   const rig = new Rig(t, { baselines })
   rig.api.set(web, instances('ab'))

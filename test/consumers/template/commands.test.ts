@@ -28,7 +28,7 @@ t.test('a data change renders all affected templates, then runs their commands o
   t.strictSame(changes, ['prepare 1 reload ', 'prepare 1 reload reload prepare 2 '])
 })
 
-t.test('a data change while template commands are running makes all of those commands run again', async t => {
+t.test('if data changes while the first of two template commands runs, both finish and then run again', async t => {
   const rig = new Rig(t)
   rig.api.setKey('a', '1')
   rig.declare({

@@ -258,7 +258,7 @@ t.test('invalid template function calls and exceeded limits are template errors'
   for (const [template, error] of errors) t.match(await resultOf(template), error, template.slice(0, 80))
 })
 
-t.test('a template error in a range loop names the element, and records the ACL needed to see the name', async t => {
+t.test('a template error names its range loop elements, and lists the permission needed to see them', async t => {
   const { lastError } = await rig.status(String(all.indexOf(inRanges)), ({ state }) => state === 'failed')
   t.match(lastError?.message, {
     text: '; in range element 2 (ID "w2", Node "b") of range element 1 (Name "..")',

@@ -166,7 +166,7 @@ t.test('edited template files and includes are re-rendered, using the last valid
   t.equal(rig.templates.statusOf(rig.path('out'))?.state, 'failed')
 })
 
-t.test("a template's last valid source is still used after a restart or a change to its config", async t => {
+t.test('a broken template file falls back to its last valid text, even after a restart or config edit', async t => {
   const lastGood = noPersistence().templateSources
   const rig = new Rig(t, { lastGood })
   const out = { source: rig.path('in') }

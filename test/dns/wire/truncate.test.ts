@@ -91,7 +91,7 @@ void t.test('a DNS answer over TCP is limited to the maximum message size', asyn
   t.match(await dns.query({ name: 'many.service.consul', transport: 'tcp' }), { tc: false, answers: { length: 1200 } })
 })
 
-void t.test('a_record_limit caps address records on every transport without TC, but not SRV records', async t => {
+void t.test('a_record_limit caps A records over UDP and TCP without setting TC, and does not cap SRV', async t => {
   const dns = await startDns(t, { entries: many(20), settings: { dns: { aRecordLimit: 2 } } })
   for (const transport of ['udp', 'tcp'] as const)
     t.match(await dns.query({ name: 'many.service.consul', transport }), { tc: false, answers: { length: 2 } })

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { startWorld } from './world.js'
 
-void t.test('an alias check for an unregistered target requires read access to all services or all nodes', async t => {
+void t.test('an alias check of an unknown service (or node) needs read access to all services (nodes)', async t => {
   const { put, holder } = await startWorld(t)
   const register = async (rules: string, mirrored: object): Promise<number> => {
     const headers = { 'X-Consul-Token': await holder(`service "api" { policy = "write" } ${rules}`) }

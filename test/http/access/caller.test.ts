@@ -87,7 +87,7 @@ t.test(
   },
 )
 
-t.test('streaming responses on a client agent look up their ACL token every 2 s, once for all streams', async t => {
+t.test('the ACL tokens of open streaming responses are resolved again every 2 s, once per token', async t => {
   const { callers, resolve, refreshed } = setup()
   const [clock, ended] = [new FakeClock(), new LightSignal()]
   const revocations = new Revocations({} as never, callers, clock)

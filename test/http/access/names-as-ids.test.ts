@@ -1,7 +1,7 @@
 import t from 'tap'
 import { serveAcl } from '../acl/served.js'
 
-void t.test('overwriting a service or check requires permission on it, even if the ID is only implied', async t => {
+void t.test('overwriting a service or check needs permission on it, even if its name is used as the ID', async t => {
   const { ok, call } = await serveAcl(t)
   await ok('PUT', '/v1/catalog/register', {
     Node: 'n2',

@@ -99,7 +99,7 @@ void t.test('binding rules grant policies and templated policies to the token th
     t.match(await bind(rule), { status: 500, body })
 })
 
-void t.test('a "policy" binding rule is stored as type "role", so older releases cannot bind a service', async t => {
+void t.test('a "policy" binding rule is stored as a "role" rule named by its ID, for older releases', async t => {
   const rule = {
     id: 'the-id',
     authMethod: 'ci',
