@@ -5,7 +5,7 @@ import { serve } from './support/serve.js'
 
 const unsettled = { ready: false, reason: 'no result yet', restored: true } as const
 
-t.test("a ?settled read waits for the agent's own services to sync, and gets 503 after five seconds", async t => {
+t.test("a ?settled read waits for the agent's services to sync, and gets 503 if that takes over 5 s", async t => {
   const clock = new FakeClock()
   const { agent, get } = await serve(t, {}, { clock })
   let calls = 0

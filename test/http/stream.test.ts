@@ -71,7 +71,7 @@ void t.test("/v1/agent/stream authorizes each watched request with the client's 
   )
 })
 
-void t.test('/v1/agent/stream rejects zero or too many watches, non-API paths and streaming endpoints', async t => {
+void t.test('/v1/agent/stream requires a limited number of ?watch paths, each a non-streaming API path', async t => {
   const { get } = await serve(t)
   for (const query of [
     '',

@@ -111,7 +111,7 @@ void t.test('a client agent forwards non-stale reads to a server instead of serv
   t.equal(s1.forwarded().length, 7)
 })
 
-void t.test('without use_streaming_backend, blocking reads are forwarded and ?cached reads stay local', async t => {
+void t.test('with use_streaming_backend off, a client agent forwards blocking but not ?cached reads', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -163,7 +163,7 @@ void t.test("response headers show whether a client agent's cached view served t
   })
 })
 
-void t.test("a blocking query served from a client agent's cached view wakes with the server's index", async t => {
+void t.test("a blocking query served from a client agent's cache returns the server's X-Consul-Index", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address])
@@ -249,7 +249,7 @@ void t.test("after a server restarts with no data, a client agent's cached views
   t.equal((await c1.get('/v1/health/service/web?cached')).body, (await s2.get('/v1/health/service/web')).body)
 })
 
-void t.test('a client agent limits the number of its cached views, and evicts empty views first', async t => {
+void t.test('a client agent caps its cached query results (views), and evicts empty results first', async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   const c1 = await client(t, [s1.address], { maxExactViews: 10 })

@@ -36,7 +36,7 @@ void t.test('invalid, unsupported and too large regular expressions are rejected
   t.end()
 })
 
-void t.test('capturing groups with a regular expression prone to exponential backtracking finishes', t => {
+void t.test('regex group capture does not hang on patterns prone to exponential backtracking', t => {
   const text = `${'a'.repeat(1000)}!`
   t.equal(compileCaptures('^(a+)+$')(text), undefined)
   t.equal(compileCaptures('(a|aa|a*)*b')(text), undefined)

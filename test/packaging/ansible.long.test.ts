@@ -61,7 +61,7 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
     t.strictSame(await processIds(), before)
   })
 
-  await t.test('the Ansible role starts a stopped server first, and deletes only the files it wrote', async t => {
+  await t.test('the Ansible role starts a stopped server before the rest, and deletes only files it wrote', async t => {
     client.write('/etc/muster/own.json', '{}')
     vars = { ...withAcls, muster_files: { web } }
     const since = Date.now()

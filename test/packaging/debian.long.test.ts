@@ -126,7 +126,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
     )
   })
 
-  await t.test('the packaged agent reports unreadable config files and does not open its API to the network', t =>
+  await t.test('the packaged agent reports an unreadable config file, and then binds its API to loopback only', t =>
     unreadableFiles(t, machine),
   )
 
@@ -155,7 +155,7 @@ t.test('the Debian package installs a systemd service that runs the agent as the
     },
   )
 
-  await t.test('the systemd unit allows port 53, restarts a hung agent and treats a stop as success', async t => {
+  await t.test('under systemd, the agent can bind port 53, is restarted if it hangs, and stops cleanly', async t => {
     machine.write('/etc/muster/dns.json5', '{ ports: { dns: 53 } }')
     await machine.get('systemctl restart muster && muster ready -wait=60s')
     t.not(await machine.get('dig +short @127.0.0.1 web3.service.consul'), '', 'the agent listens on port 53')

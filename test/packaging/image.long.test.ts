@@ -107,7 +107,7 @@ t.test(
       t.equal(await lookup(), '127.0.0.2\n')
     })
 
-    await t.test('after the preStop hook, a node leaves if no new pod starts within the grace period', async t => {
+    await t.test('after the preStop hook, a node is marked left unless a pod replaces it in time', async t => {
       await until('the grace period is over', async () => !/^client .* alive /m.test(await members()))
       t.match(await members(), /^client .* left /m)
       t.equal(await lookup(), '')

@@ -107,7 +107,7 @@ t.test('the commands in docs/production.md install, upgrade and restore a cluste
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
 
-  await t.test("a client agent with another node's tokens reports the problem in muster ready and doctor", async t => {
+  await t.test("muster ready and doctor report a client agent that uses another node's ACL tokens", async t => {
     const tokens = await client.get('cat /etc/muster/tokens.json')
     client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
     await until('readiness fails', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))

@@ -12,7 +12,7 @@ t.test('the packaged /etc/muster files are valid, including their commented-out 
   t.strictSame(validateText('00-agent.json5', text, 'json').diagnostics, [])
 })
 
-t.test('the Kubernetes manifest uses only valid settings, flags and readiness levels', async t => {
+t.test('the Kubernetes manifest uses only valid agent settings, flags and /v1/agent/ready levels', async t => {
   const manifest = fs.readFileSync('packaging/kubernetes/muster.yaml', 'utf8')
   const [, settings = ''] = /^ {2}agent\.json5: \|\n((?: {4}.*\n)+)/m.exec(manifest) ?? []
   t.match(settings, /retry_join/)

@@ -47,7 +47,7 @@ t.test('the muster-template@ systemd units render templates and reload system se
     t.match(await machine.sh('muster doctor'), { code: 0 })
   })
 
-  await t.test('systemctl and muster doctor show a failed template, and HAProxy continues to serve', async t => {
+  await t.test('systemctl and muster doctor report a failed HAProxy template, while HAProxy still serves', async t => {
     await machine.get('muster kv put haproxy/bind nonsense')
     t.ok(await prints('systemctl status muster-template@haproxy', /Status: "Problems: template-failed/))
     t.match(await machine.sh('muster doctor'), {

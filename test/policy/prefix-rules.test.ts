@@ -4,7 +4,7 @@ import { callerAllowed } from '../support/caller.js'
 
 const name = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 5 })
 
-t.test('write permission on a whole key prefix is revoked by exactly the deny rules at or below it', async t => {
+t.test('write access to a whole key prefix is denied if and only if a deny rule overlaps that prefix', async t => {
   const property = fc.property(fc.uniqueArray(name, { maxLength: 6 }), name, (denied, prefix) => {
     const { authorizer } = callerAllowed('key:write:*', ...denied.map(one => `key:deny:x${one}*`))
     const overlaps = denied.some(one => one.startsWith(prefix) || prefix.startsWith(one))

@@ -60,7 +60,7 @@ t.test(
   },
 )
 
-t.test('watches, exec jobs and services from files are authorized with their configured tokens', async t => {
+t.test('watches, muster exec jobs and config-file services each use the ACL token configured for them', async t => {
   const management = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
   const acl = { ...denying.acl, tokens: { initial_management: management } }
   const agent = await startAgent(t, { conf: { 'acl.json': { acl, disable_remote_exec: false } } })

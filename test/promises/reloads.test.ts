@@ -43,7 +43,7 @@ t.test('a syntax error at the end of a config file is reported with its line and
   t.match(reload.err, /zz\.json:1:2/)
 })
 
-t.test('a service ID in two files is an error that names both, and muster services shows each source', async t => {
+t.test('a service ID in two files is an error naming both, and muster services shows the defining file', async t => {
   const agent = await startAgent(t, { conf: { 'a.json': { service: { name: 'web', port: 80 } } } })
   await agent.api('/v1/agent/service/register', { method: 'PUT', body: JSON.stringify({ Name: 'by-hand', Port: 1 }) })
   const list = await muster(['services'], { agent })

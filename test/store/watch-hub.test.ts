@@ -41,7 +41,7 @@ const summarize = (batches: readonly ChangeBatch[]): string[] =>
   )
 
 void t.test(
-  'a watch from a past revision replays the history, or gets one combined diff if the history is too short',
+  'a store watch from a past revision gets each missed change, or their net effect if they are no longer retained',
   t => {
     for (const limits of [
       { changes: 3, bytes: 1e6, deletions: 100 },
@@ -79,7 +79,7 @@ void t.test(
 )
 
 void t.test(
-  'a watch from a revision whose later deletions were compacted is rejected, unless the store was empty then',
+  'a store watch from before a compacted deletion is rejected, unless the store was empty at its start revision',
   t => {
     const { hub, put, remove } = hubOver({ changes: 1, bytes: 1e6, deletions: 2 })
     for (const key of ['a', 'b', 'c']) put(key)

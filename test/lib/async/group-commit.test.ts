@@ -23,7 +23,7 @@ const turn = (): Promise<void> =>
     setImmediate(resolve)
   })
 
-void t.test('group commit batches the requests of one event loop turn, and batches later ones separately', async t => {
+void t.test('group commit runs the requests of one event loop turn as a batch, and later ones as the next', async t => {
   const { groups, gates, commits } = gated()
   const first = [commits.submit(1), commits.submit(-2), commits.submit(3)].map(one =>
     one.catch((error: unknown) => String(error)),
@@ -112,7 +112,7 @@ async function settled(): Promise<void> {
   for (let turns = 0; turns < 4; turns++) await turn()
 }
 
-void t.test('group commit splits a burst from many clients into two batches, but not a small burst', async t => {
+void t.test('group commit halves a large burst of requests, and runs a small burst as one batch', async t => {
   for (const { before, come, travel } of [
     { before: [60, 4], come: 64, travel: [32, 32] },
     { before: [100, 100], come: 200, travel: [100, 100] },

@@ -42,7 +42,7 @@ void t.test('when a hedged attempt is slow, the next starts after the delay, and
   t.equal(await result, 'A')
 })
 
-void t.test('when an earlier hedged attempt ends, the latest attempt still gets its full delay', async t => {
+void t.test('hedged() does not start the next attempt early when an attempt before the latest one ends', async t => {
   const { clock, result, settle, started } = start()
   await clock.advance(100)
   await settle('a')
@@ -53,7 +53,7 @@ void t.test('when an earlier hedged attempt ends, the latest attempt still gets 
   t.equal(await result, undefined)
 })
 
-void t.test('a rejected hedged attempt rejects the result and starts no further attempts', async t => {
+void t.test('hedged() rejects as soon as one attempt rejects, and starts no further attempts', async t => {
   const { clock, result, settle, started } = start()
   const rejected = t.rejects(result, { message: 'broken' })
   await clock.advance(100)

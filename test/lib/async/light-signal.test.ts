@@ -39,7 +39,7 @@ void t.test("an abort signal's listener that is removed and re-added during the 
   t.strictSame(calls, ['first', 'later'], 'the listeners at the time of the abort are called')
 })
 
-void t.test('a native AbortSignal satisfies the lightweight signal interface', async t => {
+void t.test('a native AbortSignal can be used as an AbortSignalLike', async t => {
   const controller = new AbortController()
   const signal: AbortSignalLike = controller.signal
   let calls = 0

@@ -123,7 +123,7 @@ t.test('appending to an open file fails once the file was moved away or replaced
   await opened.close()
 })
 
-t.test('removeTemporaries deletes only the files that end in tmp and match the filter', async t => {
+t.test('removeTemporaries deletes only files whose names end in "tmp" and pass the given filter', async t => {
   const folder = t.testdir({ 'a.12abtmp': '', 'b.tmp': '', 'kept': '', 'tmp.json': '', 'folder.tmp': {} })
   t.strictSame(
     removeTemporaries(folder, name => name.startsWith('a')),

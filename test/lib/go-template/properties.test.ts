@@ -15,7 +15,7 @@ const text = fc.string({ unit: 'binary' })
 const bytes = fc.uint8Array().map(array => Buffer.from(array).toString('latin1'))
 const float = fc.double({ noNaN: true, noDefaultInfinity: true })
 
-t.test('bytes, text and floats survive template encoding, quoting and formatting', async t => {
+t.test('Go templates copy plain text unchanged, and bytes and floats round-trip through formatting', async t => {
   t.doesNotThrow(
     holds(bytes, given => toBytes(toText(given)) === given),
     'any bytes survive decoding',

@@ -6,7 +6,7 @@ import { endInOneWrite, maxSingleWriteBytes } from '../../../src/lib/http/end-in
 
 const everyByte = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, at) => at % 256))
 
-void t.test('an HTTP response body arrives intact, and if short shares a socket write with the headers', async t => {
+void t.test('endInOneWrite sends any HTTP body intact, and a short body in one write with the headers', async t => {
   const writes: number[] = []
   const server = http.createServer((request, response) => {
     const body = everyByte(Number(request.url?.slice(1)))

@@ -57,7 +57,7 @@ for (const [when, certificates] of [
     t.strictSame(await reported(t, server, connect, errors), ['broken', 'broken'])
   })
 
-void t.test("a server's error event without a listener is reported instead of crashing the process", async t => {
+void t.test("containExceptions passes a net.Server's error event to its callback instead of crashing", async t => {
   const server = net.createServer()
   const errors: string[] = []
   containExceptions(server, error => errors.push(error))

@@ -153,7 +153,7 @@ t.test('HTTP, TCP, TLS, gRPC and H2 ping checks accept an IP address as tls_serv
   t.strictSame([...names], [false])
 })
 
-t.test("an explicit port 80 or 443 in an address is used, although it is the URL scheme's default", async t => {
+t.test('an explicit port 80 or 443 is not lost when an address is parsed as a URL', async t => {
   t.match(dialTargetOf('https://etcd.test:443', undefined), { host: 'etcd.test', port: 443 })
   t.match(dialTargetOf('http://[fd00::1]:80', undefined), { host: 'fd00::1', port: 80 })
   t.strictSame(addressOf({ hostname: 'a', port: '', protocol: 'http:' }), { host: 'a', port: 80 })

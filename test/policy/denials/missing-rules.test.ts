@@ -88,7 +88,7 @@ const may = (authorizer: Authorizer, { resource, access, name: of, isPrefix }: M
     ? authorizer.allowsAll(resource, access, of)
     : authorizer.allows(resource, access, of)
 
-t.test('suggested ACL rules grant every missing permission that no rule denies, and none is redundant', async () => {
+t.test('suggested ACL rules are minimal, and grant each missing permission not blocked by a deny rule', async () => {
   const defaults = fc.constantFrom('allow', 'deny')
   fc.assert(
     fc.property(

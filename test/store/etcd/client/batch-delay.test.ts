@@ -32,7 +32,7 @@ void t.test('the etcd commits of a single writer are never delayed for batching'
 })
 
 void t.test(
-  "an etcd write batch is delayed until 90% of the previous batch's writers have committed again",
+  'an etcd write batch waits for 90% of the expected commits: those just completed plus those already queued',
   async t => {
     const { clock, batchDelay, readyCalls } = newBatchDelay()
     batchDelay.onComplete(30, 10)

@@ -4,7 +4,7 @@ import type { EtcdClient } from '../../../../src/store/etcd/client/etcd-client.j
 import { Keyspace } from '../../../../src/store/etcd/client/keyspace.js'
 
 t.test(
-  'refreshing the fencing key, which cancels etcd writes in flight, updates both its version and its revision',
+  'Fence.refresh() rereads both the version and the revision of the etcd key that guards writes in flight',
   async t => {
     // A write with an unknown outcome is retried once the watch has reached that revision.
     const client = { call: () => Promise.resolve({ kvs: [{ version: 2, modRevision: 90 }] }) } as unknown as EtcdClient

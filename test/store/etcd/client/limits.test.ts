@@ -52,7 +52,7 @@ void t.test('when etcd reaches its quota, puts fail with STORE_FULL and deletes 
   )
 })
 
-void t.test('write batches shrink to fit low etcd limits, and only oversized transactions are rejected', async t => {
+void t.test("write batches shrink to fit etcd's request limits; only a commit over a limit fails", async t => {
   const etcd = await startEtcd(t, { args: ['--max-txn-ops=40', '--max-request-bytes=300000'] })
   const { store, events } = opened(t, [etcd.socket])
   const follower = await loadAndWatch(store)

@@ -42,7 +42,7 @@ void t.test('small etcd write batches are delayed only while round trips are muc
 })
 
 void t.test(
-  'under overload, an etcd write batch is not held back if it has all pending commits, or at least 16',
+  'while etcd is overloaded, a write batch is not delayed if it holds every pending commit or at least 16 commits',
   async t => {
     const few = after([calm, overload])
     t.not(few.intervalBefore(4), 0)

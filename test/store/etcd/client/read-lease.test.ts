@@ -147,7 +147,7 @@ void t.test(
 )
 
 void t.test(
-  'a starting server loads no change that the holder of the lease for quorum-free reads could still miss',
+  'a starting server never loads a write that a quorum-free read on the lease-holding server could still miss',
   async t => {
     const etcd = await startEtcd(t)
     const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
@@ -186,7 +186,7 @@ void t.test(
   },
 )
 
-void t.test('the lease for quorum-free reads is released when idle; a peer gets it after its holder stops', async t => {
+void t.test('an idle server releases the lease for quorum-free reads; a peer gets it if the holder stops', async t => {
   const etcd = await startEtcd(t)
   const peers = new MemoryPeers(seeded(4))
   const [one, other] = [await server(t, etcd.socket, peers, 'a'), await server(t, etcd.socket, peers, 'b')]

@@ -58,7 +58,7 @@ void t.test('etcd is reachable in a directory whose path is too long for a Unix 
 })
 
 void t.test(
-  "etcd's flags reflect the options, and a running etcd is reused even if its TLS or initial cluster flags differ",
+  "etcd's flags are built from its options, and the check for outdated flags ignores TLS and initial cluster flags",
   async t => {
     const options = childOptions('/data/etcd', '10.0.0.1', 'n1')
     const steady = baseArguments(options, plaintextSecurity, [], '3.4.23')

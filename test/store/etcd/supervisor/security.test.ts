@@ -107,7 +107,7 @@ void t.test('etcd members switch from plaintext to TLS and back, one at a time',
   t.ok(await first.process.isPeerReachable(raftOf(second)))
 })
 
-void t.test('etcd members rotate to a new encryption key, and switch certificates without a restart', async t => {
+void t.test('etcd members rotate their encryption key, and load its certificate without a restart', async t => {
   const [previous, next] = [newKey(), newKey()]
   const { members, use } = await pair(t, [previous])
   const ids = [previous, next].map(key => readEncryptionKey(key).id)

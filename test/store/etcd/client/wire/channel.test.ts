@@ -220,7 +220,7 @@ void t.test('after a GOAWAY, accepted gRPC calls complete and the others are rep
 })
 
 void t.test(
-  'an open gRPC stream outlives its timeout for opening, and canceling a call closes it on the server',
+  "a gRPC stream's timeout applies only until it opens, and canceling a call closes it on the server too",
   async t => {
     let closed: (() => void) | undefined
     const cancelled = new Promise<void>(resolve => {

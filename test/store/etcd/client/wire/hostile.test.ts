@@ -12,7 +12,7 @@ const word = (value: number): Buffer => {
 const data = (hex: string, flags = 0): Buffer => frame(frameType.data, flags, 1, Buffer.from(hex, 'hex'))
 const headers = (hex: string, flags = 4): Buffer => frame(frameType.headers, flags, 1, Buffer.from(hex, 'hex'))
 
-void t.test('a failed gRPC call counts as never sent only if it is above the last stream ID of a GOAWAY', async t => {
+void t.test("a gRPC call counts as never sent only if its stream ID is above a GOAWAY's last stream ID", async t => {
   const goAway = (last: number, code: number): Buffer =>
     frame(frameType.goAway, 0, 0, Buffer.concat([word(last), word(code)]))
   for (const [what, response, sent] of [

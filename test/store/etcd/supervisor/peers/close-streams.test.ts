@@ -28,7 +28,7 @@ for (const [mode, key] of [
   ['encrypted', randomBytes(32).toString('base64')],
 ] as const) {
   void t.test(
-    `the etcd leader closes its backed-up ${mode} Raft stream to a frozen member that is being removed`,
+    `the etcd leader closes its congested ${mode} Raft stream to a SIGSTOPped member that is being removed`,
     async t => {
       const { leader, follower, target } = await cluster(t, key)
       const store = openEtcdStore({ connection: { endpoints: [leader.process.endpoint] }, prefix: 'test/' })
