@@ -45,8 +45,10 @@ class RaftLeaderTasks {
 
 /** The components that the formation state machine acts on. */
 export interface FormationDeps {
+  /** Handles handshakes, joins and leave notices between the servers. */
   readonly serverGroup: ServerGroup
   readonly context: MemberContext
+  /** Finds a cluster to join, or elects the server that bootstraps one. */
   readonly search: ClusterSearch
   readonly raft: RaftOperator
   readonly leaderTasks: RaftLeaderTasks
@@ -115,6 +117,7 @@ const createMemberContext = (
   openStore: async () =>
     options.openStore({
       endpoints: [options.etcdProcess.endpoint],
+      // Lets the etcd supervisor pause the store's writes during a planned etcd restart.
       setWritePauser: pauser => {
         options.etcdProcess.setWritePauser(pauser)
       },

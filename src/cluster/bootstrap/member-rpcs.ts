@@ -23,6 +23,7 @@ import { isOlderMinor } from '../../store/etcd/supervisor/index.js'
 /** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberRpcDeps {
   readonly context: MemberContext
+  /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
   readonly operator: RaftOperator
   /** The ID of the cluster in which this server is a voter, if any. */
@@ -71,6 +72,7 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
     const token = new MessageReader(body, 'a bootstrap vote query').text('token')
     return Promise.resolve(encodeVoteValidity(isVoteValid(bootstrapState(), token)))
   })
+  // Returns the end of this server's Raft log, which the survivors compare in a `raft/peers.json` recovery.
   group.handle(methods.recovery, openToServers, () => {
     const localPosition = position()
     return localPosition === undefined
@@ -160,6 +162,7 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, cluster
     return {}
   })
   group.handle(methods.health, serversOnly, () => operator.healthAsLeader())
+  // The leader reads and sets the TLS settings of this server's etcd peer connections, such as for a key rotation.
   group.handle(methods.security, serversOnly, () => Promise.resolve(encodeServerSecurity(context.etcdProcess.security)))
   group.handle(methods.setSecurity, serversOnly, async body => {
     await context.etcdProcess.changePeerSecurity(readSecurity(body))

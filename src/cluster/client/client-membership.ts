@@ -81,10 +81,7 @@ const leaveTimeoutMs = 5000
 /** Timeout in ms for announcing a restart to one server. */
 const restartTimeoutMs = 2000
 
-/**
- * Cluster membership of a client agent: tracks the known servers, sends heartbeats to one and fetches the member list
- * from it.
- */
+/** A client agent's membership: tracks the known servers, sends heartbeats to one and fetches its member list. */
 export class ClientMembership implements Membership, ReadinessSource {
   readonly operator: ClusterOperator | undefined = undefined
   readonly #options: ClientMembershipOptions
@@ -151,7 +148,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     return this.#options.pool.servers()
   }
 
-  /** Returns the cluster status from the server that would receive this agent's writes. */
+  /** Queries a server for whether this agent's writes would succeed. If not, `serving` is whether stale reads do. */
   async readiness(): Promise<ClusterReadiness> {
     const { pool, self } = this.#options
     const since = this.#heartbeats.lastResponseAt
@@ -178,12 +175,14 @@ export class ClientMembership implements Membership, ReadinessSource {
     }
   }
 
+  /** Unless connected, returns when a server last responded, and that this agent can reach only itself. */
   lostContact(): LostContact | undefined {
     if (this.connected) return undefined
     const since = this.#heartbeats.lastResponseAt
     return { ...(since !== undefined && { since }), reachable: [this.#options.self().id] }
   }
 
+  /** Returns the cause and a remedy for the operator if the last heartbeat failed. */
   problems(): readonly Problem[] {
     const { failure, lastResponseAt: since } = this.#heartbeats
     if (failure === undefined) return []
@@ -251,6 +250,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     }
   }
 
+  /** Stops the heartbeats, and requests that the servers count this node as alive while its agent restarts. */
   async announceRestart(plan: RestartPlan): Promise<void> {
     await this.#heartbeats.stop()
     const { pool, self } = this.#options

@@ -122,6 +122,7 @@ export class HeartbeatSender {
       this.#membersRevision = response.membersRevision
       pool.replace(response.servers)
       if (!this.#stopped) onResponse(response, reconnected)
+      // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
       this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
     } catch (error) {
       failure = error

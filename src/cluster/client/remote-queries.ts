@@ -30,7 +30,8 @@ const queryAccess: RpcRequirements = {
 
 /**
  * Runs prepared queries for client agents. `queriesOf` returns the queries with `_agent` bound to the given node and
- * with results filtered for the caller.
+ * with results filtered for the caller. In the response, `ordered` means sorted nearest first, and `isParent` that the
+ * name is no query itself but the DNS parent of a query's dotted name.
  */
 export function registerQueryHandler(
   server: Pick<RpcServer, 'handle'>,
@@ -60,7 +61,7 @@ export function registerQueryHandler(
 const maxCached = 256
 /**
  * In ms. A lookup whose cached result is at most `recent` old waits only `wait` for a server, then uses that result.
- * Older results need no such limit: by then an outage has been detected, and lookups use the cache without waiting.
+ * This covers the time until an outage is detected (`pool.isDown`), after which lookups use the cache without waiting.
  */
 const fallbackMs = { wait: 1000, recent: 60_000 }
 

@@ -61,10 +61,14 @@ export class ServerPool {
     return this.#monitor?.isDown === true
   }
 
-  /** Starts periodic health checks of the servers in use. `members` returns the size of the datacenter. */
+  /**
+   * Starts periodic checks that move requests away from a server that is unreachable or cut off from the majority.
+   * `members` returns the number of agents in the datacenter.
+   */
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    // A switch of servers takes at most 5 s in a small cluster, and otherwise half the time until this agent fails.
+    // A switch of servers takes at most 5 s in a small cluster, and otherwise half the member TTL: the time that this
+    // agent counts as alive without a heartbeat.
     const interval = (): number => Math.max(1000, memberTtl(members()) / 2 - 4000)
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()
@@ -106,6 +110,7 @@ export class ServerPool {
     this.#onFailure = listener
   }
 
+  /** Records that a server responded, which restores its position in the order. */
   succeeded(address: string): void {
     for (const one of this.#known.values()) if (one.address === address) one.failedAt = -Infinity
     this.#monitor?.observe(address, true)

@@ -96,7 +96,8 @@ export class RemoteTokenResolver {
   }
 
   /**
-   * Resolves a secret to its caller; '' is the anonymous token.
+   * Resolves a token's secret ('' for anonymous) to a caller with that token's permissions. Returns a promise only if
+   * it must wait for a server.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token
    */
   readonly of = (secret: string): Caller | Promise<Caller> => {
@@ -126,7 +127,7 @@ export class RemoteTokenResolver {
   }
 
   /**
-   * Returns the cached caller without an RPC. Call {@link RemoteTokenResolver.of} first.
+   * Like {@link RemoteTokenResolver.of}, but uses only the cache. Call that method or {@link prefetch} first.
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; NOT_READY if the token is not cached
    */
   known(secret: string): Caller {
@@ -148,7 +149,7 @@ export class RemoteTokenResolver {
     return verdict instanceof MusterError || this.#hasExpired(verdict.described) ? 'invalid' : verdict.described
   }
 
-  /** Adds a verdict from before a restart. It counts only while no server responds. */
+  /** Caches a verdict from before a restart as already stale, so that only the down policy can use it. */
   restore(secret: string, described: DescribedToken): void {
     this.#store(secret, { verdict: this.#verdictOf(secret, described), expiresAt: 0, refreshAt: 0, isDown: false })
   }

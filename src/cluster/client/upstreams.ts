@@ -22,8 +22,9 @@ export interface UpstreamCandidates {
 const maxTries = 5
 
 /**
- * A forwarded request that fails only after this many ms must have been accepted, as a blocking query. `up` applies if
- * some agent is known to respond, and `unknown` otherwise, when a mere connection attempt can take seconds to time out.
+ * If an attempt fails after more than this many ms, it counts as a blocking query that was accepted and later broke.
+ * `up` applies while some agent is known to respond. Otherwise `unknown` does, which is longer because a connection
+ * attempt alone can then take seconds to time out.
  */
 const acceptedAfterMs = { up: 500, unknown: 10_000 }
 

@@ -14,7 +14,7 @@ const timingMs = {
   interval: 500,
   /** An etcd that takes longer to report its status counts as down. */
   timeout: 700,
-  /** A write starts a probe when the last one is this old, and waits for the probe if the last one is twice as old. */
+  /** `check` starts a new probe once the last result is this old. At twice this age, it also waits for that probe. */
   refresh: 20,
 }
 
@@ -50,6 +50,7 @@ export class EtcdFailover implements Failover {
     void this.#run()
   }
 
+  /** Whether client agents are sent to other servers, according to the last probe. */
   get isActive(): boolean {
     return this.#isActive
   }
@@ -66,6 +67,7 @@ export class EtcdFailover implements Failover {
     return age < 2 * timingMs.refresh && this.#health === 'healthy' ? false : probe
   }
 
+  /** Adds a listener that is called each time a failover starts. */
   onActive(listener: () => void): void {
     this.#listeners.push(listener)
   }

@@ -41,6 +41,7 @@ export class RaftOperator implements ClusterOperator {
     this.#options = options
   }
 
+  /** Returns the Raft configuration. With `stale`, returns the cached one, even without a leader. */
   async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{
     readonly index: number
     readonly servers: readonly RaftServer[]
@@ -50,6 +51,7 @@ export class RaftOperator implements ClusterOperator {
     return { index: member.status?.raftIndex ?? 0, servers: member.raftServers() }
   }
 
+  /** Like {@link remove}, but also accepts a Raft address, and rejects with CLUSTER_UNKNOWN_PEER for a non-member. */
   async removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void> {
     await this.#catchUp()
     const { member } = this.#options
@@ -110,6 +112,7 @@ export class RaftOperator implements ClusterOperator {
     member.expectChange()
   }
 
+  /** Returns the autopilot configuration, storing the initial one if there is none. */
   autopilot(): Promise<StoredConfiguration> {
     return effectiveConfiguration(this.#options.autopilotStore)
   }
@@ -118,6 +121,7 @@ export class RaftOperator implements ClusterOperator {
     return this.#options.autopilotStore.write(configuration, cas)
   }
 
+  /** Returns autopilot's health report from the leader, or from this server if the leader's agent is unreachable. */
   async health(): Promise<{
     readonly healthy: boolean
     readonly failureTolerance: number

@@ -6,10 +6,11 @@ import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows
 
 /*
  * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. A row is one of its entries, and a line is one JSON message of the stream. Its version is 0 before the
- * first build and grows by one with each change.
+ * a stream. A row is one of its entries, and a line is one JSON message of the stream. A view's version is 0 before
+ * its first build and grows by one with each change.
  */
 
+/** The ACL resources whose rules filter a view. */
 export const viewResources = ['node', 'service'] as const
 
 /** Maximum changes retained for readers that are more than one change behind. */
@@ -41,6 +42,7 @@ export class LiveView {
     this.#authorizer = authorizer
   }
 
+  /** The catalog index (as in `X-Consul-Index`) at which the current version was built. */
   get index(): number {
     return this.#index
   }
@@ -48,7 +50,7 @@ export class LiveView {
     return this.#version
   }
 
-  /** Rebuilds the view from the catalog and returns the catalog topic to wait on for its next change. */
+  /** Rebuilds the view from the catalog. Returns its topic: the handle with which to wait for the next change. */
   build(catalog: CatalogReads): Topic {
     const topic = topicOf(catalog, this.id)
     const aclFilter = new AclFilter(this.#authorizer, viewResources)

@@ -24,7 +24,7 @@ export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacent
   readonly views: () => ReadonlyMap<string, Views>
   /** Opens the views of a datacenter. */
   readonly open: (datacenter: string) => Views
-  /** Undefined if ACLs are disabled. */
+  /** Resolves the DNS token and caches the verdict on it. Undefined if ACLs are disabled. */
   readonly permissions: RemoteTokenResolver | undefined
   readonly dnsToken: () => string
   readonly clock: Clock
@@ -72,6 +72,7 @@ export class PersistedViews {
     this.#isDiscarded = true
   }
 
+  /** Stops the periodic writes and writes the file one last time. */
   async close(): Promise<void> {
     this.#closed.abort()
     await this.#running
@@ -108,7 +109,10 @@ export class PersistedViews {
     }
   }
 
-  /** Returns a string that changes with the content, or `no-file` if none may exist, or `token-unresolved`. */
+  /**
+   * Returns a string that changes whenever the views or the token's permissions do. Two values are special: `no-file`
+   * means that the file must be deleted, and `token-unresolved` that it stays as it is until there is a verdict.
+   */
   #contentVersion(): string {
     const { permissions, dnsToken, views } = this.#deps
     const verdict = permissions?.lastVerdict(dnsToken())
@@ -140,7 +144,7 @@ export class PersistedViews {
     }
   }
 
-  /** Returns when the restored verdict on the token was current, or Infinity if it is not in use. */
+  /** Returns when the verdict from the file was current, in Unix ms; Infinity if there is none or it was replaced. */
   #restoredAt(): number {
     const { verdict, at = Infinity } = this.#restored ?? {}
     return verdict === this.#deps.permissions?.lastVerdict(this.#deps.dnsToken()) ? at : Infinity

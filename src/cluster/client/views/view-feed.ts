@@ -54,6 +54,7 @@ interface FeedStream {
   readonly controller: AbortController
   /** The number of status lines received. */
   statusCount: number
+  /** The last status line: the `age` of the server's data, and the time until the `next` status, both in ms. */
   status: StreamStatus
   lastLineAt: number
   /** Whether the cache has ignored an update. The stream is then reopened once its server is current again. */
@@ -108,11 +109,13 @@ export class ViewFeed {
     this.#currentAt = this.#options.clock.monotonic() - ms
   }
 
+  /** Subscribes to a view, and opens a stream if there is none. */
   add(request: ViewSubscriptionRequest): void {
     this.#pendingAdds.set(viewKey(request), request)
     this.#runOrFlush()
   }
 
+  /** Unsubscribes from a view. */
   remove(request: ViewSubscriptionRequest): void {
     this.#pendingAdds.delete(viewKey(request))
     if (this.#stream === undefined) return
@@ -125,12 +128,15 @@ export class ViewFeed {
     if (this.#options.clock.monotonic() - this.#triedAt >= retryMs.min) this.#wake.abort()
   }
 
-  /** Closes the stream. Another opens if there are views. */
+  /** Closes the stream. If there are views, a new one requests them again with the current tokens and rate limit. */
   reopen(): void {
     this.#stream?.controller.abort()
   }
 
-  /** Resolves to whether the server confirmed a barrier. Callers that arrive during one barrier share the next. */
+  /**
+   * Resolves to true once the stream has delivered all changes from before this call, or to false if the server does
+   * not confirm that in time. Callers that arrive during one such request share the next.
+   */
   barrier(): Promise<boolean> {
     this.#nextBarrier ??= this.#lastBarrier.then(() => {
       this.#nextBarrier = undefined
