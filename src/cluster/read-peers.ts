@@ -16,8 +16,8 @@ const readMethods = { current: 'reads/current', watch: 'reads/follow' } as const
 const currentTimeoutMs = 250
 
 /**
- * Connects to the other servers of a store over the cluster port. Registers the RPC methods immediately; they report no
- * revision until the store calls `serve`.
+ * Creates the read lease's transport to the other servers, over the cluster port. Registers the RPC methods
+ * immediately; they report no revision until the store passes its revision source to `serve`.
  * @param address this server's advertised `ip:port`, or '' while it has none
  */
 export function readLeaseTransport(

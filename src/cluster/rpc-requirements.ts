@@ -15,12 +15,15 @@ export const openToAgents = {
 } as const satisfies RpcRequirements
 
 /**
- * For RPCs that need no ACL token but reject authenticated client agents. They run between servers, some of which
- * cannot yet prove that they belong to the cluster.
+ * For RPCs between servers that may not yet be able to prove that they belong to the cluster. They need no ACL token,
+ * and reject only a peer whose TLS certificate is not a server's.
  */
 export const openToServers = { ...openToAgents, from: 'servers' } as const satisfies RpcRequirements
 
-/** For RPCs between servers that would harm the cluster if anyone else could make them. */
+/**
+ * For RPCs between servers that would harm the cluster if anyone else could make them. With ACLs, the caller must also
+ * sign the RPC with the servers' shared secret (`ClusterKey`) or have a token with operator:write.
+ */
 export const serversOnly = {
   from: 'servers',
   requires: 'server',

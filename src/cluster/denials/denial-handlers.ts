@@ -9,7 +9,10 @@ import { readDenials, denialMethods, encodeDenials } from './denial-messages.js'
  * that an operator can see what a token is missing. On the wire, `holders` are tokens and `refused` their denials.
  */
 
-/** A report counts only for the token that sends it, whose owner could cause the same denials here anyway. */
+/**
+ * A report needs no permission, because it adds denials only to the token that sends it. A forged report gains nothing:
+ * the token's owner could cause the same denials with real requests.
+ */
 const reportAccess: RpcRequirements = {
   from: 'agents',
   requires: { checkedByHandler: 'only denials of the calling token are accepted' },

@@ -18,8 +18,8 @@ interface RaftKeysDeps {
 const timingMs = { change: 180_000, poll: 500, call: 5000 }
 
 /**
- * Waits until no etcd in the datacenter uses a peer certificate from the CA derived from this gossip key, so that
- * it can be removed. A server that lost the key sooner could not authenticate to the others.
+ * Waits until an `encrypt` key can be removed: until no etcd in the datacenter uses a peer certificate signed by the CA
+ * that is derived from the key. A server that lost the key sooner could not authenticate to the others.
  * @param id an EncryptionKey ID
  * @throws MusterError KEYRING_RAFT on timeout
  */

@@ -40,8 +40,8 @@ export function joinMembers(
           { hint: 'join other datacenters with -wan' },
         )
       }
-      // A server without a cluster requests to join after the handshake. A client agent has none if it knows no other
-      // server.
+      // A server that has no cluster yet will request to join this one after the handshake. A client agent has no
+      // cluster if it knows no server other than this one.
       const hasNoCluster = response.self.server
         ? acceptsServers && response.cluster === undefined
         : response.servers.every(({ id }) => id === self.id)

@@ -68,7 +68,7 @@ class Liveness {
   readonly #deps: LivenessDeps
   readonly #signal: AbortSignal
   readonly #log: DeduplicatingLog
-  /** IDs of the live members without a marker, including restarting ones. A scan starts again from all members. */
+  /** IDs of the live members without a marker, including restarting ones. Only a full scan adds to them. */
   #idsWithoutMarker: readonly string[] = []
   readonly #suspects = new Map<string, Suspect>()
   #investigationsInFlight = 0
@@ -201,7 +201,7 @@ class Liveness {
     }
   }
 
-  /** Removes members that failed or left long ago. Until that time, each has an expiring key in `reapMarks`. */
+  /** Removes the failed and left members whose key in `reapMarks`, which lasts while they stay listed, has expired. */
   async #reap(): Promise<void> {
     const { catalog, log } = this.#deps
     const reapable = catalog.members

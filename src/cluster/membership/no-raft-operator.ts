@@ -34,6 +34,7 @@ export class NoRaftOperator implements ClusterOperator {
     this.#deps = deps
   }
 
+  /** Returns the servers as a Raft configuration in which all are voters. `stale` skips the consistent read. */
   async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{
     readonly index: number
     readonly servers: readonly RaftServer[]
@@ -64,6 +65,7 @@ export class NoRaftOperator implements ClusterOperator {
     )
   }
 
+  /** Returns the autopilot configuration. */
   autopilot() {
     return effectiveConfiguration(this.#deps.configuration)
   }

@@ -67,6 +67,7 @@ async function run(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   }
 }
 
+/** Runs one pass of {@link reconcileTask}. */
 export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promise<void> {
   const { catalog, log } = deps
   for (const [at, { info }] of catalog.members.all().entries()) {
@@ -122,9 +123,9 @@ async function reconcileMember(
         now: clock.now(),
         ...(service !== undefined && { service }),
       })
-      // Skip a member that is leaving or has announced a restart, since its marker can outlast a short restart. If the
-      // marker is still there an interval after the restart was due to end, the agent is back, and sends its heartbeats
-      // to a server of an older release, which does not clear `absence`.
+      // Skip a member that is leaving or restarting: a marker can outlast a short restart, so it does not prove that
+      // the agent is back. One `interval` after the restart was due to end, it does. `absence` is then still set only
+      // because the agent sends its heartbeats to a server of an older release, which does not clear it.
       const command: CatalogCommand<boolean> = current => {
         const { state: now, absence } = current.members.get(info.id) ?? {}
         const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval

@@ -23,7 +23,9 @@ export interface MembershipRpcDeps {
   /** Whether this server has left the cluster. It keeps serving RPCs for a while afterward. */
   readonly hasLeft: () => boolean
   readonly self: () => ServerInfo
+  /** Marks a member as left. */
   readonly leave: (id: string) => Promise<void>
+  /** Records a member's announced restart, during which it counts as alive without heartbeats. */
   readonly restart: (id: string, plan: RestartPlan) => Promise<void>
   /** Whether to handle the `join/hello` handshake here. With Raft, the bootstrap code handles it. */
   readonly handlesHello: boolean
@@ -98,6 +100,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
   registerServerHandlers(server, deps)
 }
 
+/** Registers the RPCs that are not about the calling agent: force-leave, session renewal and the join handshake. */
 function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, catalog, isTaskLeader, self, handlesHello } = deps
   server.handle(memberMethods.forceLeave, operatorAccess, async body => {

@@ -26,7 +26,7 @@ export interface ServerReadinessInput {
   readonly isQuotaExhausted: boolean
   /** Whether the disk of this server's own etcd is full. Called only while there is no leader. */
   readonly isDiskFull?: () => boolean
-  /** The auto-join errors of `retry_join`. They appear only in the problem list, since the readiness is public. */
+  /** The auto-join errors of `retry_join`. Only `readinessProblems` reports them, since the readiness is public. */
   readonly lookupFailures?: readonly string[]
   /** Wall-clock milliseconds. */
   readonly now: number

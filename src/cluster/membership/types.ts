@@ -94,11 +94,18 @@ export interface MemberListResponse {
 }
 
 export const memberMethods = {
+  /** Registers a client agent, or renews its TTL. */
   heartbeat: 'member/heartbeat',
+  /** Returns all members of the datacenter. */
   list: 'member/list',
+  /** Marks the member with the given ID as left. An agent sends it when it leaves. */
   leave: 'member/leave',
+  /** Announces an agent's restart, so that it counts as alive for a grace period without heartbeats. */
   restart: 'member/restart',
+  /** Runs `muster force-leave` for the member with the given name. */
   forceLeave: 'member/force-leave',
+  /** Forwards a session renewal from another server to the leader, which expires sessions. */
   renewSession: 'session/renew',
+  /** Returns whether the server can serve writes and, if not, why. */
   readiness: 'member/standing',
 } as const

@@ -39,6 +39,7 @@ interface BufferedRequest {
   readonly body?: string | Buffer | undefined
   readonly headers?: readonly string[]
   readonly kind: RequestKind
+  /** Called with the response's Content-Length before its body is buffered. Throws to reject the response. */
   readonly reserve?: InternalRequest['reserve']
   /** Milliseconds; 0 means no timeout. */
   readonly timeout: number
@@ -66,6 +67,7 @@ class PooledRpcClient implements RpcClient {
     this.#writes = new RequestBatcher(this.#pools, deps.clock, 'writes')
   }
 
+  /** Sends an RPC and resolves with its parsed response. */
   async call(
     address: string,
     method: string,
@@ -87,6 +89,7 @@ class PooledRpcClient implements RpcClient {
     return response.body === '' ? undefined : (JSON.parse(response.body) as unknown)
   }
 
+  /** Forwards a client's HTTP API request and writes the response. Resolves to false if the agent is unreachable. */
   proxy(
     address: string,
     request: IncomingMessage,
@@ -104,6 +107,7 @@ class PooledRpcClient implements RpcClient {
     )
   }
 
+  /** Sends an HTTP API request that this agent makes itself, and buffers the response. */
   async request(
     address: string,
     { method, target, body, headers: extraHeaders = [], reserve }: InternalRequest,
@@ -133,6 +137,7 @@ class PooledRpcClient implements RpcClient {
     }
   }
 
+  /** Sends a streaming RPC and passes each JSON line of the response to `on`. */
   stream(
     address: string,
     method: string,

@@ -55,7 +55,7 @@ export interface ViewHubOptions {
  * Maximum streams per server: enough for every client agent of a large datacenter, plus servers of other datacenters.
  */
 const maxStreams = 20_000
-/** Minimum rebuild interval, in ms, for views whose topic changes with every write. */
+/** Minimum rebuild interval, in ms, for `address` views, which any catalog write invalidates. Also the retry delay. */
 const minRebuildIntervalMs = 1000
 /** Longest wait for a change, in ms. A view of another datacenter is loaded again after it, to stay in the cache. */
 const maxWait = { local: 600_000, remote: 30_000 }
@@ -95,8 +95,8 @@ export class ViewHub {
   }
 
   /**
-   * Registers the RPC methods on both ports. `others` returns the hub for another datacenter, for agents that cannot
-   * reach it directly, or undefined if the datacenter is unknown.
+   * Registers the RPC methods on the LAN and WAN ports. `hubOfDatacenter` returns the hub that relays the views of
+   * another datacenter to agents that cannot reach it directly, or undefined if the datacenter is unknown.
    */
   register(server: RpcServer, hubOfDatacenter: (datacenter: string) => ViewHub | undefined = () => undefined): void {
     const hubOf = (datacenter: string): ViewHub => {

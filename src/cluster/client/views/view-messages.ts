@@ -41,8 +41,8 @@ export interface ViewId {
   readonly kind: ViewKind | ExactKind
   readonly name: string
   /**
-   * ACL fingerprint that the view is filtered for; equal for callers who get the same results. It is {@link
-   * noFingerprint} if ACLs are disabled, and for an agent's DNS views, which are filtered by its token.
+   * Identifies the ACL permissions that filter the view: tokens that get the same results have the same fingerprint.
+   * It is {@link noFingerprint} if ACLs are disabled, and in DNS views, which the server filters by the token alone.
    */
   readonly fingerprint: string
 }
@@ -101,8 +101,8 @@ export interface ViewStreamRequest {
 }
 
 /**
- * A keepalive line, marked on the wire by the field `hello`. The first one opens the stream, the second follows the
- * requested views, and then they are regular. An older server sends only the first, without these fields.
+ * A keepalive line, marked on the wire by the field `hello`. A server sends one when the stream opens, one after the
+ * requested views, and then one periodically. An older server sends only the first, without these fields.
  */
 export interface StreamStatus {
   /** Milliseconds since the server's data was last known to be current. */

@@ -53,6 +53,10 @@ export function rowsOf(
   return rows
 }
 
+/**
+ * Selects a view's entries. `service`, `node` and `address` are the reduced kinds, and the others are exact: `service`
+ * and `instances` select the same entries, but encode them differently.
+ */
 function entriesOf(
   catalog: CatalogReads,
   kind: Exclude<ViewId['kind'], 'names'>,
@@ -68,7 +72,7 @@ function entriesOf(
     case 'nodes':
       return { ...noEntries, nodes: catalog.nodes.all() }
     case 'node': {
-      // One node below the name is enough for DNS to tell an empty non-terminal from a missing name.
+      // If only subdomains exist (node `a.b` for the name `b`), one of them lets DNS answer NODATA, not NXDOMAIN.
       const node = catalog.nodes.find(name) ?? catalog.nodes.below(name).find(isVisible)
       return node === undefined ? noEntries : { ...noEntries, nodes: [node] }
     }
@@ -128,6 +132,7 @@ const ofInstances = (instances: readonly Instance[]): ViewEntries => ({
   checks: instances.flatMap(({ checks }) => checks),
 })
 
+/** Encodes all rows of a view at `index` as one line of the stream. */
 export const snapshotLine = (id: ViewId, index: number, rows: EncodedRows, isFiltered: boolean): Buffer =>
   Buffer.from(`{${idText(id)}${filteredText(isFiltered)},"rows":[${[...rows.values()].join()}],"index":${index}}\n`)
 

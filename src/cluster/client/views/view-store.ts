@@ -38,6 +38,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     super('the views of a client agent are read-only')
   }
 
+  /** The number of distinct entries in all views. */
   get size(): number {
     return this.#entries.size
   }
@@ -81,6 +82,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     return this.#revision
   }
 
+  /** Removes a view, and deletes the entries that no other view has. */
   drop(view: ViewId): void {
     const key = viewKey(view)
     const next = revision(this.#revision + 1)
@@ -110,6 +112,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     }
   }
 
+  /** Resolves at once with the local revision, which watchers have already seen. It contacts no server. */
   barrier(): Promise<Revision> {
     return Promise.resolve(revision(this.#revision))
   }

@@ -93,6 +93,7 @@ export class ViewStream {
     this.#byName.set(viewKey(shared.view.id), shared)
   }
 
+  /** Unsubscribes from a view. */
   drop(shared: SharedView): void {
     this.views.get(shared)?.retryTimer?.cancel()
     this.views.get(shared)?.unwatch?.()
@@ -122,6 +123,7 @@ export class ViewStream {
     if (!this.#isSending) this.#sending = this.#send()
   }
 
+  /** Sends a status line, marked on the wire by the field `hello`. `barrier` is the number of a barrier to confirm. */
   sendStatus(barrier?: number): void {
     const status = this.#status?.()
     this.#reportedAge = status?.age ?? 0
@@ -140,7 +142,7 @@ export class ViewStream {
     })
   }
 
-  /** Confirms a barrier after the changes that are waiting to be sent. */
+  /** Waits until the queued changes are sent, then confirms the barrier with this number in a status line. */
   async confirm(barrier: number): Promise<void> {
     await this.#sending
     if (!this.#closed) this.sendStatus(barrier)

@@ -16,6 +16,7 @@ import type { ViewStore } from './view-store.js'
 /** How long views from before a restart are served while no server responds, in ms. */
 export const maxRestoredAgeMs = 86_400_000
 
+/** A DNS view as it is written to disk, to be served after a restart. */
 export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows'>
 
 export interface ViewsOptions {
@@ -50,10 +51,11 @@ export interface ExactView {
  * server is reachable.
  */
 export interface Views {
+  /** The entries of all DNS views. Call {@link Views.ready} for a view before reading its entries. */
   readonly store: ViewStore
   /**
-   * Returns true if the view is cached. Otherwise requests it and returns a promise that resolves to true when it
-   * arrives, or to false if it is not available in time.
+   * Subscribes to a DNS view on first use, and marks it as used. Returns true if it can be read from `store` now.
+   * Otherwise returns a promise that resolves to true when it can, or to false if it is not available in time.
    */
   ready(kind: ViewKind, name: string): true | Promise<boolean>
   /**
@@ -64,7 +66,7 @@ export interface Views {
   exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView
   /**
    * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
-   * none, and Infinity until the first has arrived.
+   * none, and Infinity if they have never been current.
    */
   age(): number
   /** Resolves to true once the views have all changes from before the call, or to false if no leader confirms that. */
@@ -73,6 +75,7 @@ export interface Views {
   save(): Iterable<SavedView>
   /** Adds views that were current `age` ms ago. They are served until a server replaces them. */
   restore(views: readonly SavedView[], age: number): void
+  /** The number of cached views, both DNS and exact. */
   readonly size: number
   /** Reopens the stream to apply a new rate limit or token. */
   reopen(): void

@@ -73,6 +73,7 @@ class ViewCache implements Views {
     return this.#reduced.size + this.#exact.size
   }
 
+  /** Subscribes to a reduced view on first use. Returns true, or a promise of whether `store` got the view in time. */
   ready(kind: ViewKind, name: string): true | Promise<boolean> {
     const { clock, servers } = this.#options
     const id = { kind, name, fingerprint: noFingerprint }
@@ -88,6 +89,7 @@ class ViewCache implements Views {
     )
   }
 
+  /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
   exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView {
     const { clock } = this.#options
     const id = { kind, name: name.toLowerCase(), fingerprint }
@@ -103,14 +105,17 @@ class ViewCache implements Views {
     return { catalog: view.catalog, ready: view.source === undefined ? this.#wait(view, timeoutMs) : true }
   }
 
+  /** Milliseconds since the views were last known to be current. */
   age(): number {
     return this.size === 0 ? 0 : this.#feed.age
   }
 
+  /** Resolves to whether a server confirmed that the views have all changes from before the call. */
   barrier(): Promise<boolean> {
     return this.#feed.barrier()
   }
 
+  /** Yields the reduced views that have rows, for the caller to write to disk. */
   *save(): Iterable<SavedView> {
     for (const view of [...this.#reduced.values()].sort((a, b) => b.usedAt - a.usedAt)) {
       const rows = this.store.rowsOf(view)
@@ -118,6 +123,7 @@ class ViewCache implements Views {
     }
   }
 
+  /** Adds views from disk that were current `age` ms ago, and subscribes to them. */
   restore(views: readonly SavedView[], age: number): void {
     for (const { kind, name, rows } of views) {
       const view: View = { ...this.#newView({ kind, name, fingerprint: noFingerprint }), source: 'disk', empty: false }
@@ -127,6 +133,7 @@ class ViewCache implements Views {
     if (views.length > 0) this.#feed.age = age
   }
 
+  /** Replaces the stream from the server with a new one, which uses the current rate limit and token. */
   reopen(): void {
     this.#feed.reopen()
   }

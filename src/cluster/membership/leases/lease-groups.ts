@@ -156,6 +156,10 @@ const renewalFreeFraction = 1 / 4
 /** Number of liveness markers deleted or restored per transaction. */
 const batchSize = 32
 
+/**
+ * One shared lease and its members. A periodic check renews the lease, deletes the markers of silent members, and
+ * revokes the lease once no member is left.
+ */
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #deps: LeaseGroupsDeps
@@ -176,7 +180,7 @@ class LeaseGroup {
   #downtime = 0
   #timer: Timer | undefined
   #isChecking = false
-  /** Whether the next check is due soon. */
+  /** Whether `checkSoon` has requested a check that has not started yet. */
   #isCheckRequested = false
   #isClosed = false
 

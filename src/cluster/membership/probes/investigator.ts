@@ -79,7 +79,8 @@ export class Investigator {
     try {
       return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, { ids }, options))
     } catch (error) {
-      // An older server may have all the client agents, and must not make dead ones look cut off.
+      // A server of an older release lacks this RPC, but all client agents may be connected to it. Assume that it
+      // reaches some; otherwise dead agents would be found `inconclusive`.
       const isOlder = error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD'
       return { heartbeating: [], reached: [], hasAgents: isOlder }
     }

@@ -60,8 +60,9 @@ export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl:
 
 /**
  * Decides what the leader writes about a suspect. `silent` means alive without heartbeats, and undefined means no
- * change. No member fails without an investigation.
- * @param absence what the member's record has so far: an announced restart, or that it is silent
+ * change. `left` replaces `failed` if the member requested that when it announced a restart. No member fails without an
+ * investigation.
+ * @param absence the recorded reason why the member sends no heartbeats, if any: it is restarting, or silent
  * @param now monotonic and Unix milliseconds
  */
 export function verdict(
