@@ -14,8 +14,11 @@ export const maxServers = 64
 /**
  * The RPCs with which agents find each other and servers form and manage their Raft cluster.
  *
+ * - `hello`: exchange identities and lists of known servers.
  * - `requestVote`, `verifyVote`: elect the one server that bootstraps the cluster, and check that a vote still applies.
  * - `joinRaft`, `joinStatus`: request Raft membership, and check that a server's attempt to join is still running.
+ * - `status`, `members`, `health`: read a server's Raft status, the Raft member IDs, and the leader's autopilot health.
+ * - `updateAddress`, `remove`, `moveLeader`: change a Raft member's peer URL, remove a member, and transfer leadership.
  * - `left`: the sender has left the cluster.
  * - `recovery`: compare log positions during a recovery from `raft/peers.json`.
  * - `security`, `setSecurity`: read and change the TLS keys of a server's etcd peer port.
@@ -39,8 +42,8 @@ export const methods = {
 } as const
 
 /**
- * The `join/hello` request: the caller (omitted if it wants to stay unknown), the servers it knows, and its `cluster`
- * if it belongs to one.
+ * The `join/hello` request: the caller (omitted if it wants to stay unknown), the servers it knows, and the etcd ID of
+ * its `cluster` if it belongs to one.
  */
 export interface Hello {
   readonly from?: AgentInfo
@@ -50,7 +53,7 @@ export interface Hello {
 
 /** Describes the catalog that a server has from its time as a single server. Both numbers are 0 if it has none. */
 export interface CatalogSummary {
-  /** The number of records that exist only in that catalog. */
+  /** The number of keys, sessions and other objects that would be lost if that catalog were discarded. */
   readonly records: number
   readonly revision: number
 }

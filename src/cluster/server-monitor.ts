@@ -6,7 +6,7 @@ import type { RpcClient } from './rpc/index.js'
 import { findCurrentServer, serverState } from './server-age.js'
 
 export interface ServerMonitorDeps {
-  /** The servers of one datacenter in their usual order. */
+  /** The addresses of one datacenter's servers, in the order in which requests would try them without this monitor. */
   readonly ranked: () => readonly string[]
   readonly rpc: Pick<RpcClient, 'call' | 'longPollAddresses' | 'interruptLongPolls'>
   /** Returns the milliseconds between checks. */
@@ -23,7 +23,7 @@ export interface ServerMonitorDeps {
 export class ServerMonitor {
   readonly #deps: ServerMonitorDeps
   #running: { close(): void } | undefined
-  /** The server to use while the usual first one is not current. */
+  /** The server to use while the first one of `ranked` is not current. */
   #fallback: string | undefined
   #isDown = false
 
@@ -31,24 +31,25 @@ export class ServerMonitor {
     this.#deps = deps
   }
 
-  /** Whether no server responded at the last check, or since. */
+  /** True if no server responded at the last check, and none has responded to a request since. */
   get isDown(): boolean {
     return this.#isDown
   }
 
-  /** The servers in order of preference. */
+  /** The servers in order of preference: as in `ranked`, but with the fallback server, if any, first. */
   addresses(): readonly string[] {
     const [ranked, fallback] = [this.#deps.ranked(), this.#fallback]
     if (fallback === undefined || !ranked.includes(fallback)) return ranked
     return [fallback, ...ranked.filter(address => address !== fallback)]
   }
 
-  /** Records the outcome of any other request. */
+  /** Records whether a server responded to a request outside the checks. A fallback that did not is dropped. */
   observe(address: string, hasResponded: boolean): void {
     if (hasResponded) this.#isDown = false
     else if (address === this.#fallback) this.#fallback = undefined
   }
 
+  /** Starts the periodic checks of the servers that are in use. */
   start(): void {
     const { clock, interval } = this.#deps
     this.#running ??= untilClosed(async closed => {

@@ -18,7 +18,7 @@ export interface Member {
   readonly tags: Readonly<Record<string, string>>
   /**
    * Set while the member counts as alive although it sends no heartbeats: it is restarting, it only responds to probes,
-   * or the servers reach no client agent at all.
+   * or the servers reach no client agent at all, and so may be the ones that are cut off.
    */
   readonly absence?: Absence
 }
@@ -84,7 +84,7 @@ export interface Membership {
   readonly operator: ClusterOperator | undefined
   /** The known servers of this datacenter, including this agent if it is one. */
   servers(): readonly ServerInfo[]
-  /** The `raft`, `serf_lan` and `serf_wan` sections of `info`, plus additional keys for the `consul` section. */
+  /** The `raft`, `serf_lan` and `serf_wan` sections of `muster info`, plus more keys for its `consul` section. */
   stats(): Promise<Readonly<Record<string, Readonly<Record<string, string>>>>>
   /**
    * Rejects with CLUSTER_UNKNOWN_MEMBER if no member has this name.

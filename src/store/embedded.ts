@@ -118,15 +118,19 @@ export class EmbeddedStore implements Store {
     return this.#batches.submit({ kind: 'transaction', transaction })
   }
 
+  /** Linearizable read barrier. Returns the current revision immediately, since no other process writes here. */
   barrier(): Promise<Revision> {
     return this.#closing === undefined ? Promise.resolve(this.#hub.revision) : Promise.reject(storeClosed())
   }
 
+  /** Grants a new lease. */
   async lease(ttl: Duration): Promise<Lease> {
+    // Rejects if the store is closed.
     await this.barrier()
     return this.#leases.grant(ttl)
   }
 
+  /** Returns a handle for an existing lease, without checking that it is still alive. */
   resumeLease(id: LeaseId, ttl: Duration): Lease {
     return this.#leases.handleFor(id, ttl)
   }

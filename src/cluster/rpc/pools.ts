@@ -18,8 +18,8 @@ export type Lane = 'short' | 'long' | 'blocking'
 export const laneOf = (target: string): Lane => (/[?&]index=/.test(target) ? 'blocking' : 'long')
 
 /**
- * The expected duration of a request. `continuous` is a long request that the caller always has in flight, so a new one
- * does not trigger an early liveness ping.
+ * The lane of a request, or `continuous` for a long poll that the caller repeats for as long as it runs. That uses the
+ * `long` lane, but is expected to wait, so sending one does not make the next liveness ping come sooner.
  */
 export type RequestKind = Lane | 'continuous'
 
@@ -31,9 +31,9 @@ const timingMs = { connect: 3000, idle: 30_000, ping: 4000, forget: 120_000 }
 const silenceMs = { min: 3000, max: 15_000 }
 
 /**
- * Returns the allowed silence in milliseconds, given how long the newest long request has waited. Old requests are
- * probably long polls, such as for events; thousands of agents hold them at every server and must not all ping it every
- * few seconds.
+ * Returns how many milliseconds an address may be silent before it is pinged, given how long its newest long request
+ * has waited. The time grows with the wait: an old request is probably a long poll, and the thousands of agents that
+ * hold one at a server must not all ping it every few seconds.
  */
 const allowedSilence = (waited: number): number => Math.min(silenceMs.max, Math.max(silenceMs.min, waited / 2))
 
@@ -147,10 +147,12 @@ export class Pools {
     if (peer !== undefined) peer.lastContactAt = Number.NEGATIVE_INFINITY
   }
 
+  /** The addresses at which blocking queries or continuous requests are waiting. */
   longPollAddresses(): readonly string[] {
     return [...this.#peers].flatMap(([address, { longPolls }]) => (longPolls.size > 0 ? address : []))
   }
 
+  /** Fails the blocking queries and continuous requests to an address, so that their callers repeat them elsewhere. */
   interruptLongPolls(address: string): void {
     for (const handler of [...(this.#peers.get(address)?.longPolls ?? [])])
       handler.interrupt(new MusterError('CLUSTER_GONE', `${address} is unreachable or cut off from the other servers`))

@@ -16,7 +16,10 @@ export interface RpcCaller {
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   readonly authorize: () => Caller | Promise<Caller>
-  /** True if the caller is a server of this cluster, or if servers cannot prove their identity yet. */
+  /**
+   * True if the caller proved that it is a server of this cluster. Also true, unless `isClient`, while proofs are not
+   * verified: with ACLs disabled, or until this agent has the key for them.
+   */
   readonly isServer: () => boolean
   /** Whether the caller authenticated as a client agent, which overrides any claim to be a server. */
   readonly isClient: boolean
@@ -50,6 +53,7 @@ export interface Failover {
   readonly isActive: boolean
   /** The current state. Never rejects. */
   check(): boolean | Promise<boolean>
+  /** Calls `listener` whenever a failover starts. */
   onActive(listener: () => void): void
 }
 
@@ -187,7 +191,7 @@ export interface InternalRequest {
   readonly body?: Buffer
   /** A flat list of names and values. */
   readonly headers?: readonly string[]
-  /** Called with the size of the response body before it is copied. Throws HTTP_TOO_LARGE to reject it. */
+  /** Reserves memory for the response body before it is copied. Throws HTTP_TOO_LARGE if it exceeds the budget. */
   readonly reserve?: ((bytes: number) => void) | undefined
 }
 
@@ -203,7 +207,7 @@ export interface InternalResponse {
 
 /**
  * Forwards API requests to a set of interchangeable agents, trying them in turn: the servers of a datacenter, or just
- * the owner of a node.
+ * the agent that runs on a given node.
  */
 export interface RequestRoute {
   /**

@@ -54,6 +54,7 @@ export class UndiciHandler implements Dispatcher.DispatchHandler, InFlightReques
     this.#control?.abort(error)
   }
 
+  /** Reports the error to the listener without aborting, for a request that has already failed or was never sent. */
   fail(error: Error): void {
     if (this.#isFinished) return
     this.#finish()

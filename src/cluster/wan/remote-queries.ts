@@ -20,6 +20,7 @@ interface WanQueriesDeps {
   readonly server: RpcServer
   readonly client: RpcClient
   readonly routes: Routes
+  /** `barrier` resolves once reads reflect every write that was acknowledged before the call. */
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
   /** Names of the other datacenters, nearest first. */
   readonly datacenters: () => readonly string[]
@@ -35,7 +36,8 @@ const queryResources = ['node', 'service'] as const
 
 /**
  * Implements prepared-query failover between datacenters. Registers the RPC that runs other datacenters' queries on the
- * local catalog, and returns the client side, whose `remote` resolves with undefined if no server there succeeds.
+ * local catalog, and returns the client side: `nearest` lists the other datacenters in failover order, and `remote`
+ * runs a query in one of them, or resolves to undefined if none of its servers succeeds.
  */
 export function wanQueries({
   server,

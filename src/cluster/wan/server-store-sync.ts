@@ -42,6 +42,7 @@ export class ServerStoreSync {
     this.#deps = deps
   }
 
+  /** Loads the stored records into `known`, now and after each change. */
   start(): void {
     this.#read()
     this.#subscription = this.#deps.store.watch(() => {
@@ -55,10 +56,12 @@ export class ServerStoreSync {
     this.#timer?.cancel()
   }
 
+  /** Writes a server's record in the background, with retries. Ignores servers of this datacenter. */
   persist(server: ServerInfo): void {
     if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.store.put(server))
   }
 
+  /** Removes a server's record in the same way. The server stays in `known`. */
   drop(server: ServerInfo): void {
     if (this.#deps.isForeign(server)) this.#write(server.id, () => this.#deps.store.remove(server))
   }

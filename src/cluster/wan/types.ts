@@ -32,12 +32,13 @@ export interface WanOptions {
   readonly client: RpcClient
   /** The ACL token sent to servers of other datacenters if ACLs are enabled; '' for none. */
   readonly token?: () => string
+  /** `barrier` resolves once reads reflect every write that was acknowledged before the call. */
   readonly catalog: CatalogReads & { barrier(): Promise<void> }
   readonly serverStore: WanServerStore
   /** `start_join_wan` is tried once and logged; `retry_join_wan` is retried until an address responds. */
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
-  /** The auto-join entries of `retry_join_wan`. */
+  /** The entries of `retry_join_wan` whose addresses must be looked up, as in cloud auto-join. */
   readonly autoJoin?: AutoJoin | undefined
   readonly retryInterval: Duration
   /** 0 means unlimited. */
@@ -67,6 +68,7 @@ export interface Wan {
   members(): readonly Member[]
   /** All datacenters: this one first, then by distance. */
   datacenters(): readonly string[]
+  /** The network coordinates of each datacenter's servers, in the order of `datacenters`. */
   coordinates(): readonly DatacenterCoordinates[]
   readonly localCoordinate: Coordinate
   /**

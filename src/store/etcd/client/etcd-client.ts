@@ -24,8 +24,12 @@ const attemptTimeoutMs = 1500
 /** An event of the etcd store for the agent to log, with a hint if it is actionable. */
 export interface EtcdStoreEvent {
   /**
-   * `full` and `writable`: etcd reached its quota, or has space again. The read lease lets one server serve reads
-   * without a quorum; it has "changed" when this server acquired or released it.
+   * - `watch-lost`, `watch-resumed`: the store's watch on etcd broke, or works again.
+   * - `watch-compacted`: etcd compacted changes before the watch delivered them, so the store reloads.
+   * - `full`, `writable`: etcd reached its quota, or has space again.
+   * - `txn-limit-detected`: etcd rejected a batch, and probing found its limit of operations per transaction.
+   * - `read-lease-changed`: this server acquired or released the read lease, the right to serve reads without a quorum.
+   * - `read-lease-revoked`: another server revoked that lease because this one was too slow to see its changes.
    */
   readonly kind:
     | 'watch-lost'
@@ -45,7 +49,7 @@ export interface RetryOptions {
   readonly holdTimeoutMs?: number
   /** Converts an error that is not retried. */
   readonly mapError?: (error: unknown) => MusterError
-  /** Timeout per attempt, for a large response. An attempt that starts within `holdTimeoutMs` gets all of it. */
+  /** A longer timeout per attempt, for a large response. Unlike the default, `holdTimeoutMs` does not cut it short. */
   readonly timeoutMs?: number
   /** If false, a member without a leader may respond too. */
   readonly needsLeader?: boolean

@@ -32,12 +32,16 @@ export class FeedSync {
     this.#keys = keys
   }
 
-  /** @throws MusterError STORE_NO_LEADER if this takes longer than `holdTimeoutMs` */
+  /**
+   * Resolves once the store's watchers have seen everything up to `revision`.
+   * @throws MusterError STORE_NO_LEADER if etcd does not deliver it within `holdTimeoutMs`
+   */
   async waitFor(revision: number): Promise<void> {
     const { published } = this.#feed
     if (published.revision >= revision) return
     await this.#waitUntilReceived(revision)
-    // A server that holds the read lease serves reads from memory, so changes are withheld until it has them too.
+    // Received changes are published to watchers only once the holder of the read lease has them too, since that
+    // server serves linearizable reads from its memory, without a quorum.
     await published.waitFor(revision)
   }
 

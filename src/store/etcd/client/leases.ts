@@ -37,7 +37,7 @@ export class EtcdLeases {
   }
 
   /**
-   * etcd TTLs are whole seconds and at least 1.5 election timeouts.
+   * Creates a lease. Its TTL is rounded up to whole seconds, and etcd raises it to at least 1.5 election timeouts.
    * @throws MusterError STORE_INVALID
    */
   async grant(ttl: Duration): Promise<Lease> {
@@ -46,6 +46,7 @@ export class EtcdLeases {
     return this.handleFor(ID as LeaseId, ttl)
   }
 
+  /** Returns an object that renews or revokes an existing lease. Does not contact etcd. */
   handleFor(id: LeaseId, ttl: Duration): Lease {
     return { id, ttl, keepAlive: () => this.#keepAlive(id), revoke: () => this.#revoke(id) }
   }

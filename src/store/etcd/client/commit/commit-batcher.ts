@@ -63,7 +63,9 @@ export class CommitBatcher {
   isOverQuota = false
   readonly #client: EtcdClient
   readonly #keys: Keyspace
+  /** The store's watch on etcd, which delivers committed changes to its watchers. */
   readonly #feed: WatchFeed
+  /** Waits until that watch has delivered a revision. */
   readonly #feedSync: FeedSync
   readonly #fence: Fence
   readonly #limits: TransactionLimits
@@ -93,6 +95,7 @@ export class CommitBatcher {
     })
   }
 
+  /** Queues a transaction for a batch. Resolves once etcd has evaluated it and the store's watchers have caught up. */
   submit(transaction: Transaction): Promise<Committed> {
     return new Promise((resolve, reject) => {
       const error = this.#closing ? storeClosed() : transactionError(transaction)

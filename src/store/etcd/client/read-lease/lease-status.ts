@@ -27,6 +27,7 @@ export type ReadLeaseStatus = { readonly kind: 'free' } | { readonly kind: 'own'
 /**
  * Returns the lease status after a record arrives at monotonic time `now`.
  * @param record undefined if there is none yet
+ * @param self identifies this server (`instance`) and its current process (`runId`)
  */
 export function nextLeaseStatus(
   before: ReadLeaseStatus,
@@ -37,9 +38,9 @@ export function nextLeaseStatus(
   if (record === undefined || record.state === 'released') return { kind: 'free' }
   const { runId, address } = record
   if (record.instance === self.instance)
-    // A previous run of this server cannot be serving reads.
+    // A record from before this server restarted counts as free: that process no longer serves reads.
     return record.state === 'held' && runId === self.runId ? { kind: 'own' } : { kind: 'free' }
-  // A broken (revoked) lease is not extended, but its holder may serve reads until it expires.
+  // `broken`: another server revoked the lease. It is not extended, but its holder may serve reads until it expires.
   if (record.state === 'broken' && before.kind === 'other' && before.runId === runId) return before
   return { kind: 'other', runId, address, until: now + honorMs }
 }
