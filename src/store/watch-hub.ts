@@ -23,8 +23,8 @@ export interface HistoryLimits {
 }
 
 /**
- * A watcher lags by at most one load, which spans far fewer than 4,096 changes. 4 MiB bounds the memory that large KV
- * values can pin.
+ * A watcher only has to catch up on the changes made while it loaded the store, normally far fewer than 4,096. 4 MiB
+ * bounds the memory that large KV values can pin.
  */
 export const defaultHistory: HistoryLimits = { changes: 4096, bytes: 4 << 20, deletions: 50_000 }
 
@@ -37,8 +37,8 @@ interface Watcher {
 }
 
 /**
- * Returns the entries modified after `after`, as of revision `at`. A synchronous implementation returns the current
- * entries.
+ * Returns the entries modified after `after`, as of revision `at`, which is the hub's revision at the time of the call.
+ * A synchronous implementation may therefore ignore `at` and read its current entries.
  */
 export type EntriesAfter = (after: number, at: Revision) => readonly StoreEntry[] | Promise<readonly StoreEntry[]>
 
@@ -79,8 +79,9 @@ export class WatchHub {
   }
 
   /**
-   * Adds a watcher. The caller must soon call `catchUp` on the result, at a time when `entriesAfter` is consistent with
-   * `revision`. An earlier `publish` also catches the watcher up.
+   * Adds a watcher for the changes after `after`. If some were already published, the result's `behind` is true, and
+   * its `catchUp` delivers them, unless the next `publish` does so first. Call `catchUp` soon, but only while
+   * `entriesAfter` can read the store as of the hub's `revision`.
    * @throws MusterError STORE_COMPACTED if deletions after `after` may have been discarded
    */
   add(after: Revision, on: (batch: ChangeBatch) => void): Subscription & { readonly behind: boolean; catchUp(): void } {

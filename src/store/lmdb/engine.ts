@@ -61,6 +61,7 @@ class LmdbEngine implements StorageEngine {
     this.#scheduleCheck()
   }
 
+  /** Returns the error that blocks all writes now, if any: a permanent failure, or a moved or replaced data file. */
   writeError(): MusterError | undefined {
     if (this.#failure !== undefined) return this.#failure
     const { directory, identity } = this.#deps
@@ -193,8 +194,8 @@ class LmdbEngine implements StorageEngine {
 }
 
 /**
- * lmdb passes a batch to its writer thread on the next event loop turn, unless another batch follows. Queue an empty
- * one so that the disk is not idle while the previous batch's callers are resolved.
+ * Makes lmdb start writing the queued batch now, by queuing an empty one behind it. Otherwise lmdb would wait for the
+ * next event loop turn, and the disk would be idle while the callers of the last completed write are resolved.
  */
 function startBatchNow(database: Database): void {
   // The batch is empty. If it fails with the previous one, that batch's writer reports the error.

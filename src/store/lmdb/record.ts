@@ -7,8 +7,8 @@ import { revision, type LeaseId, type Revision } from '../store.js'
 /*
  * Layout of the LMDB database. The first byte of a key is its type:
  *
- * - `m<name>`: store metadata (format, revision, owner and its claim)
- * - `k<key>`: an entry whose key fits
+ * - `m<name>`: store metadata: the format, the revision and the process that owns the database (see `format.ts`)
+ * - `k<key>`: an entry whose key fits LMDB's key size limit
  * - `l<sha256(key)>`: an entry whose key is too long for LMDB; the record holds the key
  *
  * A record consists of kind and flags (1 byte), created (6), modified (6), the lease ID (1 + n) and TTL (8) if it has a
@@ -33,6 +33,7 @@ export const metaKey = (name: string): Buffer => Buffer.from(`m${name}`)
 
 export const revisionKey = metaKey('revision')
 
+/** Returns the database key for a store key: `k<key>`, or `l<sha256(key)>` if that is too long. */
 export function entryKey(key: string): Buffer {
   const direct = Buffer.from(`k${key}`)
   if (direct.length <= maxDirectKeyLength) return direct

@@ -74,9 +74,11 @@ export const openEtcdStore = (options: EtcdStoreOptions): Store => new EtcdStore
 interface Components {
   /** The store's one watch on etcd. */
   readonly feed: WatchFeed
+  /** Combines concurrent commits into one etcd transaction. */
   readonly batcher: CommitBatcher
   /** etcd's leases, which expire keys. Unrelated to the read lease. */
   readonly leases: EtcdLeases
+  /** Finds the latest committed revision and waits until watchers have seen it, for linearizable reads. */
   readonly barrier: Barrier
   readonly readLease: ReadLease | undefined
 }
@@ -243,6 +245,7 @@ class EtcdStore implements Store {
     }
   }
 
+  /** Starts the first load if needed and waits for it. Registers the wait, so that `close` lets it finish. */
   #ready(): Promise<Components> {
     const waiting = this.#waitForStart().finally(() => {
       this.#waitingForStart.delete(waiting)

@@ -30,7 +30,9 @@ export async function launchEtcd(
     credentials,
   }: {
     readonly lockedDirectory: LockedDirectory
+    /** Provides the proxy and extra listen URLs that etcd needs if members' addresses have changed. */
     readonly relocation: PeerRelocation
+    /** Writes the TLS files for etcd's peer connections. */
     readonly credentials: PeerCredentials
   },
 ): Promise<LaunchedProcess> {

@@ -46,8 +46,10 @@ class EtcdSupervisor implements EtcdProcess {
   readonly clusterVersion: EtcdProcess['clusterVersion']
   readonly #options: EtcdProcessOptions
   readonly #directory: string
+  /** The TLS certificate and trusted CAs for etcd's peer connections. */
   readonly #credentials: PeerCredentials
   readonly #members: KnownMembers
+  /** Lets etcd reach members whose addresses have changed, through a proxy in the agent. */
   readonly #relocation: PeerRelocation
   readonly #reports: LifecycleLog
   readonly #runner: SupervisorRunner
@@ -216,7 +218,8 @@ class EtcdSupervisor implements EtcdProcess {
   }
 
   /**
-   * Pauses writes until etcd serves again or has exited for good. After a timeout they resume and get the actual error.
+   * Pauses the store's writes for a planned restart, until etcd serves clients again or the restart fails. They resume
+   * after `writePauseMs.max` at the latest, so that callers get the store's error instead of waiting indefinitely.
    */
   async #pauseWrites(): Promise<void> {
     const { clock } = this.#options

@@ -74,12 +74,13 @@ export class ReadLease implements ReadSource {
     })
   }
 
-  /** Starts gating a feed and serving other servers. */
+  /** Sets the feed whose changes this lease withholds, and starts serving the other servers' revision requests. */
   attach(feed: GatedFeed): void {
     this.#feed = feed
     this.#deps.peers.serve(this)
   }
 
+  /** Whether this is the etcd key that stores the lease record. */
   isRecordKey(key: Buffer): boolean {
     return key.equals(this.#key)
   }
@@ -151,6 +152,7 @@ export class ReadLease implements ReadSource {
     return this.#gate.holder !== undefined
   }
 
+  /** Streams the local watchers' revision to another server, starting with the current one. */
   watch(on: (revision: number) => void): Subscription {
     this.#subscribers.add(on)
     if (this.#feed !== undefined) on(this.#feed.published.revision)

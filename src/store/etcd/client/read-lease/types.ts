@@ -1,15 +1,16 @@
 import type { Subscription } from '../../../store.js'
 
 /*
- * The read lease lets one server serve linearizable reads from memory, without a quorum. The other servers request its
- * revision for their own reads, and watch that revision so that they expose no change before it does.
+ * The read lease lets one server, its holder, serve linearizable reads from memory, without a quorum. For such a read,
+ * another server requests the holder's revision instead of querying a quorum. The other servers also watch the holder's
+ * revision, and withhold each change from their own watchers until the holder has it.
  */
 
-/** The state that a server exposes to its peers for the read lease. Numbers are etcd-wide revisions. */
+/** What a server offers its peers for the read lease. Revisions also count etcd writes outside the store's prefix. */
 export interface ReadSource {
   /**
-   * Returns this server's revision if it holds the read lease, or undefined. Nothing acknowledged or exposed before the
-   * call is newer.
+   * Returns this server's revision if it holds the read lease, or undefined. No change that any server acknowledged or
+   * passed to its watchers before the call has a higher revision.
    */
   readRevision(): number | undefined
   /**

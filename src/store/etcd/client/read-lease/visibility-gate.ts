@@ -24,9 +24,10 @@ interface VisibilityGateDeps {
  * every other server until the holder has them too, so nothing is visible or acknowledged here that a read there could
  * miss.
  *
- * This is sufficient because the holder serves reads from a state that includes its latest lease record, for at most
- * `leaseMs` after it requested that record. It therefore has every change that precedes the record. A later change
- * arrives here after the record, and waits until `honorMs` after the record or until the holder confirms it.
+ * The holder acquires and renews the lease by writing a record to etcd, which every server sees in order with the
+ * changes. A change before that record is safe: the holder serves reads only once it has seen its own record. A change
+ * after it waits here until the holder confirms it or the lease expires. The lease expires on the holder first, since
+ * the holder counts its term from before the write, and this server counts a longer one from the record's arrival.
  */
 export class VisibilityGate {
   readonly #deps: VisibilityGateDeps

@@ -36,8 +36,8 @@ export interface CompactionState {
 }
 
 /**
- * Compaction thresholds as fractions of the quota, for growth and for bytes in use. Followers use higher thresholds, as
- * a fallback in case the leader's agent is down.
+ * Fractions of the quota. Growth beyond `grown` since the last compaction triggers a routine compaction, and bytes in
+ * use beyond `urgent` an urgent one. Followers use higher thresholds, as a fallback in case the leader's agent is down.
  */
 const leaderThresholds = { grown: 1 / 16, urgent: 1 / 2 }
 const followerThresholds = { grown: 1 / 8, urgent: 5 / 8 }
@@ -61,7 +61,13 @@ export const initialCompactionState = (quota: number): CompactionState => ({
   defragmentedAt: undefined,
 })
 
-/** Returns the maintenance step that a sample calls for, if any, and the next state. */
+/**
+ * Returns the maintenance step that a sample calls for, if any, and the next state. The first that applies wins:
+ * 1. Clear the NOSPACE alarm once the file is small enough.
+ * 2. Urgent compaction: discard all history if the database is full or nearing its quota.
+ * 3. Defragment a full database.
+ * 4. Routine compaction: after enough growth, discard all but the recent history.
+ */
 export function planCompaction(
   before: CompactionState,
   sample: StatusSample,

@@ -31,8 +31,9 @@ export async function prepareDatabase(directory: string, revision: number | unde
 }
 
 /**
- * Restarts a seeded etcd from a Raft snapshot. The first revision is not in the Raft log, so a member that replayed the
- * log would count from 1. After the restart the log begins at the snapshot, and new members receive the database.
+ * Waits until a seeded etcd has taken a Raft snapshot, then restarts it. The seeded revision is only in the database,
+ * so a new member that replayed the Raft log would count revisions from 1. After the restart the log starts at the
+ * snapshot, so new members receive a copy of the database instead.
  */
 export async function restartFromSnapshot(
   etcd: Pick<EtcdProcess, 'state' | 'start' | 'stop'>,

@@ -59,10 +59,11 @@ export async function recoverWal(directory: string, version: string, log: Logger
 
 /**
  * Marks all entries in a member's WAL as committed, before `--force-new-cluster`. That flag drops entries above the
- * stored commit index, and a member stores the new index only with its next write, so entries that a quorum and a
- * client have seen acknowledged would be lost. Consul's servers recover in the same way. Returns the number of entries
- * marked. Call only while no etcd runs. A WAL that does not end with a complete record is left unchanged. The segment
- * is first copied to `<segment>.before-recovery` in `directory`.
+ * stored commit index. A member stores a new commit index only with its next write, so the flag could drop writes that
+ * were already acknowledged to a client. Consul's servers recover in the same way.
+ *
+ * Returns the number of entries marked. Call only while no etcd runs. A WAL that does not end with a complete record is
+ * left unchanged. The last segment file is first copied to `<segment>.before-recovery` in `directory`.
  */
 export async function commitWholeLog(directory: string): Promise<number> {
   const log = await readLog(directory)

@@ -30,7 +30,7 @@ const expectedWarnings = new Set([
 /** Matches what a member logs about a removed member that does not know of its removal yet. */
 const removedMemberPattern = /(?:from|of) removed member|remote peer because it was removed/
 
-/** Maximum length of a field. A warning about a slow request may contain a whole state. */
+/** Maximum length of a field. etcd's warning about a slow request quotes the request, which can be huge. */
 const maxFieldLength = 1000
 
 /** Parses a line of zap JSON or plain Go runtime output. etcd's `info` level maps to `debug`. */

@@ -40,8 +40,9 @@ async function closeStreamsTo(id: string, admin: EtcdAdmin, tls: PeerClientTls |
 }
 
 /**
- * Opens a stream on behalf of its receiver and closes it again. etcd has one stream per receiver, and replaces it once
- * no write is blocked. It does not report that, so the stream is opened twice: when one ends, it has been replaced too.
+ * Makes a member close a stream, by opening a new one in the receiver's name. etcd allows one such stream per receiver,
+ * and closes the old one once no write to it is blocked. To learn when that has happened, this opens two new streams:
+ * the second replaces the first, so the end of either shows that the original is closed.
  */
 async function replaceStream(
   url: URL,

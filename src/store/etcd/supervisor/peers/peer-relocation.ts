@@ -18,9 +18,9 @@ export interface RelocationSettings {
 
 /**
  * Restores a quorum after all etcd members moved to new addresses. The stored addresses are outdated, and only a quorum
- * can update them. Each member also listens on its previous address, if the machine still has it, and reaches its peers
- * through a proxy that knows their current addresses. Both are needed: Go bypasses proxies for loopback addresses, and
- * machines rarely keep other addresses.
+ * can update them. So etcd reaches its peers through a proxy in the agent, which maps stored addresses to current ones.
+ * Go bypasses proxies for loopback addresses, so each member also listens on its previous addresses, if the machine
+ * still has them.
  */
 export class PeerRelocation {
   readonly #self: LocalAddresses

@@ -4,8 +4,8 @@ import type { SupervisorState } from './phases.js'
 
 /**
  * Returns why the supervised etcd process exited, and the supervisor's state with `wasDiskFull` updated for the next
- * exit. etcd repairs writes cut off by a full disk once there is space, so it gets one more start before its data
- * counts as damaged.
+ * exit. Damaged data counts as a mere crash if the disk is full or was full at the previous exit, because etcd can
+ * repair a write that a full disk cut off when it next starts with free space.
  */
 export function causeOfExit<State extends SupervisorState>(
   current: State,

@@ -21,6 +21,7 @@ export interface LaunchedProcess extends SupervisedProcess {
  * Performs the side effects of the etcd supervisor's state machine. Methods neither reject nor throw unless documented.
  */
 export interface SupervisorEffects {
+  /** Whether etcd's directory holds a member's data. */
   readonly hasData: boolean
   /** Checks the executable, locks the directory and finds the etcd processes that use it. Rejects with a hint. */
   lockDirectory(): Promise<readonly FoundEtcd[]>
@@ -35,6 +36,7 @@ export interface SupervisorEffects {
   /** Resolves when a process that is not our child has exited. */
   waitForExit(child: SupervisedProcess): Promise<void>
   signal(child: SupervisedProcess, signal: NodeJS.Signals): void
+  /** Adds etcd's last log lines and the state of its disk and directory to an exit status. */
   exitDetails(exit: ProcessExit): ExitDetails
   /** Whether etcd responds to peers or clients. May reject. */
   isUp(child: SupervisedProcess): Promise<boolean>
@@ -42,8 +44,9 @@ export interface SupervisorEffects {
   isDirectoryIntact(): boolean
   servesClients(): Promise<boolean>
   /**
-   * Reads the members through the client API, persists them if `isCurrent` returns true, and corrects this member's
-   * peer URL. Returns whether the cluster has a leader and no stored address is known to be outdated.
+   * Reads the members through the client API, persists them if `isCurrent` returns true (the phase is unchanged and no
+   * newer query has started), and corrects this member's peer URL. Returns whether the cluster has a leader and no
+   * stored address is known to be outdated.
    */
   syncMembers(isCurrent: () => boolean): Promise<boolean>
   /**
@@ -51,11 +54,15 @@ export interface SupervisorEffects {
    * must restart with the agent's proxy to reach members whose addresses have changed.
    */
   readPeerPortMembers(isCurrent: () => boolean): Promise<boolean>
-  /** Releases the directory lock, the log tail and the proxy. */
+  /** Releases the directory lock, the log tail and that proxy. */
   release(): void
+  /** Increments the `etcd.restarts` metric. */
   countRestart(): void
+  /** Logs a lifecycle event, such as a crash. */
   report(report: LifecycleReport): void
+  /** Returns the error with which a failed `start` call rejects. */
   startError(failure: StartFailure): unknown
+  /** Called when the state that callers see has changed. */
   stateChanged(state: EtcdState): void
 }
 

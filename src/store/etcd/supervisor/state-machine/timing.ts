@@ -2,7 +2,10 @@
  * Intervals and timeouts of the state machine that supervises the etcd child process.
  */
 
-/** Poll intervals: until etcd serves clients, until its cluster knows its current address, and afterward. */
+/**
+ * Intervals between status queries to etcd. `starting`: while it does not serve clients. `settling`: while its cluster
+ * has no leader or stores an outdated member address. `settled`: otherwise.
+ */
 export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as const
 
 /**
