@@ -86,7 +86,7 @@ export interface CatalogWrites {
   barrier(options?: BarrierOptions): Promise<void>
 }
 
-/** `ofMajority` requires a quorum of servers to respond, instead of relying on the read lease. */
+/** `requireQuorum` requires a quorum of servers to respond, instead of relying on the read lease. */
 export interface BarrierOptions {
   readonly requireQuorum?: boolean
 }

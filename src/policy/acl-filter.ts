@@ -49,7 +49,7 @@ export class AclFilter {
   /** Whether the caller can read an entry. If not, marks the response as filtered. */
   canRead(resource: NamedResource, name: string): boolean {
     if (this.#authorizer === undefined) return true
-    if (!this.#filtersBy.includes(resource)) throw new Error(`the endpoint does not declare ${resource} in "shows"`)
+    if (!this.#filtersBy.includes(resource)) throw new Error(`the endpoint does not declare ${resource} in filtersBy`)
     const allowed = this.#authorizer.allows(resource, 'read', name)
     if (!allowed) this.#filtered = true
     return allowed
