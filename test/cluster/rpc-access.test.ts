@@ -143,3 +143,14 @@ void t.test('every RPC is allowed when ACLs are disabled', t => {
   t.equal(access.isServer(call()), true)
   t.end()
 })
+
+void t.test('an RPC that needs no permission still resolves its ACL token if its response is filtered', async t => {
+  const { access } = await denying()
+  const caller = await access.admit(call({ token: secret }), { requires: 'nothing', filtersBy: ['node'] })
+  t.strictSame([caller.unrestricted, caller.secret], [false, secret])
+})
+
+void t.test('an RPC that requires a permission is rejected until the agent can resolve ACL tokens', async t => {
+  const access = new RpcAccess({ aclsEnabled: true, key: new ClusterKey('', () => undefined) })
+  await t.rejects(Promise.resolve(access.admit(call({ token: secret }), writesNode)), { code: 'NOT_READY' })
+})

@@ -1,6 +1,7 @@
 import t from 'tap'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import { healthGauges } from '../../src/http/serializers/health-gauges.js'
+import { callerAllowed } from '../support/caller.js'
 import { serve } from './support/serve.js'
 
 void t.test('per-service health metrics cover at most 2,000 services, unhealthy first, and count the rest', async t => {
@@ -19,4 +20,15 @@ void t.test('per-service health metrics cover at most 2,000 services, unhealthy 
   t.equal(series('catalog.service_instances').length, 2000)
   t.strictSame(series('catalog.service_healthy_instances')[0], { labels: { service_name: 'zz' }, value: 0 })
   t.strictSame(series('health.omitted')[0], { labels: { kind: 'services' }, value: 1 })
+})
+
+void t.test('per-service health metrics count only the services and nodes that the ACL token can read', async t => {
+  const { agent, catalog, put } = await serve(t, { server: true })
+  for (const Node of ['a', 'b'])
+    for (const Service of ['web', 'db'])
+      await put('/v1/catalog/register', { Node, Address: '192.0.2.1', Service: { Service } })
+  const gauges = await healthGauges({ agent, catalog }, callerAllowed('node:read:a', 'service:read:web'))
+  t.strictSame(gauges.find(({ name }) => name === 'catalog.service_instances')?.series, [
+    { labels: { service_name: 'web' }, value: 1 },
+  ])
 })

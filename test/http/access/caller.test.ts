@@ -97,3 +97,29 @@ t.test('the ACL tokens of open streaming responses are resolved again every 2 s,
   await Promise.all(streams)
   t.strictSame([refreshed, clock.pending], [['a', 'b', 'a', 'b'], 0])
 })
+
+t.test('a blocking query ends when its ACL token loses acl:write, but only if its response has secrets', async t => {
+  for (const [filtersBy, isEnded] of [
+    [['query', 'secrets'], true],
+    [['query'], false],
+  ] as const) {
+    const listeners = new Set<() => void>()
+    const once = (_: Caller, listener: () => void) => {
+      listeners.add(listener)
+      return () => listeners.delete(listener)
+    }
+    const request = {
+      caller: callerAllowed('acl:write'),
+      reauthorize: () => Promise.resolve(callerAllowed('acl:read')),
+      abortSignal: () => new LightSignal(),
+      filtersBy,
+    }
+    const clock = new FakeClock()
+    const aborted = await new Revocations({ once } as never, setup().callers, clock).during(request, async ended => {
+      for (const listener of [...listeners]) listener()
+      await clock.advance(1)
+      return ended.aborted
+    })
+    t.strictSame([aborted, listeners.size], [isEnded, 0])
+  }
+})
