@@ -2,14 +2,13 @@ import {
   deregister,
   memberLeft,
   memberRestarting,
-  removeNode,
   startSessionReaper,
   type Catalog,
   type MemberRecord,
 } from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { maxAbsenceMs, serfHealthCheckId } from '../../model/catalog/health.js'
+import { maxAbsenceMs } from '../../model/catalog/health.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
@@ -23,8 +22,10 @@ import { HeartbeatProcessor } from './leases/heartbeats.js'
 import { joinMembers, singleServerJoinError, externalEtcdJoinError } from './lan-join.js'
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
-import { byName, preferredRecord, lanMember, wanMember } from '../member-entries.js'
+import { byName, preferredRecord, wanMember } from '../member-entries.js'
 import { serverTags } from '../member-tags.js'
+import { MemberLists } from './member-lists.js'
+import { removePreviousIds } from './previous-ids.js'
 import { membershipStats } from './membership-stats.js'
 import { LocalHeartbeat } from './leases/local-heartbeat.js'
 import { leftMemberTtl, reconcileTask } from './reconcile-task.js'
@@ -34,8 +35,10 @@ import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 
 /**
- * A server's membership. Members are catalog records, alive while heartbeats renew their leases. With the `raft` store
- * each server runs an etcd member, and `formation` bootstraps, joins and leaves that etcd cluster.
+ * A server's side of cluster membership. Members are catalog records, alive while heartbeats renew their leases. One
+ * that sends none can stay alive for a while, and its `absence` records why: it is `restarting`, or it is `silent` but
+ * responds to probes. With the `raft` store each server runs an etcd member, and `formation` bootstraps, joins and
+ * leaves that etcd cluster. `calls` holds the RPC server and clients, without which no other agent can join.
  */
 export class ClusterMembership implements Membership {
   readonly operator: ClusterOperator
@@ -45,20 +48,23 @@ export class ClusterMembership implements Membership {
   readonly #leaderTasks: LeaderTasks
   readonly #heartbeats: HeartbeatProcessor
   readonly #localHeartbeat: LocalHeartbeat
+  readonly #lists: MemberLists
+  /** Live members that briefly show as `leaving` after a force-leave. */
   readonly #refuted: RefutedLeaves
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   #startedAt = 0
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
-  #cachedList: { readonly at: unknown; readonly status: MemberStatus; readonly members: readonly Member[] } | undefined
 
   constructor(options: MembershipOptions) {
     const { catalog, clock, random, log, reconnectTimeout, formation } = options
     this.#options = options
     this.#catalog = catalog
+    this.#lists = new MemberLists(options, () => this.#status)
     this.#refuted = new RefutedLeaves(clock)
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
+    // The leases that this server grants to members record it as their `holder`.
     this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder: options.self().id, clock, random, log })
     this.#localHeartbeat = new LocalHeartbeat({
       beat: () => this.#heartbeats.beat(this.#ownHeartbeat()),
@@ -66,6 +72,7 @@ export class ClusterMembership implements Membership {
       random,
       log,
     })
+    // No member can fail until it has had time, from `respondingSince`, to send a heartbeat to this server.
     const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
@@ -87,7 +94,7 @@ export class ClusterMembership implements Membership {
         configuration: catalogAutopilotStore(catalog, options.autopilot),
         leader: () => this.leader(),
         since: clock.now(),
-        servers: () => this.#serverRecords(),
+        servers: () => this.#lists.servers(),
       })
     catalog.forwardRenewals(id =>
       renewAtLeader(id, {
@@ -115,14 +122,20 @@ export class ClusterMembership implements Membership {
   }
 
   members(): readonly Member[] {
-    return this.#refuted.apply(this.#actualMembers())
+    return this.#refuted.apply(this.#lists.all())
+  }
+
+  /** Returns the status of the server with this node ID. */
+  statusOf(id: string): MemberStatus {
+    return this.#lists.statusOf(id)
   }
 
   wanMembers(): readonly Member[] {
     const { wan, self } = this.#options
     if (wan !== undefined) return wan.members()
     if (self().ports.wan <= 0) return []
-    return this.#serverRecords()
+    return this.#lists
+      .servers()
       .map(({ info, tags, status }) => wanMember(info, tags, status))
       .sort(byName)
   }
@@ -144,7 +157,7 @@ export class ClusterMembership implements Membership {
     const { formation, self } = this.#options
     const servers =
       formation?.servers().filter(({ id }) => (this.#catalog.members.get(id)?.state ?? 'alive') === 'alive')
-      ?? this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' ? info : []))
+      ?? this.#lists.servers().flatMap(({ info, status }) => (status === 'alive' ? info : []))
     // A `silent` server responds to probes but cannot write its own heartbeat, so it cannot serve others either.
     return servers.filter(({ id }) => id === self().id || this.#catalog.members.get(id)?.absence?.reason !== 'silent')
   }
@@ -185,7 +198,7 @@ export class ClusterMembership implements Membership {
       })
     }
     const { info, state, absence } = record
-    // As in Consul, a live member refutes a forced leave. A client agent only shows as leaving for a moment.
+    // As in Consul, a member that sends heartbeats refutes a forced leave. A client agent briefly shows as leaving.
     if (info.id === self().id || state === 'leaving') return
     if (state === 'alive' && absence === undefined) {
       // Do not change a server's status, since other datacenters use it to choose servers.
@@ -201,7 +214,7 @@ export class ClusterMembership implements Membership {
   async start(): Promise<void> {
     this.#startedAt = this.#options.clock.monotonic()
     if (this.#options.store === 'single-server') {
-      await this.#removePreviousIds()
+      await removePreviousIds(this.#options)
       await this.#heartbeats.registerWithoutLease(this.#ownHeartbeat())
     } else {
       this.#localHeartbeat.start()
@@ -223,6 +236,7 @@ export class ClusterMembership implements Membership {
     await formation?.leave()
   }
 
+  /** Stops this server's heartbeats. It stays alive for `grace`, and is marked as failed if it is not back by then. */
   async announceRestart({ grace }: RestartPlan): Promise<void> {
     if (this.#options.store === 'single-server' || !this.#catalog.loaded) return
     await this.#localHeartbeat.close()
@@ -236,18 +250,20 @@ export class ClusterMembership implements Membership {
     await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
   }
 
+  /** Returns the function that probes members whose leases have expired, to find out whether they are really dead. */
   #setUpInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
     const { calls, self, catalog, hostResponds, clock } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
     const { server, client, agentRpc = client } = calls
     const otherServers = (): readonly ServerInfo[] =>
-      this.#serverRecords().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
+      this.#lists.servers().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
     const { agents } = this.#heartbeats
     const investigator = new Investigator({ catalog, agents, otherServers, client, agentRpc, hostResponds, clock })
     investigator.register(server)
     return members => investigator.investigate(members)
   }
 
+  /** Records an announced restart. With `leaves`, a member that does not return is marked as left instead of failed. */
   async #markRestarting(id: string, { grace, leaves }: RestartPlan): Promise<void> {
     const since = this.#options.clock.now()
     const until = since + Math.min(grace, maxAbsenceMs)
@@ -259,7 +275,7 @@ export class ClusterMembership implements Membership {
     registerProbeHandler(server, probeKey, () => this.#status !== 'alive')
     registerMembershipHandlers(server, {
       membership: this,
-      members: () => this.#actualMembers(),
+      members: () => this.#lists.all(),
       heartbeats: this.#heartbeats,
       catalog: this.#catalog,
       isTaskLeader: () => this.#leaderTasks.active,
@@ -297,93 +313,6 @@ export class ClusterMembership implements Membership {
         status: 400,
       })
     await this.#catalog.execute(memberLeft(id, leftMemberTtl))
-  }
-
-  /** Lists this server with its own status, whatever its record has. Omits left members whose name was reused. */
-  #buildMemberList(records: readonly MemberRecord[]): readonly Member[] {
-    const self = this.#ownHeartbeat()
-    const visible = records.filter(
-      ({ info, state }) =>
-        info.id !== self.info.id
-        && (state !== 'left' || preferredRecord(this.#catalog.members.named(info.name))?.info.id === info.id),
-    )
-    return [
-      ...visible.map(({ info, tags, state, absence }) => ({
-        ...lanMember(info, tags, state),
-        ...(absence && { absence }),
-      })),
-      lanMember(self.info, self.tags, this.#status),
-    ].sort(byName)
-  }
-
-  /** Returns a server's status without building the full member list. An unknown ID counts as `alive`. */
-  statusOf(id: string): MemberStatus {
-    if (id === this.#options.self().id) return this.#status
-    if (this.#catalog.loaded) return this.#catalog.members.get(id)?.state ?? 'alive'
-    return this.#membersBeforeCatalog().find(member => member.id === id)?.status ?? 'alive'
-  }
-
-  /** Returns the actual members, without the brief `leaving` status that a force-leave gives a live agent. */
-  #actualMembers(): readonly Member[] {
-    if (!this.#catalog.loaded) return this.#membersBeforeCatalog()
-    const at = this.#catalog.members.all()
-    if (this.#cachedList?.at !== at || this.#cachedList.status !== this.#status)
-      this.#cachedList = { at, status: this.#status, members: this.#buildMemberList(at) }
-    return this.#cachedList.members
-  }
-
-  #membersBeforeCatalog(): readonly Member[] {
-    const { formation, expect } = this.#options
-    const self = this.#ownHeartbeat()
-    const others = (formation?.servers() ?? [])
-      .filter(({ id }) => id !== self.info.id)
-      .map(server =>
-        lanMember(server, serverTags(server, expect), formation?.isReachable(server.id) === true ? 'alive' : 'failed'),
-      )
-    return [...others, lanMember(self.info, self.tags, this.#status)].sort(byName)
-  }
-
-  #serverRecords(): readonly {
-    readonly info: ServerInfo
-    readonly tags: Readonly<Record<string, string>>
-    readonly status: MemberStatus
-  }[] {
-    const self = this.#ownHeartbeat()
-    const others = this.#catalog.members
-      .servers()
-      .filter(({ info, state }) => info.id !== self.info.id && state !== 'left')
-    return [
-      { ...self, status: this.#status },
-      ...others.map(({ info, tags, state }) => ({ info: { ...info, server: true as const }, tags, status: state })),
-    ]
-  }
-
-  /** A single server's store has other server IDs only if its node ID changed. They would hold the name forever. */
-  async #removePreviousIds(): Promise<void> {
-    const { self, log } = this.#options
-    const { id: now } = self()
-    const warn = (node: string, previousId: string): void => {
-      log.warn('the node ID has changed; removing the catalog entries of this server under its previous ID', {
-        node,
-        former: previousId,
-        now,
-      })
-    }
-    for (const { info } of this.#catalog.members.servers().filter(({ info }) => info.id !== now)) {
-      warn(info.name, info.id)
-      await this.#catalog.execute(memberLeft(info.id, undefined))
-    }
-    const previous = [...this.#catalog.nodes.all()].filter(
-      ({ node, id }) =>
-        id !== ''
-        && id !== now
-        && this.#catalog.checks.get(node, serfHealthCheckId) !== undefined
-        && this.#catalog.services.get(node, 'consul') !== undefined,
-    )
-    for (const { node, id } of previous) {
-      warn(node, id)
-      await this.#catalog.execute(removeNode(node, id))
-    }
   }
 }
 

@@ -117,7 +117,7 @@ t.test('the options of a TLS check are parsed from config files and API requests
   t.match(checkFromApi(body, limits).kind, { type: 'tls', address: 'web.test:443', warningDays: 14, criticalDays: 3 })
 })
 
-t.test('an agent runs the TLS checks of a config file and trusts NODE_EXTRA_CA_CERTS', async t => {
+t.test('a certificate health check (tls) declared in a config file runs, and trusts NODE_EXTRA_CA_CERTS', async t => {
   const certificate = await testCertificate('check.test')
   const port = await listening(t, createTlsServer(certificate))
   const trusted = join(t.testdir({}), 'trusted.pem')

@@ -107,7 +107,7 @@ export class LocalLease {
     return status.kind !== 'other' || now >= status.until
   }
 
-  /** Acquires or renews the lease. Its term starts before the request is sent. */
+  /** Acquires or renews the lease. Its duration counts from before the request is sent. */
   async #acquireOrRenew(): Promise<void> {
     const requestedAt = this.#deps.clock.monotonic()
     const revision = await this.#deps.put('held')

@@ -27,7 +27,7 @@ interface VisibilityGateDeps {
  * The holder acquires and renews the lease by writing a record to etcd, which every server sees in order with the
  * changes. A change before that record is safe: the holder serves reads only once it has seen its own record. A change
  * after it waits here until the holder confirms it or the lease expires. The lease expires on the holder first, since
- * the holder counts its term from before the write, and this server counts a longer one from the record's arrival.
+ * the holder times it from before the write, and this server times a longer duration from the record's arrival.
  */
 export class VisibilityGate {
   readonly #deps: VisibilityGateDeps
