@@ -50,7 +50,7 @@ export { readInstances, encodeCheck, encodeNode, encodeService } from './entry-c
 export { preparedQueries, type QueryClient, type ResolvedQuery } from './queries/prepared-queries.js'
 export { isMemberStatus } from './members/types.js'
 export type { AutopilotConfiguration } from '../model/catalog/autopilot.js'
-export type { Absence, AgentInfo, LeaseMark, MemberRecord, MemberStatus } from './members/types.js'
+export type { Absence, AgentInfo, LeaseMarker, MemberRecord, MemberStatus } from './members/types.js'
 export { initializeClusterKey } from './commands/cluster/cluster-key.js'
 export { initializeAutopilot, setAutopilot } from './commands/cluster/autopilot.js'
 export { putWanServer, removeWanServer } from './commands/cluster/wan-server.js'

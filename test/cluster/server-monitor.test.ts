@@ -66,7 +66,7 @@ for (const [[a, b, c], waiting, first, moved] of cases) {
 }
 
 void t.test(
-  'a forwarded blocking query is retried across restarts of all servers, but tries each dead server only once',
+  'a forwarded query tries a server again if it broke off while blocking, but not if it failed to connect',
   async t => {
     for (const [wait, isDown, expected] of [
       [60_000, true, 'a b a b a'],

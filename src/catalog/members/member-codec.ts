@@ -10,7 +10,7 @@ import {
   type Absence,
   type AgentInfo,
   type AutopilotRecord,
-  type LeaseMarkData,
+  type LeaseMarkerData,
   type MemberData,
   type MemberRecord,
   type WanServer,
@@ -57,7 +57,7 @@ export function decodeAbsence(value: unknown): Absence | undefined {
   return { reason, since: number(since, 0), until: number(until, 0), leaves: leaves === true }
 }
 
-const leaseMarkFields = new FieldTable<LeaseMarkData>({
+const leaseMarkFields = new FieldTable<LeaseMarkerData>({
   lease: required('string'),
   ttl: required('number'),
   holder: required('string'),

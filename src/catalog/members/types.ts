@@ -48,14 +48,14 @@ export interface MemberData {
 export interface MemberRecord extends MemberData, Revisions {}
 
 /** The value of a leased key: its lease ID, so that any server can renew it, and the writer's node ID. */
-export interface LeaseMarkData {
+export interface LeaseMarkerData {
   readonly lease: LeaseId
   readonly ttl: Duration
   readonly holder: string
 }
 
 /** A leased key. It exists until its lease ends. */
-export interface LeaseMark extends LeaseMarkData, Revisions {}
+export interface LeaseMarker extends LeaseMarkerData, Revisions {}
 
 export interface AutopilotRecord extends Revisions {
   readonly configuration: AutopilotConfiguration

@@ -1,13 +1,13 @@
 import type { StoreChange } from '../../store/index.js'
 import { decodeLeaseMark } from '../members/member-codec.js'
-import type { LeaseMark } from '../members/types.js'
+import type { LeaseMarker } from '../members/types.js'
 import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
 import type { Table } from './table.js'
 
 /** Markers that exist until their leases end. `Name` is empty for a singleton. */
 export interface LeaseMarkReads<Name extends readonly string[]> {
-  get(...name: Name): LeaseMark | undefined
+  get(...name: Name): LeaseMarker | undefined
   readonly topics: {
     /** Advances when the lease of a member or of the leader ends. */
     ends(): Topic
@@ -21,7 +21,7 @@ export class LeaseMarkTable<Name extends readonly string[]>
   readonly prefix: string
   readonly reads: LeaseMarkReads<Name> = this
   readonly topics: LeaseMarkReads<Name>['topics'] = { ends: () => this.#registry.table('lease-ends') }
-  readonly #rows = new RowStore<LeaseMark>(decodeLeaseMark, () => '')
+  readonly #rows = new RowStore<LeaseMarker>(decodeLeaseMark, () => '')
   readonly #registry: Topics
   readonly #keyOf: (...name: Name) => string
 
@@ -32,7 +32,7 @@ export class LeaseMarkTable<Name extends readonly string[]>
     this.#keyOf = keyOf
   }
 
-  get(...name: Name): LeaseMark | undefined {
+  get(...name: Name): LeaseMarker | undefined {
     return this.#rows.get(this.#keyOf(...name))
   }
 

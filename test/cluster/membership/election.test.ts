@@ -1,5 +1,5 @@
 import t from 'tap'
-import type { LeaseMark } from '../../../src/catalog/index.js'
+import type { LeaseMarker } from '../../../src/catalog/index.js'
 import { raftElection } from '../../../src/cluster/membership/election.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { serverInfo } from './samples.js'
@@ -14,7 +14,7 @@ void t.test(
   'the Raft leader runs cluster-wide background tasks; if its agent is down, the live server with the lowest ID does',
   async t => {
     const { catalog } = await openCatalog(t)
-    const mark = {} as LeaseMark
+    const mark = {} as LeaseMarker
     for (const [leader, living, self, expected] of [
       ['', [s1, s2, s3], s1, undefined],
       ['127.0.0.2:8300', [s1, s2, s3], s1, s2],

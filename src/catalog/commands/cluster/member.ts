@@ -8,7 +8,7 @@ import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
-import type { Absence, AgentInfo, LeaseMarkData, MemberData, MemberRecord } from '../../members/types.js'
+import type { Absence, AgentInfo, LeaseMarkerData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
@@ -19,7 +19,7 @@ export interface MemberArrival {
   readonly tags: Readonly<Record<string, string>>
   readonly probeKey?: string | undefined
   /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
-  readonly mark?: LeaseMarkData
+  readonly mark?: LeaseMarkerData
   /** The `consul` service of a server. */
   readonly service?: Omit<ServiceData, 'node'>
   /** Whether a member without a lease counts as alive, such as a server with its own embedded store. */
@@ -167,7 +167,7 @@ function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string, now 
 
 /** Writes the alive markers of live members that lost theirs with a lease. */
 export const restoreLivenessMarkers =
-  (ids: readonly string[], mark: LeaseMarkData): CatalogCommand<void> =>
+  (ids: readonly string[], mark: LeaseMarkerData): CatalogCommand<void> =>
   state =>
     drafted(draft => {
       for (const id of ids) {
@@ -237,7 +237,7 @@ export const reapMember =
 
 /** Makes this server the leader if there is none. Returns whether it did. */
 export const becomeLeader =
-  (mark: LeaseMarkData): CatalogCommand<boolean> =>
+  (mark: LeaseMarkerData): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       if (state.leaderLease.get() !== undefined) return false

@@ -17,7 +17,7 @@ import {
 
 /**
  * What a server reports about itself in a handshake (the `join/hello` RPC): its cluster ID if it has one, its
- * `bootstrap_expect`, and the catalog that it could import into a new cluster from its time as a single server.
+ * `bootstrap_expect`, and the catalog, if any, that it built as a single server and could import into a cluster.
  */
 export interface HandshakeInfo {
   readonly cluster: string | undefined

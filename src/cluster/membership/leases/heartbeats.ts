@@ -1,7 +1,7 @@
 import {
   memberAlive,
   type Catalog,
-  type LeaseMark,
+  type LeaseMarker,
   type MemberArrival,
   type MemberRecord,
 } from '../../../catalog/index.js'
@@ -22,7 +22,7 @@ import type { Heartbeat } from '../types.js'
 /*
  * The server side of heartbeats. A liveness marker is a leased store key that exists while a member's heartbeats
  * arrive. A lease group is the client agents whose markers share one lease of this server. A member's arrival is the
- * data that a heartbeat writes to the catalog.
+ * data that a heartbeat writes to the catalog. Its `probeKey` is the secret that authenticates its probe responses.
  */
 
 export interface HeartbeatDeps {
@@ -79,6 +79,7 @@ export class HeartbeatProcessor {
   dueIn(ttl: Duration): number {
     const { catalog, clock, random } = this.#deps
     const delay = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
+    // In a large cluster, heartbeats are aligned to shared time slots, so that the server wakes less often.
     return delayToSlot(delay, clock.monotonic(), catalog.members.count)
   }
 
@@ -87,7 +88,7 @@ export class HeartbeatProcessor {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
     const { result } = await catalog.execute(memberAlive(this.#arrival(beat)))
-    if (result) this.#logArrival(beat, known?.state)
+    if (result) this.#logJoinOrReturn(beat, known?.state)
   }
 
   /** The client agents that send their heartbeats to this server. */
@@ -137,7 +138,7 @@ export class HeartbeatProcessor {
       if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? marker : undefined)
       else await this.#grantSharedLease(arrival, ttl)
     }
-    this.#logArrival(beat, known?.state)
+    this.#logJoinOrReturn(beat, known?.state)
     return ttl
   }
 
@@ -155,7 +156,7 @@ export class HeartbeatProcessor {
   }
 
   /** Renews the member's current lease. Resolves with false if this heartbeat cannot use it. */
-  #renewLease({ info }: Heartbeat, marker: LeaseMark, known: MemberRecord | undefined): Promise<boolean> {
+  #renewLease({ info }: Heartbeat, marker: LeaseMarker, known: MemberRecord | undefined): Promise<boolean> {
     if (!info.server) return this.#leaseGroups.recordHeartbeat(info.id, marker)
     // A server that was previously a client agent still has a shared lease.
     return known?.info.server === true ? this.#deps.catalog.keepAlive(marker.lease, marker.ttl) : Promise.resolve(false)
@@ -168,7 +169,7 @@ export class HeartbeatProcessor {
   }
 
   /** @param marker the marker of the lease being replaced */
-  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, marker: LeaseMark | undefined): Promise<void> {
+  async #grantOwnLease(arrival: MemberArrival, ttl: Duration, marker: LeaseMarker | undefined): Promise<void> {
     const { catalog, holder } = this.#deps
     const lease = await catalog.lease(markerTtl(ttl))
     try {
@@ -199,7 +200,7 @@ export class HeartbeatProcessor {
     }
   }
 
-  #logArrival({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
+  #logJoinOrReturn({ info: { name, id, address } }: Heartbeat, before: string | undefined): void {
     if (before === 'alive') return
     this.#deps.log.debug(before === undefined ? 'a member has joined' : 'a member is back', {
       node: name,

@@ -1,4 +1,9 @@
-import { expireLivenessMarkers, restoreLivenessMarkers, type Catalog, type LeaseMark } from '../../../catalog/index.js'
+import {
+  expireLivenessMarkers,
+  restoreLivenessMarkers,
+  type Catalog,
+  type LeaseMarker,
+} from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import { milliseconds, type Duration } from '../../../lib/time/duration.js'
@@ -54,7 +59,7 @@ export class LeaseGroups {
    * Records a heartbeat. Returns false if the member is not under one of this server's leases. Rejects if the lease's
    * state cannot be determined.
    */
-  async recordHeartbeat(id: string, { lease }: LeaseMark): Promise<boolean> {
+  async recordHeartbeat(id: string, { lease }: LeaseMarker): Promise<boolean> {
     return (await this.#groupsByLease.get(lease)?.recordHeartbeat(id)) ?? false
   }
 

@@ -154,6 +154,8 @@ class EtcdSupervisor implements EtcdProcess {
         hint: 'stop it before starting it in another mode',
       })
     await this.#runner.start(start)
+    // A new cluster can continue the revisions of an earlier catalog. Other members get those only from a Raft
+    // snapshot, so etcd takes one and restarts from it before any of them joins.
     if (start.how === 'bootstrap' && start.revision !== undefined)
       await restartFromSnapshot(this, this.#directory, this.#options.clock)
   }
@@ -201,12 +203,17 @@ class EtcdSupervisor implements EtcdProcess {
     this.#members.clear()
   }
 
+  /**
+   * Applies new TLS settings to etcd's peer connections. A new `signingKey`, whose CA signs this member's certificate,
+   * takes effect at once. Any other change is recorded as planned, and applied by restarting etcd.
+   */
   async #changeSecurity(next: PeerSecurity): Promise<void> {
     const { current } = this.#credentials
     if (next.signingKey !== current.signingKey) this.#credentials.switchSigner(next.signingKey)
     if (next.encrypted === current.encrypted && sameKeys(next.trustedKeys, current.trustedKeys)) return
     this.#credentials.plan(next)
     try {
+      // Notify the other members that this one's peer URL switches between http and https.
       if (next.encrypted !== current.encrypted)
         await this.admin.update((await this.admin.status()).member, [this.peerUrl])
     } catch (error) {

@@ -15,7 +15,7 @@ const pages = { freelist: 2, root: 3, bucket: 4, count: 5 } as const
 
 /**
  * Returns an etcd database without keys whose history is compacted up to `revision`. etcd continues from that revision
- * (`restore` in `mvcc/kvstore.go`).
+ * (`restore` in `mvcc/kvstore.go`), so the indexes of an imported catalog never go back.
  */
 export function seedDatabase(revision: number): Buffer {
   // etcd's own encoding of a revision: big-endian main and sub revisions around an underscore.
