@@ -248,7 +248,7 @@ void t.test('a blocking query on the catalog ends on a change, a timeout, an abo
     t.equal(clock.pending, 0)
   })
 
-  await t.test('a blocking query throws a TypeError for a watch target that the catalog did not create', async t => {
+  await t.test('catalog.wait() throws a TypeError for a topic object that the catalog did not create', async t => {
     const { catalog } = await setUp()
     t.throws(() => catalog.wait({ name: 'x', index: revision(1) }, revision(1), 1), { name: 'TypeError' })
     t.equal(new Topics(clock).floor, 1)

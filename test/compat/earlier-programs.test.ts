@@ -31,7 +31,7 @@ t.test(
 )
 
 t.test(
-  'muster validate -format=json still prints the fields of release 0.1.0, including the nested error position',
+  "muster validate -format=json still prints the fields of release 0.1.0, including each error's line and column",
   async t => {
     const { out } = await commandLine(['validate', '-format=json', '-'], { input: '{service: {name: "a", prot: 1}}' })
     t.hasStrict(JSON.parse(out), {

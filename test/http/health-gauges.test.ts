@@ -4,7 +4,7 @@ import { healthGauges } from '../../src/http/serializers/health-gauges.js'
 import { callerAllowed } from '../support/caller.js'
 import { serve } from './support/serve.js'
 
-void t.test('per-service health metrics cover at most 2,000 services, unhealthy first, and count the rest', async t => {
+void t.test('health metrics list at most 2,000 services, unhealthy first, and report how many they omit', async t => {
   const { agent, catalog, put } = await serve(t, { server: true })
   const service = (Service: string) => ({ Service: { Verb: 'set', Node: 'n', Service: { ID: Service, Service } } })
   const Check = { Name: 'c', ServiceID: 'zz', Status: 'critical' }

@@ -24,7 +24,7 @@ t.test("a ?settled read waits for the agent's services to sync, and gets 503 if 
   t.equal((await held).status, 200)
 })
 
-t.test('a leaving agent aborts blocking queries with ?settled, and rejects new ?settled requests', async t => {
+t.test("reads that wait for the agent's own services to sync (?settled) fail once the agent leaves", async t => {
   const { agent, get } = await serve(t)
   let calls = 0
   agent.settled = () => (++calls === 1 ? agent.ready : { ready: false, reason: 'leaving', ending: true })

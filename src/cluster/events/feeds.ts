@@ -87,7 +87,7 @@ export function serveEvents(
       if (typeof since !== 'number' || !Number.isSafeInteger(since) || since > catalog.revision)
         return { revision: catalog.revision, events: [] }
       const from = revision(since)
-      // In a large cluster, many polls end at the same moment, which saves wakeups.
+      // In a large cluster, polls are timed to end together, so that the server wakes less often.
       const pollMs = delayToSlot(timingMs.poll, clock.monotonic(), catalog.members.count)
       await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
       const caller = await authorize()

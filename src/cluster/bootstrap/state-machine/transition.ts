@@ -65,7 +65,9 @@ export const stoppingError = (): MusterError =>
   new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
 
 /**
- * Transitions to `serving` as a voter. `extraSteps` run after the store is opened and before the first job starts.
+ * Transitions to `serving` as a voter. The server forgets the votes that it received in the election of the server that
+ * bootstraps the cluster. If it has imported its single-server store into the cluster, that store is moved aside.
+ * `extraSteps` run after the store is opened and before the first job starts.
  */
 export const startServing = (
   { cluster, at }: { readonly cluster: string; readonly at: number },
@@ -83,8 +85,9 @@ export const startServing = (
   )
 
 /**
- * Moves unusable data aside and rejoins the cluster from scratch. Persisting `removed` prevents the server from
- * bootstrapping another cluster in between. state.ts describes the options, under `discarding-data`.
+ * Moves unusable data aside and rejoins the cluster from scratch. The record, `servers.json`, loses its cluster and
+ * its vote, and `removed` in it prevents the server from bootstrapping another cluster in between. With
+ * `isStartPending`, a failure also fails the server's start. With `isAfterRecovery`, `raft/peers.json` is then deleted.
  */
 export const rejoinFromScratch = (
   reason: string,

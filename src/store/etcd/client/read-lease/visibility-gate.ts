@@ -11,6 +11,7 @@ const retryMs = 50
 
 interface VisibilityGateDeps {
   readonly clock: Clock
+  /** This server, and the ID of its current process. */
   readonly self: ServerRun
   readonly peers: ReadPeers
   /** Called when withheld changes may have become visible. */

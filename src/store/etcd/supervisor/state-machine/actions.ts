@@ -29,7 +29,7 @@ export type SupervisorAction =
   /** Results in `timer`. Replaces any running timer. */
   | { readonly do: 'start-timer'; readonly ms: number }
   | { readonly do: 'cancel-timer' }
-  /** Releases the directory lock, the log tail and the proxy to members whose addresses have changed. */
+  /** Unlocks the directory, stops reading etcd's log, and closes the proxy through which etcd reaches moved members. */
   | { readonly do: 'release-resources' }
   /** Increments the `etcd.restarts` metric. */
   | { readonly do: 'count-restart' }
