@@ -18,7 +18,7 @@ export interface Member {
   readonly tags: Readonly<Record<string, string>>
   /**
    * Set while the member counts as alive although it sends no heartbeats: it is restarting, it only responds to probes,
-   * or the servers reach no client agent at all, and so may be the ones that are cut off.
+   * or no client agent is reachable at all, which may mean that the servers themselves are cut off.
    */
   readonly absence?: Absence
 }

@@ -7,8 +7,9 @@ import type { RpcRequirements } from './types.js'
  */
 
 /**
- * Whether this peer may call the method. A peer is `proven` if its certificate shows what kind of agent it is; without
- * `verify_server_hostname`, any certificate from a file passes as a server's, unproven.
+ * Whether this peer may call the method. `verified servers` requires a `proven` peer, whose certificate shows that it
+ * is a server. A certificate that is derived from the gossip key does. One from `cert_file` does only with
+ * `verify_server_hostname`; without that setting it is accepted as a server's, but not proven.
  * @param peer undefined if the caller presented no credentials, as over plaintext; only `verified servers` rejects that
  */
 export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {
@@ -16,6 +17,7 @@ export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements
   return from !== 'servers' || peer === undefined || peer.kind === 'server'
 }
 
+/** A join key is the restricted form of the gossip key (the full key) that client agents can be given. */
 export const serversOnlyError = (method: string): MusterError =>
   new MusterError(
     'CLUSTER_SERVERS_ONLY',

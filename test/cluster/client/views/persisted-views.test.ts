@@ -64,7 +64,7 @@ for (const [name, before, after, expected] of [
   ['in another datacenter', {}, { datacenter: 'dc2' }, undefined],
 ] as const) {
   void t.test(
-    `a client agent restarted ${name} while the servers are down ${expected ? 'serves' : 'drops'} its saved DNS cache`,
+    `in an outage, a client agent ${expected ? 'serves' : 'drops'} its saved DNS cache if it restarts ${name}`,
     async t => {
       const { agent, start, outage } = await agentWithView(t, before)
       outage()

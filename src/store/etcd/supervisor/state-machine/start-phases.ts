@@ -111,7 +111,10 @@ export const cancelling: PhaseHandlers<'cancelling'> = {
   'action-failed': current => finishCancel(current, current.phase.found),
 }
 
-/** Stops the etcd processes found, one at a time, then starts a new one. */
+/**
+ * Stops the etcd processes found, one at a time, then starts a new one. This server's address may have changed, so each
+ * is first used to store the new peer URL in the cluster, which can still reach it under the old one.
+ */
 export function stopLeftoversThenLaunch(
   current: SupervisorState,
   start: EtcdStart,
