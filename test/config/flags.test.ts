@@ -49,7 +49,7 @@ const cases: readonly [string, string[], (settings: Settings) => unknown, unknow
     ['192.0.2.1:53', '192.0.2.2:54', '192.0.2.9:53'],
   ],
   ['-log-level=err sets the log level to error', ['-log-level=err'], s => s.log.level, 'error'],
-  ['-data-dir sets the data directory', ['-data-dir=/tmp/x'], s => s.dataDir, '/tmp/x'],
+  ['-data-dir sets the data directory', ['-data-dir=/nonexistent/data'], s => s.dataDir, '/nonexistent/data'],
   ['without -data-dir, the data directory is muster-data', [], s => s.dataDir, 'muster-data'],
   [
     '-auto-reload-config=false disables automatic reloads',
