@@ -23,7 +23,9 @@ export async function buildRelease({ commit }: Release): Promise<string> {
   const program = path.join(directory, 'dist/muster.js')
   if (fs.existsSync(program)) return program
   fs.mkdirSync(directory, { recursive: true })
-  const script = 'git archive "$1" | tar -x -C "$2" && cd "$2" && npm ci --prefer-offline --no-audit && npm run build'
+  // The release gets its own dependencies. It finds the build tools, which take longest to install, in this checkout.
+  const install = 'npm ci --omit=dev --prefer-offline --no-audit'
+  const script = `git archive "$1" | tar -x -C "$2" && cd "$2" && ${install} && npm run build`
   const { code, err } = await run('bash', ['-o', 'pipefail', '-c', script, '-', commit, directory], {
     timeout: 600_000,
   })
