@@ -3,7 +3,6 @@ import t from 'tap'
 import { checkFields } from '../../src/model/catalog/check-fields.js'
 import { optionFields, serviceFields } from '../../src/model/catalog/service-fields.js'
 import { toApiForm } from '../../src/model/catalog/shape.js'
-import { configKey } from '../../src/config/complete/build-service.js'
 import { mapValues } from '../../src/lib/data/map-values.js'
 import { startCluster } from '../support/cluster.js'
 import { sampleOf } from '../support/field-samples.js'
@@ -20,7 +19,7 @@ function sampleService(id: string, without: string[]) {
     .map(field => ({ ...field, value: ['id', 'name'].includes(field.key) ? id : sampleOf(field.shape) }))
   return {
     id,
-    file: Object.fromEntries(samples.map(({ key, value }) => [configKey(key), value])),
+    file: Object.fromEntries(samples.map(({ configKey, value }) => [configKey, value])),
     json: Object.fromEntries(samples.map(({ api, shape, value }) => [api, toApiForm(shape, value)])),
   }
 }
@@ -32,7 +31,7 @@ t.test('every key in the service JSON schema is either a catalog service field o
   const agentOnly = ['check', 'checks', 'tags_from_checks', 'token', 'connect', 'proxy', 'namespace', 'partition']
   t.strictSame(
     Object.keys(schema.properties).sort(),
-    [...serviceFields.apiFields.map(({ key }) => configKey(key)), ...agentOnly].sort(),
+    [...serviceFields.apiFields.map(({ configKey }) => configKey), ...agentOnly].sort(),
   )
 })
 
@@ -88,9 +87,9 @@ t.test(
     const { id, file } = declared[0]!
     const hash = async () => (await client.get<Json>(`/v1/agent/service/${id}`)).ContentHash
     let remaining = file
-    for (const { key, api } of optionFields.apiFields) {
+    for (const { configKey, api } of optionFields.apiFields) {
       const before = await hash()
-      remaining = { ...remaining, [configKey(key)]: undefined }
+      remaining = { ...remaining, [configKey]: undefined }
       client.write('services.json', { service: remaining })
       await until(`${api} is gone`, async () => {
         const [entry] = await server.get<{ Service: Json }[]>(`/v1/health/service/${id}`)

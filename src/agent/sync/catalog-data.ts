@@ -30,7 +30,7 @@ export function nodeData(settings: Settings, nodeId: string): NodeData {
 
 /** Converts a local service to a catalog write. */
 export const serviceData = (node: string, service: ServiceDefinition): ServiceData =>
-  serviceFields.read({ ...service, node })
+  Object.assign(serviceFields.read(service), { node })
 
 /** Returns a check's interval and timeout for display, such as `10s`, or '' if unset. */
 export function checkTimes({ definition }: Pick<LocalCheck, 'definition'>): {

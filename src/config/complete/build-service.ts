@@ -1,37 +1,27 @@
 import { isIPv4, isIPv6 } from 'node:net'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
-import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition, TagCheck } from '../types.js'
-import type { FieldTable } from '../../model/catalog/field-table.js'
 import { defaultPort } from '../../model/catalog/ports.js'
 import { validLocality } from './locality-warning.js'
-import { serviceFields } from '../../model/catalog/service-fields.js'
+import { definitionFields } from '../../model/catalog/service-fields.js'
 
 type TaggedAddresses = NonNullable<ServiceDefinition['taggedAddresses']>
 
 const noMeta: Readonly<Record<string, never>> = Object.freeze({})
-
-/** Returns the key of a field in a config file: `socket_path` for `socketPath`. */
-export const configKey = (key: string): string => key.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`)
-
-/** Reads the fields of a table from an object with the keys of a config file. */
-export const readWritten = <Data extends object>(table: FieldTable<Data>, written: object): Data =>
-  table.read(Object.fromEntries(table.apiFields.map(({ key }) => [key, fieldsOf(written)[configKey(key)]])))
 
 export function buildService(
   written: WrittenService,
   checks: readonly CheckDefinition[],
   tagChecks: readonly TagCheck[],
 ): ServiceDefinition {
-  const { weights } = written
-  const { node: _node, ...service } = readWritten(serviceFields, {
-    ...written,
-    locality: validLocality(written.locality),
-  })
+  const { weights, locality } = written
+  const service = definitionFields.fromConfig(
+    locality === undefined ? written : { ...written, locality: validLocality(locality) },
+  )
   const port = defaultPort(service.ports) ?? service.port
-  return {
-    ...service,
+  // Not a spread, for the reason given in FieldTable: this runs for every registration.
+  return Object.assign(service, {
     id: serviceId(written),
     taggedAddresses: taggedAddresses(written, port),
     meta: service.meta ?? noMeta,
@@ -40,7 +30,7 @@ export function buildService(
     token: written.token ?? '',
     checks,
     ...(tagChecks.length > 0 && { tagChecks }),
-  }
+  })
 }
 
 /** Returns a service's ID, which defaults to its name. */

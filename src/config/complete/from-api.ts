@@ -29,7 +29,7 @@ import {
   type FieldRow,
 } from './api-decode.js'
 import { buildCheck, serviceCheckIdentity } from './build-check.js'
-import { buildService, configKey, isWildcard, readWritten, serviceId } from './build-service.js'
+import { buildService, isWildcard, serviceId } from './build-service.js'
 import { ProblemCollector, type DefinitionLimits } from './problem.js'
 import { tagsProblem } from '../../model/catalog/entry-limits.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
@@ -93,8 +93,7 @@ const snakeCaseKeys = ['tagged_addresses', 'enable_tag_override']
 
 /** The body of `PUT /v1/agent/service/register`. */
 const serviceBodyFields = fields([
-  ...serviceFields.apiFields.map(({ key, api, shape }) => {
-    const to = configKey(key)
+  ...serviceFields.apiFields.map(({ configKey: to, api, shape }) => {
     const name = api === 'Service' ? 'Name' : api
     return [snakeCaseKeys.includes(to) ? `${name} ${to}` : name, to, readerOf(shape)] as const
   }),
@@ -129,7 +128,7 @@ export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = 
   const written = checksOf(decoded)
   const invalid =
     tagsProblem(possibleTags(decoded), written.length)
-    ?? serviceOptionsError(readWritten(optionFields, decoded), port, socket ?? '')
+    ?? serviceOptionsError(optionFields.fromConfig(decoded), port, socket ?? '')
   if (invalid !== undefined) throw invalidDefinition(`Invalid service: ${invalid}`)
   const kinds = written.map(kindOf)
   for (const { status } of written)

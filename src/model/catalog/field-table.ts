@@ -38,7 +38,8 @@ export const requiredOneOf = <const Value extends string>(first: Value, ...other
   alwaysStored: true,
 })
 
-type NamedField = Field & { readonly key: string }
+/** `configKey` is the key in a config file: `socket_path` for `socketPath`. */
+type NamedField = Field & { readonly key: string; readonly configKey: string }
 
 const unchanged = (key: string): string => key
 
@@ -47,28 +48,32 @@ export class FieldTable<Data extends object> {
   /** In the order in which they are stored. */
   readonly fields: readonly NamedField[]
   readonly apiFields: readonly (NamedField & { readonly api: string })[]
-  readonly #defaults: Fields
 
   constructor(fields: FieldsOf<Data>) {
-    this.fields = Object.entries<Field>(fields).map(([key, field]) => ({ ...field, key }))
+    this.fields = Object.entries<Field>(fields).map(([key, field]) => ({
+      ...field,
+      key,
+      configKey: key.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`),
+    }))
     this.apiFields = this.fields.flatMap(({ api, ...field }) => (api === undefined ? [] : { ...field, api }))
-    this.#defaults = Object.fromEntries(
-      this.fields.flatMap(field => (field.default === undefined ? [] : [[field.key, field.default]])),
-    )
   }
 
   /** Copies the fields from an object. Missing and empty ones get their defaults, and unknown ones are dropped. */
   read(source: object): Data {
-    const data = { ...this.#defaults }
-    for (const field of this.fields) assign(data, field, (source as Fields)[field.key], unchanged)
-    return data as Data
+    return this.#build(({ key }) => (source as Fields)[key], unchanged)
   }
 
   /** Like {@link read}, for an object of the HTTP API or of a Consul snapshot. */
   fromApi(source: Fields): Data {
-    const data = { ...this.#defaults }
-    for (const field of this.apiFields) assign(data, field, source[field.api], capitalized)
-    return data as Data
+    return this.#build(({ api }) => (api === undefined ? undefined : source[api]), capitalized)
+  }
+
+  /** Like {@link read}, for an object with the keys of a config file. */
+  fromConfig(source: object): Data {
+    return this.#build(
+      ({ api, configKey }) => (api === undefined ? undefined : (source as Fields)[configKey]),
+      unchanged,
+    )
   }
 
   /** Returns the fields that are set, as in the HTTP API. */
@@ -103,10 +108,21 @@ export class FieldTable<Data extends object> {
     return this.fields.find(field => source[field.key] !== field.default && !hasShape(field.shape, source[field.key]))
       ?.key
   }
+
+  /** Starts from an empty object: V8 is slow to add keys to a spread copy, and slow to read from the result. */
+  #build(rawOf: (field: NamedField) => unknown, keyOf: (key: string) => string): Data {
+    const data: Record<string, unknown> = {}
+    for (const field of this.fields) {
+      const value = valueOf(field, rawOf(field), keyOf)
+      if (value !== undefined) data[field.key] = value
+    }
+    return data as Data
+  }
 }
 
-function assign(data: Record<string, unknown>, field: NamedField, raw: unknown, keyOf: (key: string) => string): void {
-  if (raw === undefined || raw === null || field.oneOf?.includes(raw) === false) return
+function valueOf(field: NamedField, raw: unknown, keyOf: (key: string) => string): unknown {
+  if (raw === undefined || raw === null || raw === field.default || field.oneOf?.includes(raw) === false)
+    return field.default
   const value = coerce(field.shape, raw, keyOf)
-  if (value !== undefined && !sameData(value, field.default ?? field.omitIf)) data[field.key] = value
+  return value === undefined || sameData(value, field.default ?? field.omitIf) ? field.default : value
 }

@@ -57,8 +57,7 @@ export interface ServiceData extends ServiceOptions {
   readonly mesh?: MeshData
 }
 
-export const serviceFields = new FieldTable<ServiceData>({
-  node: { shape: 'string', default: '', alwaysStored: true },
+const withoutNode: FieldsOf<Omit<ServiceData, 'node'>> = {
   id: { api: 'ID', shape: 'string', default: '', alwaysStored: true },
   name: { api: 'Service', shape: 'string', default: '', alwaysStored: true },
   kind: { api: 'Kind', shape: 'string', default: '' },
@@ -81,10 +80,16 @@ export const serviceFields = new FieldTable<ServiceData>({
   // The HTTP API has `Proxy` and `Connect` instead.
   mesh: { shape: { struct: { proxy: 'object', connect: 'object' } } },
   ...options,
+}
+
+export const serviceFields = new FieldTable<ServiceData>({
+  node: { shape: 'string', default: '', alwaysStored: true },
+  ...withoutNode,
 })
 
+/** The fields of a service that is not on a node yet. */
+export const definitionFields = new FieldTable<Omit<ServiceData, 'node'>>(withoutNode)
+
 /** Returns a service without a node. Omitted fields get their defaults. */
-export function serviceWithDefaults(fields: Partial<ServiceData>): Omit<ServiceData, 'node'> {
-  const { node: _node, ...service } = serviceFields.read(fields)
-  return service
-}
+export const serviceWithDefaults = (fields: Partial<ServiceData>): Omit<ServiceData, 'node'> =>
+  definitionFields.read(fields)
