@@ -5,7 +5,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import type { LogFileOptions, LogLevel } from '../../lib/telemetry/index.js'
 import { parseDuration } from '../../lib/time/duration.js'
-import { maxTimerMs } from '../../lib/async/clock.js'
+import { maxTimerMs, timerDelay } from '../../lib/async/clock.js'
 
 /* Converts flags to settings. Each function throws MusterError USAGE for an invalid value. */
 
@@ -24,7 +24,7 @@ function signalOf(flags: ParsedFlags, name: string): Signal | undefined {
 function durationOf(flags: ParsedFlags, name: string, defaultValue: number): number {
   const text = flagValue(flags, name)
   const value = text === undefined ? defaultValue : (parseDuration(text) ?? -1)
-  if (value >= 0) return Math.min(value, maxTimerMs)
+  if (value >= 0) return timerDelay(value)
   throw new MusterError('USAGE', `-${name}: "${text ?? ''}" is not a duration`, { hint: 'write e.g. 10s' })
 }
 
