@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import type { CatalogReads } from '../api.js'
 import { uuidError } from '../uuid-error.js'
-import { fillTemplate } from './template.js'
+import { fillTemplate } from '../../model/queries/template.js'
 import { isTemplate, type PreparedQuery } from './types.js'
 
 /**

@@ -11,7 +11,7 @@ import { parseDuration } from '../../../lib/time/duration.js'
 import { MusterError } from '../../../lib/errors.js'
 import { goDurationError } from '../../../lib/time/go-duration.js'
 import { metaError } from '../../../model/catalog/meta-limits.js'
-import { compileTemplate } from '../../queries/template.js'
+import { compileTemplate } from '../../../model/queries/template.js'
 
 const hiddenToken = '<hidden>'
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { parseInterpolation, type InterpolationScope } from '../../../src/catalog/queries/interpolation.js'
+import { parseInterpolation, type InterpolationScope } from '../../../src/model/queries/interpolation.js'
 
 const scope: InterpolationScope = {
   variables: { 'name.full': 'geo-db-eu', 'name.prefix': 'geo-', 'name.suffix': 'db-eu', 'agent.segment': '' },

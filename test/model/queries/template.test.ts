@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { compileTemplate } from '../../../src/catalog/queries/template.js'
-import { queryData, serviceQuery } from './samples.js'
+import { compileTemplate } from '../../../src/model/queries/template.js'
+import { queryData, serviceQuery } from '../../catalog/queries/samples.js'
 
 void t.test('a prepared query template interpolates every string in its Service block except map keys', t => {
   const full = '${name.full}'

@@ -1,8 +1,8 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import { maxIdBytes } from '../../model/catalog/name-limits.js'
+import { maxIdBytes } from '../catalog/name-limits.js'
 import { compileRegex, type Regex } from '../../lib/text/regex.js'
 import { parseInterpolation, type Interpolation, type InterpolationScope } from './interpolation.js'
-import type { PreparedQuery, QueryData, ServiceQuery } from './types.js'
+import type { QueryData, ServiceQuery } from './query.js'
 
 /** Transforms one string of a service query. `path` identifies it: `.Service`, `.Tags[0]`, `.NodeMeta[rack]`. */
 type StringTransform = (text: string, path: string) => string
@@ -76,10 +76,10 @@ export function compileTemplate({ name: prefix, template, service }: TemplateFie
   }
 }
 
-const compiled = new WeakMap<PreparedQuery, CompiledTemplate>()
+const compiled = new WeakMap<QueryData, CompiledTemplate>()
 
 /** Renders a template for the requested name. The compiled template is cached. */
-export function fillTemplate(query: PreparedQuery, name: string): PreparedQuery {
+export function fillTemplate<Query extends QueryData>(query: Query, name: string): Query {
   let template = compiled.get(query)
   if (template === undefined) compiled.set(query, (template = compileTemplate(query)))
   return { ...query, service: template.fill(name) }
