@@ -8,8 +8,8 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { FileSignatures } from './file-signatures.js'
-import { followLinks, type LinkChain } from './link-chain.js'
-import { ConfigFilePoller } from './file-poller.js'
+import { followLinks, type LinkChain } from '../../../lib/fs/link-chain.js'
+import { FilePoller } from '../../../lib/fs/file-poller.js'
 
 /** A config file, or a directory of config files (not recursive). */
 export interface WatchTarget {
@@ -47,7 +47,7 @@ export class ConfigWatcher {
   #directories = new Map<string, string[]>()
   #chains = new Map<string, LinkChain>()
   #recheckTimer: Timer | undefined
-  #poller: ConfigFilePoller | undefined
+  #poller: FilePoller | undefined
   #staleWatches = new Set<string>()
   #started = false
   #closed = false
@@ -76,7 +76,7 @@ export class ConfigWatcher {
     })
     this.#started = true
     if (this.#closed) return
-    this.#poller = new ConfigFilePoller(this.#deps.clock, {
+    this.#poller = new FilePoller(this.#deps.clock, {
       known: this.#signatures.known,
       check: path => {
         this.#checkFile(path)

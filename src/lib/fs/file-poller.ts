@@ -1,4 +1,4 @@
-import type { Clock, Timer } from '../../../lib/async/clock.js'
+import type { Clock, Timer } from '../async/clock.js'
 
 /** Target duration of one round, in milliseconds. Rounds over many files take longer. */
 const roundMs = 1000
@@ -18,7 +18,7 @@ export interface PollTarget {
 /**
  * Polls all known files in rounds, a slice at a time. It runs for the agent's lifetime, so it keeps no list of its own.
  */
-export class ConfigFilePoller {
+export class FilePoller {
   readonly #clock: Clock
   readonly #target: PollTarget
   #remaining: Iterator<string>
