@@ -16,14 +16,12 @@ const root = path.join(path.dirname(fileURLToPath(import.meta.url)), '..')
 const schemasFolder = path.join(root, 'schemas')
 const checkSchema = 'check.schema.json'
 const outFolder = path.join(root, 'src/generated')
-/** Maps each schema file to the name of its validator. The first schema references the others. */
-const validatorNames = {
-  'agent.schema.json': 'validateConfig',
-  'service.schema.json': 'validateService',
-  'check.schema.json': 'validateCheck',
-  'watch.schema.json': 'validateWatch',
-  'template.schema.json': 'validateTemplate',
-}
+/** The schemas. Each references only those after it. */
+export const schemaNames = ['agent', 'service', 'check', 'watch', 'template', 'key', 'query']
+/** Maps each schema file to the name of what is generated from it, such as `validateConfig`. */
+const namesBy = nameOf =>
+  Object.fromEntries(schemaNames.map(name => [`${name}.schema.json`, nameOf(name === 'agent' ? 'config' : name)]))
+const validatorNames = namesBy(name => `validate${name[0].toUpperCase()}${name.slice(1)}`)
 
 /**
  * Derives src/generated from the schemas: validators, types and key tables. Does nothing when this file, the schemas and
@@ -216,15 +214,9 @@ async function types(schemas) {
 
 /** Returns the key tables as TypeScript: one constant per schema, with referenced schemas first. */
 function keys(schemas) {
-  const names = {
-    'agent.schema.json': 'configKeys',
-    'service.schema.json': 'serviceKeys',
-    'check.schema.json': 'checkKeys',
-    'watch.schema.json': 'watchKeys',
-    'template.schema.json': 'templateKeys',
-  }
-  const constants = ['check', 'service', 'watch', 'template', 'agent']
-    .map(part => `${part}.schema.json`)
+  const names = namesBy(name => `${name}Keys`)
+  const constants = Object.keys(names)
+    .reverse()
     .map(
       file =>
         `export const ${names[file]}: KeyNode = ${source(keyNode(schemas[file], schemas[file]['x-noun']), names)}\n`,

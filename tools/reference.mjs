@@ -5,6 +5,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { schemaNames } from './generate.mjs'
 import { commandLinePage } from './reference/command-line.mjs'
 import { configurationPage, declarationsPage } from './reference/configuration.mjs'
 import { consulPage } from './reference/consul.mjs'
@@ -49,9 +50,7 @@ export async function referencePages(sources) {
   const loaded = await Promise.all(
     commands.map(async ({ name, summary, load }) => ({ name, summary, command: (await load()).command })),
   )
-  const schemas = Object.fromEntries(
-    ['agent', 'service', 'check', 'watch', 'template'].map(part => [part, readJson(`schemas/${part}.schema.json`)]),
-  )
+  const schemas = Object.fromEntries(schemaNames.map(part => [part, readJson(`schemas/${part}.schema.json`)]))
   const routes = allRoutes(anything)
   return {
     'configuration.md': configurationPage(schemas.agent),

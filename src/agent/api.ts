@@ -188,7 +188,7 @@ export interface AgentApi extends LocalReads {
 
   /** Also retries entries whose sync was denied. */
   reload(cause: 'signal' | 'api'): Promise<ReloadReport>
-  plan(): Promise<PlanReport & Pick<Declared, 'templates'>>
+  plan(): Promise<PlanReport & { readonly declared: Declared }>
   /** Schedules a full sync within three seconds. Call it when a server appears or the catalog is replaced. */
   serversChanged(): void
   /** Registers a listener for reloads that change reloadable settings. */

@@ -15,7 +15,6 @@ import { AgentCertificates } from './cluster/certificates.js'
 import { clientRole } from './roles/client-role.js'
 import { Closers } from './lifecycle/closers.js'
 import { registerClusterMetrics } from './cluster/cluster-metrics.js'
-import { DeclaredAccessFiles } from './acl/declared-access.js'
 import { unassignedRoleMembership } from './roles/unassigned-role-membership.js'
 import { acceptSecondServer, logIfEtcdMissing } from './roles/move-to-etcd.js'
 import { RateLimitedViews } from './cluster/rate-limited-views.js'
@@ -111,7 +110,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets },
-    declaredAccess: new DeclaredAccessFiles(config.initial.load.declared.access),
+    declared: config.initial.load.declared,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
@@ -126,7 +125,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const servers = createServers(context, agent, openHttpAcl(role, deps))
   problems.add(...agentProblems({ ...options, ...deps, agent, certificates, templates: servers.templates }))
   rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
-  propagateSettings(agent, servers, deps, options)
+  propagateSettings(agent, servers, { ...deps, role }, options)
   await startComponents(context, agent, servers, closers)
   closers.add('requests forwarded by agents', () => rpc.server.drain())
   return {
@@ -154,7 +153,7 @@ function openMembership({ membership, catalog }: AgentRole, deps: RoleDeps, opti
 function propagateSettings(
   agent: Agent,
   { dns, http }: Servers,
-  { tokens, declaredAccess, views, rpc }: RoleDeps,
+  { tokens, role, views, rpc }: RoleDeps & { readonly role: AgentRole },
   { logs }: DaemonOptions,
 ): void {
   tokens.onSet(() => {
@@ -169,7 +168,7 @@ function propagateSettings(
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
   agent.onReload(({ cause }) => {
-    declaredAccess.update(agent.declared.access, { isExplicit: cause !== 'file' })
+    role.declarations?.update({ declared: agent.declared, settings: agent.settings, isExplicit: cause !== 'file' })
   })
 }
 

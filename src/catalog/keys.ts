@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { MusterError } from '../lib/errors.js'
-import { lengthError, maxIdBytes, maxNodeBytes } from '../model/catalog/name-limits.js'
+import { lengthError, maxIdBytes, maxKvKeyBytes, maxNodeBytes } from '../model/catalog/name-limits.js'
 import { compareText } from '../lib/text/text-order.js'
 
 /**
@@ -77,6 +77,11 @@ export const aclBindingRuleKey = (id: string): string => `acl-binding-rule/${esc
 export const declaredKey = ({ kind, id }: { readonly kind: string; readonly id: string }): string => `${kind}/${id}`
 /** The origin record of a declared ACL object. `object` comes from {@link declaredKey}. */
 export const aclOriginKey = (object: string): string => `acl-origin/${escape(object.toLowerCase())}`
+/** The origin record of any other declared object. The ID is not escaped, like the name of a KV entry. */
+export const originKey = (type: string, id: string): string => ['origin', type, id].join('/')
+/** The digest of what one server declares in a section of its config files. */
+export const digestKey = (section: string, server: string): string =>
+  `digest/${section}/${escape(server.toLowerCase())}`
 /** Stores the status of ACL replication from a datacenter. */
 export const aclReplicationKey = (datacenter: string): string => `acl-copy/${escape(datacenter.toLowerCase())}`
 /** Exists once the ACL system is bootstrapped. Its revision is the reset index. */
@@ -102,6 +107,8 @@ export const sessionGuardsRange = (id: string): KeyRange => prefixRange(`guard/s
 /** Lists every possible {@link sessionGuardKey} of a session. */
 export const sessionGuardKeys = (id: string): readonly string[] =>
   Array.from({ length: sessionGuards }, (_, bucket) => guardInBucket(id, bucket))
+
+export const digestsRange = (section: string): KeyRange => prefixRange(`digest/${section}/`)
 
 export const aclBindingRulesRange = prefixRange('acl-binding-rule/')
 
@@ -149,9 +156,6 @@ function escape(component: string): string {
     return code < 0x100 ? `%${code.toString(16).padStart(2, '0')}` : `%u${code.toString(16)}`
   })
 }
-
-/** Ten times the length of a long KV key in practice, yet small enough to index. */
-const maxKvKeyBytes = 4096
 
 /** @throws MusterError CATALOG_NAME_TOO_LONG if the name would not fit in a key */
 export const assertNodeName = (name: string): void => {

@@ -27,6 +27,7 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-claim',
   'acl-bootstrap',
   'acl-origin',
+  'origin',
 ])
 
 export type SavedEntry = Pick<StoreEntry, 'key' | 'value'>

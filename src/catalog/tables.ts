@@ -18,6 +18,7 @@ import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
 import { ClusterKeyTable } from './tables/cluster-key.js'
 import { CoordinateTable } from './tables/coordinates.js'
+import { DigestTable } from './tables/digests.js'
 import { EventTable } from './tables/events.js'
 import { KvTable } from './tables/kv.js'
 import { LeaseMarkTable } from './tables/lease-marks.js'
@@ -27,6 +28,7 @@ import { MemberTable } from './tables/members.js'
 import { MirrorTable } from './tables/mirror.js'
 import { NamedRows } from './tables/named-rows.js'
 import { NodeTable } from './tables/nodes.js'
+import { OriginTable } from './tables/origins.js'
 import { QueryTable } from './tables/queries.js'
 import { ServiceTable } from './tables/services.js'
 import { SessionTable } from './tables/sessions.js'
@@ -126,6 +128,8 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     clusterKey: new ClusterKeyTable(),
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
+    origins: new OriginTable(topics),
+    digests: new DigestTable(topics),
     tokens: new TokenTable(topics),
     ...aclTables(topics),
     /** The marker exists once the ACL system is bootstrapped. */

@@ -15,15 +15,16 @@ export interface CatalogOwner {
 
 /**
  * Counts, by kind, what would be lost with a single server's catalog. Omits what its agent creates again: its own node
- * with its services and checks, and ACL objects that are built in, configured or replicated.
+ * with its services and checks, what its files declare, and ACL objects that are built in or replicated.
  */
 export function countWrittenData(catalog: CatalogReads, owner: CatalogOwner): Readonly<Record<string, number>> {
-  const nodes = [...catalog.nodes.all()]
+  const { origins } = catalog
+  const nodes = [...catalog.nodes.all()].filter(({ node }) => origins.get('node', node.toLowerCase()) === undefined)
   const counts = {
-    'keys': [...catalog.kv.keysBelow('')].length,
+    'keys': [...catalog.kv.keysBelow('')].filter(key => origins.get('key', key) === undefined).length,
     'other nodes': nodes.filter(({ id, node }) => !sameName(id, owner.id) && !sameName(node, owner.name)).length,
     'sessions': catalog.sessions.all().length,
-    'prepared queries': catalog.queries.all().length,
+    'prepared queries': catalog.queries.all().filter(({ id }) => origins.get('query', id) === undefined).length,
     'ACL objects': countAclObjects(catalog, owner),
   }
   return Object.fromEntries(Object.entries(counts).filter(([, count]) => count > 0))

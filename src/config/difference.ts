@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import type { Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
+import type { ChangeOf, Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
 
-type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access' | 'templates'>>
+type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access' | 'templates' | 'objects'>>
 
 const none: ReadonlyMap<string, never> = new Map<string, never>()
 
@@ -47,7 +47,8 @@ export function difference(before: Comparable, after: Comparable, unchanged?: Sa
   return [
     ...changes,
     ...templateDifference(before.templates ?? none, after.templates ?? none),
-    ...aclDifference(before.access ?? none, after.access ?? none),
+    ...namedDifference(before.access ?? none, after.access ?? none),
+    ...namedDifference(before.objects ?? none, after.objects ?? none),
   ]
 }
 
@@ -63,19 +64,22 @@ function templateDifference(before: Declared['templates'], after: Declared['temp
   return changes
 }
 
-/** Diffs ACL objects. Their order does not matter, since they refer to each other by name. */
-function aclDifference(before: Declared['access'], after: Declared['access']): readonly DeclaredChange[] {
-  if (before === after) return []
-  const removed = [...before].flatMap(([key, old]): readonly DeclaredChange[] =>
-    after.has(key) ? [] : [{ kind: old.definition.kind, op: 'remove', id: old.definition.name, before: old }],
-  )
-  const addedOrChanged = [...after].flatMap(([key, declared]): readonly DeclaredChange[] => {
+/** Diffs what servers declare. The order does not matter, since objects refer to each other by name. */
+function namedDifference<Entry extends { readonly definition: { readonly kind: string; readonly name: string } }>(
+  before: ReadonlyMap<string, Entry>,
+  after: ReadonlyMap<string, Entry>,
+): readonly ChangeOf<Entry['definition']['kind'], Entry>[] {
+  const changes: ChangeOf<Entry['definition']['kind'], Entry>[] = []
+  if (before === after) return changes
+  for (const [key, old] of before)
+    if (!after.has(key)) changes.push({ kind: old.definition.kind, op: 'remove', id: old.definition.name, before: old })
+  for (const [key, declared] of after) {
     const { kind, name: id } = declared.definition
     const old = before.get(key)
-    if (old === undefined) return [{ kind, op: 'add', id, declared }]
-    return same(old, declared) ? [] : [{ kind, op: 'change', id, declared, before: old }]
-  })
-  return [...removed, ...addedOrChanged]
+    if (old === undefined) changes.push({ kind, op: 'add', id, declared })
+    else if (!same(old, declared)) changes.push({ kind, op: 'change', id, declared, before: old })
+  }
+  return changes
 }
 
 const same = (a: { readonly definition: unknown }, b: { readonly definition: unknown }): boolean =>

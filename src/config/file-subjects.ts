@@ -1,7 +1,9 @@
+import { text } from '../lib/data/field-values.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
 import { RetainedContent } from './fallback/retained-content.js'
 import type { ConfigContent } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'
+import type { ObjectDefinition } from './types.js'
 
 /** Something that a file describes and that requires a permission to read. */
 export type FileSubject =
@@ -10,17 +12,26 @@ export type FileSubject =
   | { readonly kind: 'check'; readonly serviceId: string }
   /** Policies, roles, tokens and the like. */
   | { readonly kind: 'acl' }
+  /** An object that servers declare. A `prefix` stands for all keys below it. */
+  | Pick<ObjectDefinition, 'kind' | 'name'>
   /** Text that could describe any service or check: it cannot be parsed, or a top-level key is wrong. */
   | { readonly kind: 'unknown' }
 
 const unknown: FileSubject = { kind: 'unknown' }
+
+/** Returns the objects that a text may declare, if its structure is unknown. */
+export const possibleObjects = (text: string): readonly FileSubject[] =>
+  /\bkv\b|\bkey["']?\s*[:=][^]{0,4200}?\bvalue\b/i.test(text) ? [{ kind: 'prefix', name: '' }] : []
 
 /** Returns what a file's content describes, whether or not it is valid. */
 export function subjectsOf(content: ConfigContent): readonly FileSubject[] {
   if (content instanceof RetainedContent) return [...subjectsOf(content.current), ...subjectsOf(content.before)]
   const { ok, written, diagnostics } = content
   const entries = listedEntries(written).map(({ kind, item }): FileSubject | undefined => {
-    const { name, service, service_id: serviceId = '' } = fieldsOf(item)
+    const { name, service, service_id: serviceId = '', key, prefix } = fieldsOf(item)
+    if (kind === 'kv')
+      return typeof key === 'string' ? { kind: 'key', name: key } : { kind: 'prefix', name: text(prefix) }
+    if (kind === 'prepared_queries') return { kind: 'query', name: text(name) }
     if (kind === 'service') return typeof name === 'string' ? { kind, name } : unknown
     if (kind === 'check') return typeof serviceId === 'string' ? { kind, serviceId } : unknown
     return typeof service === 'string' ? { kind: 'service', name: service } : undefined
@@ -32,7 +43,10 @@ export function subjectsOf(content: ConfigContent): readonly FileSubject[] {
         severity === 'error' && (/^(|services|checks)$/.test(key) || (code === 'unknown-key' && !key.includes('.'))),
     )
   const hasAcl = fieldsOf(written.acl).declared !== undefined
-  return [...entries, isUnclear ? unknown : undefined, hasAcl ? ({ kind: 'acl' } as const) : undefined].filter(
-    subject => subject !== undefined,
-  )
+  return [
+    ...entries,
+    ...(ok ? [] : possibleObjects(content.text)),
+    isUnclear ? unknown : undefined,
+    hasAcl ? ({ kind: 'acl' } as const) : undefined,
+  ].filter(subject => subject !== undefined)
 }

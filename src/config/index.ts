@@ -25,6 +25,7 @@ export { ConfigSource, type ConfigLoad, type LastGoodStore, type SourceInput } f
 export type { ConfigFormat } from './read/syntax/index.js'
 export { expandEnvFlag } from './read/expand.js'
 export { loadOnce, validatePaths, validateText, type Validation } from './validate.js'
-export type { FileSubject } from './file-subjects.js'
+export { possibleObjects, type FileSubject } from './file-subjects.js'
+export * from './key-files.js'
 export { changeDetails } from './change-details.js'
 export { allChecks } from './complete/index.js'

@@ -186,7 +186,10 @@ export class ConfigSource {
     const choices = initialChoices(files, limits, this.#choices)
     const loadedSettings = this.#settings.load(choices, limits, this.#running)
     const { settings, merged } = loadedSettings.running ?? {}
-    const rules = this.#rules(settings?.enableLocalScriptChecks ?? loadedSettings.scriptsEnabled, files)
+    const rules = {
+      ...this.#rules(settings?.enableLocalScriptChecks ?? loadedSettings.scriptsEnabled, files),
+      settings,
+    }
     const combined = resolveConflicts(choices, limits, rules, this.#combined)
     const clean =
       !combined.demoted
@@ -287,16 +290,17 @@ const textsOf = (store: LastGoodStore): ReadonlyMap<string, string> =>
 
 type DeclaredIds = Readonly<Record<ClaimKind, ReadonlySet<string>>>
 
-const noIds: DeclaredIds = { service: new Set(), check: new Set(), template: new Set() }
+const noIds: DeclaredIds = { service: new Set(), check: new Set(), template: new Set(), object: new Set() }
 
 /** Returns the IDs in a file's last valid content. */
 function lastGoodIds(file: TrackedFile | undefined): DeclaredIds {
   const fallback = file?.fallback
   if (file === undefined || fallback?.ok !== true) return noIds
-  const { services, checks, templates } = file.contribution(fallback, anyLimits)
+  const { services, checks, templates, objects } = file.contribution(fallback, anyLimits)
   return {
     service: new Set(services.map(({ claim }) => claim.id)),
     template: new Set(templates.map(({ claim }) => claim.id)),
+    object: new Set(objects.map(({ claim }) => claim.id)),
     check: new Set([
       ...checks.map(({ claim }) => claim.id),
       ...services.flatMap(service => service.checks.map(({ id }) => id)),

@@ -1,6 +1,7 @@
 import type { DeclaredAclKind, DeclaredAclObject } from '../policy/index.js'
 import type { CheckDefinition } from '../checks/schema/index.js'
 import type { ServiceData } from '../model/catalog/service-fields.js'
+import type { QueryData } from '../model/queries/query.js'
 
 /**
  * A position in a file. `file` is the path as the user gave it (directory plus file name); line and column are 1-based.
@@ -114,55 +115,74 @@ export interface DeclaredAccessEntry {
   readonly origin: Origin
 }
 
+interface KeyOptions {
+  readonly flags: number
+  /** Written only while absent, and writable through the API. */
+  readonly isInitial: boolean
+}
+
+/** `name` is the key. `file` is an absolute path. */
+export interface KeyDefinition extends KeyOptions {
+  readonly kind: 'key'
+  readonly name: string
+  readonly content: { readonly value: string } | { readonly file: string }
+}
+
+/** `name` is the prefix: '', or a string that ends in a slash. `directory` is an absolute path. */
+export interface PrefixDefinition extends KeyOptions {
+  readonly kind: 'prefix'
+  readonly name: string
+  readonly directory: string
+}
+
+export interface QueryDefinition {
+  readonly kind: 'query'
+  readonly name: string
+  readonly query: QueryData
+}
+
+/** Something that servers declare for the whole datacenter, other than an ACL object. */
+export type ObjectDefinition = KeyDefinition | PrefixDefinition | QueryDefinition
+
+export interface DeclaredObject<Definition extends ObjectDefinition = ObjectDefinition> {
+  readonly definition: Definition
+  readonly origin: Origin
+}
+
 /** Everything that the config files declare, by ID. */
 export interface Declared extends DeclaredEntries {
   /** ACL objects by kind and name, e.g. `policy/web`. */
   readonly access: ReadonlyMap<string, DeclaredAccessEntry>
 }
 
-/** The declarations for this node, which each file makes independently. */
+/** The declarations that each file makes independently. */
 export interface DeclaredEntries {
   readonly services: ReadonlyMap<string, DeclaredService>
   readonly checks: ReadonlyMap<string, DeclaredCheck>
   readonly watches: readonly DeclaredWatch[]
   /** By destination. */
   readonly templates: ReadonlyMap<string, DeclaredTemplate>
+  /** By kind and name, e.g. `key/app/flag`. */
+  readonly objects: ReadonlyMap<string, DeclaredObject>
 }
 
 /** One difference between two {@link Declared}, as `muster plan` prints it and a reload applies it. */
 export type DeclaredChange =
+  | ChangeOf<'service', DeclaredService>
+  | ChangeOf<'check', DeclaredCheck>
+  | ChangeOf<'template', DeclaredTemplate>
+  | ChangeOf<DeclaredAclKind, DeclaredAccessEntry>
+  | ChangeOf<ObjectDefinition['kind'], DeclaredObject>
+
+export type ChangeOf<Kind, Entry> =
   | {
-      readonly kind: 'service'
+      readonly kind: Kind
       readonly op: 'add' | 'change'
       readonly id: string
-      readonly declared: DeclaredService
-      readonly before?: DeclaredService
+      readonly declared: Entry
+      readonly before?: Entry
     }
-  | { readonly kind: 'service'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredService }
-  | {
-      readonly kind: 'check'
-      readonly op: 'add' | 'change'
-      readonly id: string
-      readonly declared: DeclaredCheck
-      readonly before?: DeclaredCheck
-    }
-  | { readonly kind: 'check'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredCheck }
-  | {
-      readonly kind: 'template'
-      readonly op: 'add' | 'change'
-      readonly id: string
-      readonly declared: DeclaredTemplate
-      readonly before?: DeclaredTemplate
-    }
-  | { readonly kind: 'template'; readonly op: 'remove'; readonly id: string; readonly before: DeclaredTemplate }
-  | {
-      readonly kind: DeclaredAclKind
-      readonly op: 'add' | 'change'
-      readonly id: string
-      readonly declared: DeclaredAccessEntry
-      readonly before?: DeclaredAccessEntry
-    }
-  | { readonly kind: DeclaredAclKind; readonly op: 'remove'; readonly id: string; readonly before: DeclaredAccessEntry }
+  | { readonly kind: Kind; readonly op: 'remove'; readonly id: string; readonly before: Entry }
 
 /** A changed setting that takes effect only after a restart. */
 export interface NeedsRestart {

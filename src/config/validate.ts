@@ -7,6 +7,7 @@ import { readContent } from './read/content.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
+import { keyFileFindings } from './key-file-findings.js'
 import { merge } from './combine/merge.js'
 import { resolve } from './resolve/index.js'
 import type { Settings } from './settings.js'
@@ -54,7 +55,7 @@ export function loadOnce(
   }).load()
 }
 
-/** Reports all problems of {@link loadOnce} in one pass, and also loads the TLS files. */
+/** Reports all problems of {@link loadOnce} in one pass, and also checks the TLS files and the files of keys. */
 export function validatePaths(paths: readonly string[], options: ConfigLoadOptions = {}): Validation {
   const { files, diagnostics, settings, settingOrigin, secrets, declared } = loadOnce(paths, options)
   return {
@@ -62,7 +63,11 @@ export function validatePaths(paths: readonly string[], options: ConfigLoadOptio
       ...diagnostics,
       ...(settings === undefined
         ? []
-        : maskDiagnostics(tlsFileFindings(settings, settingOrigin, diagnostics), [], secrets)),
+        : maskDiagnostics(
+            [...tlsFileFindings(settings, settingOrigin, diagnostics), ...keyFileFindings(declared.objects, settings)],
+            [],
+            secrets,
+          )),
     ],
     files: files.map(file => file.path),
     services: sum(files.map(file => file.services)),
@@ -93,6 +98,7 @@ export function validateText(
   const scriptsAllowed = merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
   const { problems, declared } = combine([contributionOf(name, content, entries)], {
     scriptsAllowed: settings?.enableLocalScriptChecks ?? scriptsAllowed,
+    settings,
     partial: true,
     externalServiceIds: () => new Set(),
     owner: () => undefined,

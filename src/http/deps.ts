@@ -12,7 +12,8 @@ import type {
   ReadinessSource,
 } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import type { DeclaredTemplate, Diagnostic, Settings } from '../config/index.js'
+import type { KeyPlan } from '../model/catalog/declared.js'
+import type { Declared, DeclaredTemplate, Diagnostic, Settings } from '../config/index.js'
 import type { TemplatePreview, TemplateStatus } from '../model/consumers/templates.js'
 import type { Logins } from '../acl/auth/index.js'
 import type { InternalResponse, InternalRequest } from '../cluster/rpc/index.js'
@@ -71,6 +72,16 @@ export interface TemplateReports {
   ): Promise<{ readonly previews: readonly TemplatePreview[]; readonly diagnostics: readonly Diagnostic[] }>
 }
 
+/** What a server declares for the datacenter. Results contain only what the caller may read. */
+export interface DeclarationReports {
+  /** Waits until the last reload has been written to the catalog, and reports what has not. */
+  settle(caller: Caller): Promise<readonly Diagnostic[]>
+  planKeys(
+    load: { readonly declared: Declared; readonly settings: Settings },
+    caller: Caller,
+  ): Promise<KeyPlan & { readonly diagnostics: readonly Diagnostic[] }>
+}
+
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
   readonly catalog: CatalogReads
@@ -115,6 +126,8 @@ export interface RouteDeps {
   readonly lookupDns: DnsLookup | undefined
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   readonly templates?: TemplateReports | undefined
+  /** Undefined on a client agent. */
+  readonly declarations?: DeclarationReports | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** Undefined if the web UI is disabled. */
   readonly webUi: WebUi | undefined

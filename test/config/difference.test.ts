@@ -58,6 +58,7 @@ const declared = (
   ),
   watches: [],
   templates: new Map(),
+  objects: new Map(),
   access: new Map(),
 })
 

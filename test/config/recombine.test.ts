@@ -33,7 +33,7 @@ const before = (...values: readonly unknown[]): Combination => {
 t.test('an incremental merge of one changed config file gives the same services as a full merge', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
-  const actual = recombine(first, contributions, true)
+  const actual = recombine(first, contributions, { scriptsAllowed: true })
   const full = combine(contributions, rules)
   t.strictSame([...(actual?.declared.services ?? [])], [...full.declared.services])
   t.equal(actual?.checkFile('service:web'), '0.json')
@@ -86,14 +86,18 @@ t.test('config files need a full merge after a file is added or an ID, script or
       recombine(
         before(...old),
         now.map((value, i) => read(`${i}.json`, value)),
-        true,
+        { scriptsAllowed: true },
       ),
       undefined,
       what,
     )
   }
   const first = before(web(80))
-  t.equal(recombine(first, first.contributions, false), undefined, 'scripts are not allowed any more')
+  t.equal(
+    recombine(first, first.contributions, { scriptsAllowed: false }),
+    undefined,
+    'scripts are not allowed any more',
+  )
 })
 
 t.test('ReplacedMap, an overlay on another Map, behaves like a Map with the same entries', async t => {

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { declaringKeys } from '../../src/config/read/keys.js'
 import { flattenSettings } from '../../src/config/index.js'
 import type { InterfaceAddress, Settings } from '../../src/config/index.js'
 import { nodeAt } from '../../src/config/read/keys.js'
@@ -274,8 +275,7 @@ t.test('every config key that is not marked "no effect" maps to an agent setting
     })
   const { service: _service, check: _check, ...settings } = configKeys.keys ?? {}
   for (const key of leaves({ ...configKeys, keys: settings }, '')) {
-    const declares =
-      ['$schema', 'services', 'checks', 'watches', 'templates'].includes(key) || key.startsWith('acl.declared.')
+    const declares = declaringKeys.has(key) || key.startsWith('acl.declared.')
     if (declares || indirect.has(key)) continue
     t.ok(isPart(key), key)
   }

@@ -7,6 +7,7 @@ import t from 'tap'
 import { nodeAt } from '../../src/config/read/keys.js'
 import { configKeys } from '../../src/generated/keys.js'
 import type { KeyNode } from '../../src/generated/keys.js'
+import { declaringKeys } from '../../src/config/read/keys.js'
 import { validateConfig } from '../../src/generated/validators.js'
 
 interface Schema {
@@ -39,6 +40,8 @@ function properties(schema: Schema, path: string): [string, Schema, Schema][] {
 t.strictSame(files, [
   'agent.schema.json',
   'check.schema.json',
+  'key.schema.json',
+  'query.schema.json',
   'service.schema.json',
   'template.schema.json',
   'watch.schema.json',
@@ -82,7 +85,7 @@ t.test('the config schema specifies for every setting whether a reload applies i
   for (const [key, property] of properties(schemas['agent.schema.json'] ?? {}, '')) {
     if (property.properties !== undefined || property.$ref !== undefined || property['x-alias-of'] !== undefined)
       continue
-    if (['$schema', 'services', 'checks', 'watches', 'templates'].includes(key)) continue
+    if (declaringKeys.has(key)) continue
     t.match(property['x-reload'], /^(live|restart)$/, key)
   }
   t.end()

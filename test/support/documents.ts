@@ -15,6 +15,7 @@ export const tutorials = {
   firstService: ['docs/getting-started.md', 'Run your first service'],
   loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
   cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
+  declaredData: ['docs/declared-data.md', 'Try it'],
   acls: ['docs/security.md', 'ACLs'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const

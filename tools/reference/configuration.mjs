@@ -79,6 +79,13 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     'See [Rendered files](../templates.md). Relative paths start at the working directory.',
     schemas.template.examples.map(example => fenced('json5', json5({ templates: [example] }))),
     keyTable(schemas.template.properties),
+    '## A key',
+    'See [Keys, queries and nodes in files](../declared-data.md). Relative paths start at the directory of the configuration file.',
+    fenced('json5', json5({ kv: schemas.key.examples })),
+    keyTable(schemas.key.properties),
+    '## A prepared query',
+    fenced('json5', json5({ prepared_queries: schemas.query.examples })),
+    keyTable(schemas.query.properties),
   )
 }
 
@@ -120,6 +127,8 @@ const references = {
   'check.schema.json': `[check](declarations.md#a-check)`,
   'watch.schema.json': `[watch](declarations.md#a-watch)`,
   'template.schema.json': `[template](declarations.md#a-template)`,
+  'key.schema.json': `[key](declarations.md#a-key)`,
+  'query.schema.json': `[query definition](declarations.md#a-prepared-query)`,
 }
 
 /** Describes the values that a key accepts. */

@@ -1,5 +1,4 @@
-export { reconcileDeclaredAcls, unwrittenAclEntries } from './reconcile-declared.js'
-export type { DeclaredAclSource, DeclaredAclEntry } from './reconcile-declared.js'
+export { declaredId, putDeclaredObject, removeDeclaredObject } from './commands/declare.js'
 export { authMethodFromApi, bindingRuleFromApi, identitiesFromApi, nameVariable } from './from-api.js'
 export { policySourcesOf } from './policy-sources.js'
 export { startTokenReaper } from './reaper.js'

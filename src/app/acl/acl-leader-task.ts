@@ -1,15 +1,14 @@
 import { randomBytes, randomUUID } from 'node:crypto'
-import { reconcileDeclaredAcls, initializeAcls } from '../../acl/store/index.js'
+import { initializeAcls } from '../../acl/store/index.js'
 import { initializeClusterKey, type Catalog } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { errorMessage, MusterError } from '../../lib/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { isSecondary, type Settings } from '../../config/index.js'
 import { consulVersions } from '../../consul-version.js'
-import { assertSelector } from '../../acl/auth/index.js'
-import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { logFields, readSecretFile, type DeclaredAccessFiles } from './declared-access.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import type { Declarations } from '../../declared/index.js'
 
 interface AclInitDeps {
   readonly settings: Settings
@@ -36,43 +35,15 @@ export async function initializeServerAcls({ settings, catalog, clock }: AclInit
   )
 }
 
-export interface AclLeaderTaskDeps extends AclInitDeps {
-  readonly catalog: Catalog
-  readonly declared: DeclaredAccessFiles
-  readonly nodeId: string
-}
-
-/**
- * Leader task that creates the built-in ACL objects, then keeps the declared ones in sync with the config files until
- * closed.
- */
-export const startAclLeaderTask = (deps: AclLeaderTaskDeps): { close(): void } =>
+/** Leader task that creates the built-in ACL objects. Declared ones may refer to them, so they are written after. */
+export const startAclLeaderTask = (deps: AclInitDeps, declarations: Declarations): { close(): void } =>
   untilClosed(async closed => {
-    if (!deps.settings.acl.enabled) return
     await initializeWithRetry(deps, closed)
-    const dedupLog = new DeduplicatingLog(deps.log, deps.clock)
-    await reconcileDeclaredAcls(
-      {
-        catalog: deps.catalog,
-        source: deps.declared,
-        server: deps.nodeId,
-        clock: deps.clock,
-        assertSelector,
-        secretOf: ({ secretFile }) => readSecretFile(secretFile),
-        onDone: (action, object, location) => {
-          deps.log.info(`an ACL object was ${action} to match the config files`, logFields(object, location))
-        },
-        onError: (object, location, error) => {
-          const [reason, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
-          dedupLog.log('error', 'an ACL object does not match its config file', `${location} ${reason}`, {
-            ...logFields(object, location),
-            error: reason,
-            ...(hint !== undefined && { hint }),
-          })
-        },
-      },
-      closed,
-    )
+    if (closed.aborted) return
+    declarations.setLeader(true)
+    closed.addEventListener('abort', () => {
+      declarations.setLeader(false)
+    })
   })
 
 /** Retries creating the built-in ACL objects until it succeeds or `closed` aborts. */

@@ -12,7 +12,7 @@ import type {
 } from '../../cluster/index.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
-import type { Settings } from '../../config/index.js'
+import type { Declared, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { Forwarding } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
@@ -21,7 +21,7 @@ import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { Identities } from '../cluster/identity.js'
-import type { DeclaredAccessFiles } from '../acl/declared-access.js'
+import type { Declarations } from '../../declared/index.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { PreviousStore } from './previous-store.js'
@@ -40,7 +40,8 @@ export interface RoleDeps {
   /** Masks the secrets that were substituted for references in the config files. */
   readonly secrets: SecretMask
   readonly views: RateLimitedViews
-  readonly declaredAccess: DeclaredAccessFiles
+  /** What the config files declare at the start. */
+  readonly declared: Declared
   /** ACL denials from all interfaces. */
   readonly denials: DenialTracker
   readonly log: Logger
@@ -65,6 +66,8 @@ export interface AgentRole {
   readonly datacenters?: RemoteDatacenters
   /** Operates on the keyrings of all agents. Absent if traffic is plaintext or the request is forwarded. */
   readonly keyrings?: KeyringOperator
+  /** Absent on a client agent. */
+  readonly declarations?: Declarations
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

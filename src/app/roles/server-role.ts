@@ -44,7 +44,8 @@ import type { AgentRole, RoleDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { replicationProblems } from '../problems/server-problems.js'
-import { warnAboutUnappliedAcls } from '../acl/unapplied-acl-warning.js'
+import { afterDeclarations, openDeclarations } from './server-declarations.js'
+import type { Declarations } from '../../declared/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerBackend {
@@ -66,7 +67,9 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const permissions = tokenPermissionsOf(deps, catalog)
   const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
   const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
-  const membership = openClusterMembership(deps, backend, wan, mirror)
+  const declarations = openDeclarations(deps, catalog)
+  const readiness = afterDeclarations(backend.readiness, declarations)
+  const membership = openClusterMembership(deps, backend, { wan, mirror, declarations })
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
@@ -76,12 +79,13 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   if (callers !== undefined) deps.rpc.access.setResolver(callers)
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
-  registerHandlers(deps, backend, { membership, wan, views, queriesOf, permissions: callers })
+  registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
   if (backend.store !== 'single-server') monitorAcls(deps, catalog)
   return {
     catalog,
     membership: withWan(membership, wan),
-    readiness: backend.readiness,
+    readiness,
+    declarations,
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',
     isSingleServer: backend.store === 'single-server',
@@ -104,9 +108,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       queries: queriesOf(settings.nodeName, () => deps.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
-      ...(backend.store !== 'single-server' && {
-        freshness: { barrier: () => catalog.barrier(), age: backend.lastContact ?? (() => 0) },
-      }),
+      ...freshnessOf(backend),
     },
     ...(backend.lastContact !== undefined && { lastContact: backend.lastContact }),
     start: async () => {
@@ -118,6 +120,9 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     },
   }
 }
+
+const freshnessOf = ({ store, catalog, lastContact: age = () => 0 }: ServerBackend) =>
+  store !== 'single-server' && { freshness: { barrier: () => catalog.barrier(), age } }
 
 const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | undefined) => ({
   members: () => catalog.members.count,
@@ -203,8 +208,11 @@ const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissi
 function openClusterMembership(
   deps: RoleDeps,
   backend: ServerBackend,
-  wan: Wan,
-  mirror: () => { close(): void },
+  {
+    wan,
+    mirror,
+    declarations,
+  }: { readonly wan: Wan; readonly mirror: LeaderTask; readonly declarations: Declarations },
 ): ClusterMembership {
   const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const membership = new ClusterMembership({
@@ -225,15 +233,7 @@ function openClusterMembership(
     log: log.child('cluster'),
     ...(backend.formation !== undefined && { formation: backend.formation }),
     leaderTasks: [
-      () =>
-        startAclLeaderTask({
-          settings,
-          catalog: backend.catalog,
-          declared: deps.declaredAccess,
-          nodeId,
-          clock,
-          log: log.child('acl'),
-        }),
+      () => startAclLeaderTask({ settings, catalog: backend.catalog, clock, log: log.child('acl') }, declarations),
       () => startAclReplication({ settings, catalog: backend.catalog, wan, tokens, clock, log: log.child('acl') }),
       mirror,
       ...(backend.leaderTasks ?? []),
@@ -273,14 +273,8 @@ const tokenPermissionsOf = (
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-function monitorAcls({ settings, declaredAccess, clock, log, problems, closers }: RoleDeps, catalog: Catalog): void {
-  if (!settings.acl.enabled) return
-  problems.add(replicationProblems(catalog, settings.primaryDatacenter))
-  // Only the leader writes declared ACL objects, from its own files, which may differ from this server's.
-  const warning = warnAboutUnappliedAcls({ catalog, declared: declaredAccess, clock, log: log.child('acl'), problems })
-  closers.add('look at declared access', () => {
-    warning.close()
-  })
+function monitorAcls({ settings, problems }: RoleDeps, catalog: Catalog): void {
+  if (settings.acl.enabled) problems.add(replicationProblems(catalog, settings.primaryDatacenter))
 }
 
 /** Registers the RPC handlers for client agents and other servers. */

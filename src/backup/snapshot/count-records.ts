@@ -39,6 +39,7 @@ const types: Readonly<Record<string, string>> = {
   'acl-claim': 'ACLToken',
   'acl-bootstrap': 'ACLBootstrap',
   'acl-origin': 'ACLOrigin',
+  'origin': 'Origin',
 }
 
 /** Returns the type name of a muster record. */

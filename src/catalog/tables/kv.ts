@@ -29,6 +29,8 @@ export interface KvReads {
   heldBy(session: string): readonly string[]
   /** Whether the key exists and is mirrored from Consul. */
   isMirrored(key: string): boolean
+  /** Called with the name of each key that changes, while the change is being applied. */
+  readonly listeners: Set<(key: string) => void>
   readonly topics: {
     /** Covers one key. While the entry exists, the index is its ModifyIndex. */
     one(key: string): Topic
@@ -54,6 +56,7 @@ export class KvTable implements Table<KvReads>, KvReads {
       return this.#prefixTopics.get(prefix, this.#indexBelow(prefix))
     },
   }
+  readonly listeners = new Set<(key: string) => void>()
   /** Topics `kv:<key>`. */
   readonly #keyTopics: TopicFamily
   /** Topics `kv-below:<prefix>`. */
@@ -108,6 +111,7 @@ export class KvTable implements Table<KvReads>, KvReads {
       if (change.kind === 'delete') this.#remove(key, change.revision)
       else this.#put(key, change)
     } finally {
+      for (const listener of this.listeners) listener(key)
       if (this.#keyTopics.find(key) !== undefined) touched.add(this.#keyTopics, key)
       if (this.#watched.size > 0) for (const prefix of this.#watched.of(key)) touched.add(this.#prefixTopics, prefix)
     }

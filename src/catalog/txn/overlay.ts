@@ -120,6 +120,12 @@ export class Overlay implements DraftReads {
   get mirror(): DraftReads['mirror'] {
     return this.#base.mirror
   }
+  get origins(): DraftReads['origins'] {
+    return this.#base.origins
+  }
+  get digests(): DraftReads['digests'] {
+    return this.#base.digests
+  }
 
   /** Applies writes to the overlay. */
   apply(writes: readonly PlannedWrite[]): void {

@@ -2,9 +2,13 @@ import { nearest } from '../../lib/text/nearest.js'
 import { omittedSummary, maxShown } from '../read/diagnostic-limit.js'
 import type { Claim, Contribution } from './contribution.js'
 import { quote } from '../read/key-diagnostic.js'
+import { diagnosticIn } from '../read/content.js'
+import type { Settings } from '../settings.js'
+import { objectError } from './object-rules.js'
 import type {
   DeclaredCheck,
   DeclaredEntries,
+  DeclaredObject,
   DeclaredService,
   DeclaredTemplate,
   DeclaredWatch,
@@ -12,11 +16,13 @@ import type {
 } from '../types.js'
 
 /** The declarations whose IDs must be unique. */
-export type ClaimKind = 'service' | 'check' | 'template'
+export type ClaimKind = 'service' | 'check' | 'template' | 'object'
 
 /** External context for validating declarations. */
 export interface CombineRules {
   readonly scriptsAllowed: boolean
+  /** Undefined while the files have no valid settings. */
+  readonly settings?: Settings | undefined
   /**
    * Only some of the files are given. Unknown services and disabled scripts are then warnings, since other files may
    * resolve them.
@@ -31,7 +37,7 @@ export interface CombineRules {
 /** A problem that appears only when a file is combined with the others. */
 export interface CombineProblem {
   readonly contribution: Contribution
-  readonly kind: 'duplicate' | 'unknown-service' | 'scripts'
+  readonly kind: 'duplicate' | 'unknown-service' | 'scripts' | 'settings'
   readonly diagnostic: Diagnostic
 }
 
@@ -51,9 +57,9 @@ export function combine(contributions: readonly Contribution[], rules: CombineRu
   const combiner = new Combiner(rules)
   for (const contribution of contributions) combiner.addServices(contribution)
   for (const contribution of contributions) combiner.addChecks(contribution)
-  const { services, checks, watches, templates, checkClaims } = combiner
+  const { services, checks, watches, templates, objects, checkClaims } = combiner
   const problems = combiner.problems()
-  return { declared: { services, checks, watches, templates }, problems, checkFile: fileOf(checkClaims) }
+  return { declared: { services, checks, watches, templates, objects }, problems, checkFile: fileOf(checkClaims) }
 }
 
 /** The closure retains only names, because it outlives the file contents. */
@@ -82,6 +88,8 @@ class Combiner {
   readonly watches: DeclaredWatch[] = []
   readonly templates = new Map<string, DeclaredTemplate>()
   readonly #templateClaims = new Map<string, Claim>()
+  readonly objects = new Map<string, DeclaredObject>()
+  readonly #objectClaims = new Map<string, Claim>()
   readonly checkClaims = new Map<string, Claim>()
   readonly #serviceClaims = new Map<string, Claim>()
   readonly #rules: CombineRules
@@ -102,6 +110,17 @@ class Combiner {
     for (const watch of contribution.entries.watches) this.watches.push(watch)
     for (const { declared, claim } of contribution.templates)
       if (this.#claim('template', this.#templateClaims, claim)) this.templates.set(claim.id, declared)
+    for (const { declared, claim } of contribution.objects) this.#addObject(declared, claim)
+  }
+
+  #addObject(declared: DeclaredObject, claim: Claim): void {
+    const { settings } = this.#rules
+    const error = settings && objectError(declared.definition, settings)
+    if (error !== undefined) {
+      const found = { ...error, path: [...claim.path, ...error.path], pointsAt: 'value', severity: 'error' } as const
+      this.#report(claim, 'settings', () => this.#downgradeIfPartial(diagnosticIn(claim.contribution.content, found)))
+    }
+    if (this.#claim('object', this.#objectClaims, claim)) this.objects.set(claim.id, declared)
   }
 
   addChecks(contribution: Contribution): void {
@@ -201,17 +220,28 @@ function scriptsDisabled({ contribution: { content }, path }: Claim): Diagnostic
 function duplicate(kind: ClaimKind, loser: Claim, owner: Claim): Diagnostic {
   const at = loser.contribution.content.locate(loser.path)
   const other = owner.contribution.content.locate(owner.path)
+  const [what, hint] = duplicateTexts(kind, loser.id)
   return {
     severity: 'error',
     code: 'duplicate-id',
     at,
     other,
     key: loser.contribution.content.name(loser.path),
-    message: `the ${kind} ${kind === 'template' ? 'destination' : 'id'} ${quote(loser.id)} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
-    hint:
-      kind === 'service'
-        ? 'give one of them another "id"; both may keep their "name"'
-        : `give one of them another "${kind === 'template' ? 'destination' : 'id'}"`,
+    message: `the ${what} is declared twice: at ${other.file}:${other.line}:${other.column} and at ${at.file}:${at.line}:${at.column}`,
+    hint,
+  }
+}
+
+function duplicateTexts(kind: ClaimKind, id: string): readonly [what: string, hint: string] {
+  switch (kind) {
+    case 'service':
+      return [`service id ${quote(id)}`, 'give one of them another "id"; both may keep their "name"']
+    case 'check':
+      return [`check id ${quote(id)}`, 'give one of them another "id"']
+    case 'template':
+      return [`template destination ${quote(id)}`, 'give one of them another "destination"']
+    case 'object':
+      return [id.replace(/\/(.*)/s, (_all, name: string) => ` ${quote(name)}`), 'keep one of them']
   }
 }
 

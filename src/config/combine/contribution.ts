@@ -2,8 +2,9 @@ import { startsProgram } from '../../checks/schema/index.js'
 import type { ConfigContent } from '../read/content.js'
 import type { FileEntries } from '../complete/entries.js'
 import type { Path } from '../read/keys.js'
-import type { DeclaredCheck, DeclaredService, DeclaredTemplate } from '../types.js'
+import type { DeclaredCheck, DeclaredObject, DeclaredService, DeclaredTemplate } from '../types.js'
 import { allChecks } from '../complete/index.js'
+import { objectId } from '../complete/objects/complete-object.js'
 
 /** An ID that a file declares, and its path in the file. */
 export interface Claim {
@@ -32,6 +33,7 @@ export interface Contribution {
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly claim: Claim }[]
   /** A template's ID is its destination. */
   readonly templates: readonly { readonly declared: DeclaredTemplate; readonly claim: Claim }[]
+  readonly objects: readonly { readonly declared: DeclaredObject; readonly claim: Claim }[]
 }
 
 /** Lists the IDs that a file's declarations claim. */
@@ -45,6 +47,7 @@ export function contributionOf(file: string, content: ConfigContent, entries: Fi
     services: nothing,
     checks: nothing,
     templates: nothing,
+    objects: nothing,
   }
   // `map` instead of `push`: growing arrays reserve spare capacity, which adds up over thousands of files.
   if (entries.services.length > 0) {
@@ -74,6 +77,12 @@ export function contributionOf(file: string, content: ConfigContent, entries: Fi
     contribution.templates = entries.templates.map(({ declared, path }) => ({
       declared,
       claim: { contribution, id: declared.definition.destination, path, serviceId: '', script: false },
+    }))
+  }
+  if (entries.objects.length > 0) {
+    contribution.objects = entries.objects.map(({ declared, path }) => ({
+      declared,
+      claim: { contribution, id: objectId(declared.definition), path, serviceId: '', script: false },
     }))
   }
   return contribution

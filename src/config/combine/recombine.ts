@@ -1,4 +1,4 @@
-import type { Combined } from './combine.js'
+import type { Combined, CombineRules } from './combine.js'
 import type { Contribution } from './contribution.js'
 import type { DeclaredEntries, DeclaredService } from '../types.js'
 
@@ -66,6 +66,7 @@ export class ReplacedMap<Value> implements ReadonlyMap<string, Value> {
 export interface Combination extends Combined {
   readonly contributions: readonly Contribution[]
   readonly scriptsAllowed: boolean
+  readonly settings?: CombineRules['settings']
 }
 
 /** Maximum changed files for an incremental update. Beyond it, everything is combined again. */
@@ -78,12 +79,13 @@ const maxChanged = 50
 export function recombine(
   before: Combination | undefined,
   contributions: readonly Contribution[],
-  scriptsAllowed: boolean,
+  { scriptsAllowed, settings }: Pick<CombineRules, 'scriptsAllowed' | 'settings'>,
 ): Combined | undefined {
   if (
     before?.contributions.length !== contributions.length
     || before.problems.length > 0
     || before.scriptsAllowed !== scriptsAllowed
+    || (before.settings !== settings && before.declared.objects.size > 0)
   )
     return undefined
   if (usesExternalService(before.declared)) return undefined
@@ -106,6 +108,7 @@ export function recombine(
       checks: declared.checks,
       watches: declared.watches,
       templates: declared.templates,
+      objects: declared.objects,
     },
     problems,
     checkFile,
@@ -122,12 +125,12 @@ function usesExternalService({ services, checks }: DeclaredEntries): boolean {
 }
 
 /**
- * Whether two versions of a file claim the same IDs in the same order, and neither has watches, templates, top-level
- * checks or scripts, which need further validation.
+ * Whether two versions of a file claim the same IDs in the same order, and neither has watches, templates, objects,
+ * top-level checks or scripts, which need further validation.
  */
 function claimsSameIds(a: Contribution, b: Contribution): boolean {
   if (a.file !== b.file || a.entries.watches.length + b.entries.watches.length > 0) return false
-  if (a.templates.length + b.templates.length > 0) return false
+  if (a.templates.length + b.templates.length + a.objects.length + b.objects.length > 0) return false
   if (a.checks.length + b.checks.length > 0 || a.services.length !== b.services.length) return false
   return a.services.every((service, i) => {
     const other = b.services[i]

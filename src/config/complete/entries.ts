@@ -12,8 +12,16 @@ import type { KeyDiagnostic } from '../read/key-diagnostic.js'
 import { withoutEffect } from '../read/key-notes.js'
 import { partOf, type Path } from '../read/keys.js'
 import { listedEntries } from '../read/listed-entries.js'
-import type { DeclaredCheck, DeclaredService, DeclaredTemplate, DeclaredWatch, Diagnostic } from '../types.js'
+import type {
+  DeclaredCheck,
+  DeclaredObject,
+  DeclaredService,
+  DeclaredTemplate,
+  DeclaredWatch,
+  Diagnostic,
+} from '../types.js'
 import { completeTemplate } from './complete-template.js'
+import { completeObject } from './objects/complete-object.js'
 import { validateWatch } from './validate-watch.js'
 
 export interface EntryLimits {
@@ -27,6 +35,7 @@ export interface FileEntries {
   readonly checks: readonly { readonly declared: DeclaredCheck; readonly path: Path }[]
   readonly watches: readonly DeclaredWatch[]
   readonly templates: readonly { readonly declared: DeclaredTemplate; readonly path: Path }[]
+  readonly objects: readonly { readonly declared: DeclaredObject; readonly path: Path }[]
   readonly diagnostics: readonly Diagnostic[]
 }
 
@@ -41,6 +50,7 @@ export function entriesOf(content: ConfigContent, limits: EntryLimits): FileEntr
   const checks: FileEntries['checks'][number][] = []
   const watches: DeclaredWatch[] = []
   const templates: FileEntries['templates'][number][] = []
+  const objects: FileEntries['objects'][number][] = []
   listedEntries(written).forEach(({ kind, path, item }, i) => {
     const origin = origins[i] ?? content.locate(path)
     if (content.invalidParts.has(partOf(path))) return
@@ -58,10 +68,14 @@ export function entriesOf(content: ConfigContent, limits: EntryLimits): FileEntr
       const { definition, problems } = completeService(item as WrittenService, limits)
       for (const problem of problems) findings.push(fromProblem(problem, path))
       if (definition !== undefined) services.push({ declared: { definition, origin }, path })
-    } else {
+    } else if (kind === 'check') {
       const { definition, problems } = completeCheck(item as WrittenCheck, limits)
       for (const problem of problems) findings.push(fromProblem(problem, path))
       if (definition !== undefined) checks.push({ declared: { definition, origin }, path })
+    } else {
+      const { definition, problems } = completeObject(kind, item, content.file)
+      for (const problem of problems) findings.push(fromProblem(problem, path))
+      if (definition !== undefined) objects.push({ declared: { definition, origin }, path })
     }
   })
   const { shown, hidden } = applyDisplayLimit(findings)
@@ -72,6 +86,7 @@ export function entriesOf(content: ConfigContent, limits: EntryLimits): FileEntr
     checks,
     watches,
     templates,
+    objects,
     diagnostics,
   }
 }

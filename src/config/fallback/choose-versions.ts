@@ -55,16 +55,16 @@ export function resolveConflicts(
   rules: CombineRules,
   before?: Combination,
 ): Combination & { readonly demoted: boolean } {
-  const { scriptsAllowed } = rules
+  const { scriptsAllowed, settings } = rules
   for (let demoted = false; ; demoted = true) {
     const contributions: Contribution[] = []
     for (const { file, content } of choices)
       if (content !== undefined) contributions.push(file.contribution(content, limits))
-    const combined = recombine(before, contributions, scriptsAllowed) ?? combine(contributions, rules)
-    if (combined.problems.length === 0) return { ...combined, contributions, scriptsAllowed, demoted }
+    const combined = recombine(before, contributions, rules) ?? combine(contributions, rules)
+    if (combined.problems.length === 0) return { ...combined, contributions, scriptsAllowed, settings, demoted }
     const byFile = new Map(choices.map(choice => [choice.file.path, choice]))
     const toDemote = new Set(combined.problems.flatMap(problem => choiceToDemote(problem, byFile) ?? []))
-    if (toDemote.size === 0) return { ...combined, contributions, scriptsAllowed, demoted }
+    if (toDemote.size === 0) return { ...combined, contributions, scriptsAllowed, settings, demoted }
     for (const choice of toDemote) fallBack(choice, limits)
   }
 }

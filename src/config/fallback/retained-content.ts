@@ -1,6 +1,6 @@
 import { isObject } from '../../lib/data/plain-data.js'
 import type { ConfigContent } from '../read/content.js'
-import type { Contribution } from '../combine/contribution.js'
+import type { Claim, Contribution } from '../combine/contribution.js'
 import type { Path } from '../read/keys.js'
 import type { Origin } from '../types.js'
 
@@ -76,7 +76,6 @@ export function retainedContribution(
     ...current.services.flatMap(service => service.checks.map(({ id }) => id)),
   ])
   const watches = new Set(current.entries.watches.map(({ written }) => JSON.stringify(written)))
-  const templates = new Set(current.templates.map(({ claim }) => claim.id))
   return {
     file: current.file,
     content,
@@ -103,27 +102,31 @@ export function retainedContribution(
         .filter(({ claim }) => !checks.has(claim.id))
         .map(({ declared, claim }) => ({ declared, claim: { ...claim, isRetained: true } })),
     ],
-    templates: [
-      ...current.templates,
-      ...before.templates
-        .filter(({ claim }) => !templates.has(claim.id))
-        .map(({ declared, claim }) => ({ declared, claim: { ...claim, isRetained: true } })),
-    ],
+    templates: withRetained(current.templates, before.templates),
+    objects: withRetained(current.objects, before.objects),
   }
 }
 
+interface Claimed {
+  readonly claim: Claim
+}
+
+function dropped<Entry extends Claimed>(current: readonly Entry[], before: readonly Entry[]): readonly Entry[] {
+  const ids = new Set(current.map(({ claim }) => claim.id))
+  return before.filter(({ claim }) => !ids.has(claim.id))
+}
+
+const withRetained = <Entry extends Claimed>(current: readonly Entry[], before: readonly Entry[]): readonly Entry[] => [
+  ...current,
+  ...dropped(current, before).map(entry => ({ ...entry, claim: { ...entry.claim, isRetained: true } })),
+]
+
 /** Whether `current` lacks any entry or setting that `before` has. */
 export function removesAnything(current: Contribution, before: Contribution): boolean {
-  const ids = (list: Contribution['services' | 'checks' | 'templates']): ReadonlySet<string> =>
-    new Set(list.map(({ claim }) => claim.id))
-  const services = ids(current.services)
-  const checks = ids(current.checks)
-  const templates = ids(current.templates)
+  const lists = ['services', 'checks', 'templates', 'objects'] as const
   const watches = new Set(current.entries.watches.map(({ written }) => JSON.stringify(written)))
   return (
-    before.services.some(({ claim }) => !services.has(claim.id))
-    || before.checks.some(({ claim }) => !checks.has(claim.id))
-    || before.templates.some(({ claim }) => !templates.has(claim.id))
+    lists.some(list => dropped<Claimed>(current[list], before[list]).length > 0)
     || before.entries.watches.some(({ written }) => !watches.has(JSON.stringify(written)))
     || lacksKeys(current.content.settings ?? {}, before.content.settings ?? {})
   )

@@ -12,7 +12,7 @@ export interface KeyDiagnostic {
   readonly hint?: string
 }
 
-const secret = /token|encrypt|secret|password|master|recovery/
+const secret = /token|encrypt|secret|password|master|recovery|^"value"$/
 
 /** Whether a key's value must never appear in a message. */
 export const isSecret = (key: string): boolean => secret.test(key)

@@ -4,16 +4,15 @@ import type { ListKeys } from './syntax/index.js'
 /** The path of a value in a file: keys and list indexes. */
 export type Path = readonly (string | number)[]
 
+/** The top-level lists of objects that servers declare for the whole datacenter. */
+export const objectLists = ['kv', 'prepared_queries'] as const
+
+export type ObjectList = (typeof objectLists)[number]
+
+const declaringLists: ReadonlySet<unknown> = new Set(['services', 'checks', 'watches', 'templates', ...objectLists])
+
 /** Top-level keys that declare something; all others are agent settings. */
-export const declaringKeys: ReadonlySet<string> = new Set([
-  'service',
-  'services',
-  'check',
-  'checks',
-  'watches',
-  'templates',
-  '$schema',
-])
+export const declaringKeys: ReadonlySet<unknown> = new Set(['service', 'check', '$schema', ...declaringLists])
 
 /** Looks up a key case-insensitively, as Consul does. An exact match costs a single lookup. */
 export function findKey(node: KeyNode, name: string): { readonly name: string; readonly node: KeyNode } | undefined {
@@ -47,8 +46,6 @@ export const listKeys: ListKeys = path => {
 
 /** Returns the declaration or setting that contains a path: `services/3`, `check`, `dns_config`. */
 export const partOf = ([first, second]: Path): string =>
-  second !== undefined && (first === 'services' || first === 'checks' || first === 'watches' || first === 'templates')
-    ? `${first}/${second}`
-    : String(first)
+  second !== undefined && declaringLists.has(first) ? `${first}/${second}` : String(first)
 
 export { dotted } from './syntax/index.js'

@@ -1,8 +1,8 @@
 import type { WrittenConfig } from '../../generated/types.js'
-import type { Path } from './keys.js'
+import { objectLists, type ObjectList, type Path } from './keys.js'
 
 export interface ListedEntry {
-  readonly kind: 'service' | 'check' | 'watch' | 'template'
+  readonly kind: 'service' | 'check' | 'watch' | 'template' | ObjectList
   readonly path: Path
   readonly item: unknown
 }
@@ -11,8 +11,8 @@ const servicePath: Path = Object.freeze(['service'])
 const checkPath: Path = Object.freeze(['check'])
 
 /**
- * Lists a file's services, checks, watches and templates, in that order. Entries of `services` and `checks` come
- * before `service` and `check`.
+ * Lists a file's services, checks, watches, templates and objects, in that order. Entries of `services` and `checks`
+ * come before `service` and `check`.
  */
 export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
   const { service, services, check, checks, watches, templates } = written as Readonly<Record<string, unknown>>
@@ -23,6 +23,7 @@ export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
     ...ofSingle('check', checkPath, check),
     ...ofList('watch', 'watches', watches),
     ...ofList('template', 'templates', templates),
+    ...objectLists.flatMap(list => ofList(list, list, written[list])),
   ]
 }
 

@@ -1,6 +1,14 @@
 import type { AgentApi, PlanReport, ReloadReport } from '../../agent/index.js'
 import type { Caller } from '../../model/acl/access.js'
-import type { DeclaredChange, Diagnostic, FileSubject, LoadedFile } from '../../config/index.js'
+import {
+  possibleObjects,
+  type DeclaredChange,
+  type Diagnostic,
+  type FileSubject,
+  type LoadedFile,
+  type ObjectDefinition,
+} from '../../config/index.js'
+import { sectionOfType } from '../../model/catalog/declared.js'
 
 type AgentState = Pick<AgentApi, 'services' | 'settings'>
 
@@ -20,9 +28,9 @@ export class ConfigFilter {
       caller.authorizer.allowsAll('service', 'read') && this.#canRead({ kind: 'check', serviceId: '' })
   }
 
-  /** Whether the caller may read a file of unknown content. */
-  get readsAnyFile(): boolean {
-    return this.#readsAllEntries
+  /** Whether the caller may read a text that has not been parsed. */
+  canReadText(text: string): boolean {
+    return this.#readsAllEntries && possibleObjects(text).every(subject => this.#canRead(subject))
   }
 
   files(files: readonly LoadedFile[]): readonly LoadedFile[] {
@@ -72,6 +80,11 @@ export class ConfigFilter {
       }
       case 'acl':
         return authorizer.allows('acl', 'read')
+      case 'key':
+      case 'query':
+        return authorizer.allows(subject.kind, 'read', subject.name)
+      case 'prefix':
+        return authorizer.allowsAll('key', 'read', subject.name)
       case 'unknown':
         return this.#readsAllEntries
     }
@@ -84,8 +97,11 @@ function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
     return versionsOf(change).map(({ definition: { name } }) => ({ kind: 'service', name }))
   if (change.kind === 'check')
     return versionsOf(change).map(({ definition: { serviceId } }) => ({ kind: 'check', serviceId }))
-  return change.kind === 'template' ? [] : [{ kind: 'acl' }]
+  if (change.kind === 'template') return []
+  return [isObjectKind(change.kind) ? { kind: change.kind, name: change.id } : { kind: 'acl' }]
 }
+
+const isObjectKind = (kind: string): kind is ObjectDefinition['kind'] => Object.hasOwn(sectionOfType, kind)
 
 const versionsOf = <Entry>(change: { readonly before?: Entry; readonly declared?: Entry }): readonly Entry[] =>
   [change.before, change.declared].filter(entry => entry !== undefined)
@@ -94,5 +110,5 @@ const summaryOf = (removed: readonly Diagnostic[]): Diagnostic => ({
   severity: removed.some(({ severity }) => severity === 'error') ? 'error' : 'warning',
   code: 'hidden-by-acl',
   message: `${removed.length} ${removed.length === 1 ? 'diagnostic concerns' : 'diagnostics concern'} files that this token cannot read`,
-  hint: 'use a token with read permission on all services and on this node (and acl:read for declared ACL objects), or run "muster validate" on the machine',
+  hint: 'use a token with read permission on all services and on this node (and on the keys, queries and ACL objects that they declare), or run "muster validate" on the machine',
 })

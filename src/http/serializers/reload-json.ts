@@ -1,4 +1,5 @@
 import type { SecretValues } from '../../lib/text/secret-values.js'
+import type { KeyPlan } from '../../model/catalog/declared.js'
 import type { AgentApi, PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
 import {
   changeDetails,
@@ -52,10 +53,18 @@ const restartJson = ({ key, running, written, at }: NeedsRestart) => ({
 })
 
 /** The response of `/v1/agent/plan`. */
-export const planJson = (report: PlanReport, { secrets, expandsEnv }: AgentApi['expansion']) => ({
+export const planJson = (report: PlanReport, { secrets, expandsEnv }: AgentApi['expansion'], keys?: KeyPlan) => ({
   Outcome: 'planned' as const,
   ...(expandsEnv && { ExpandsEnv: true }),
-  Changes: report.changes.map(change => changeJson(change, secrets)),
+  Changes: [
+    ...report.changes.map(change => changeJson(change, secrets)),
+    ...(keys?.changes ?? []).map(({ op, key, location }) => ({
+      Op: op,
+      Kind: 'key',
+      ID: secrets.mask(key),
+      Origin: location,
+    })),
+  ],
   Settings: report.settings,
   NeedsRestart: report.needsRestart.map(restartJson),
   Diagnostics: report.diagnostics.map(diagnosticJson),

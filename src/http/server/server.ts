@@ -101,7 +101,7 @@ class AgentHttpServer implements HttpServer {
       lookupDns: options.lookupDns,
       traceDns: options.traceDns,
       webUi: options.webUi,
-      templates: options.templates,
+      ...{ templates: options.templates, declarations: options.declarations },
       problems: options.problems,
     }
     this.#prepared = prepare(settings, this.#deps.log)

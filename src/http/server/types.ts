@@ -57,6 +57,7 @@ export interface HttpServerOptions {
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined
+  readonly declarations?: RouteDeps['declarations']
   readonly problems?: RouteDeps['problems']
   /** Absent if the web UI is disabled. */
   readonly webUi?: WebUi | undefined

@@ -13,7 +13,11 @@ const maxFileBytes = 256 * 1024 * 1024
  * because a pipe would block forever.
  * @throws MusterError NOT_A_FILE, or the system error
  */
-export function readSmallFile(file: string, maxBytes = maxFileBytes): string | undefined {
+export const readSmallFile = (file: string, maxBytes = maxFileBytes): string | undefined =>
+  readSmallFileBytes(file, maxBytes)?.toString()
+
+/** Like {@link readSmallFile}, without decoding. */
+export function readSmallFileBytes(file: string, maxBytes: number): Buffer | undefined {
   let descriptor: number
   try {
     // Non-blocking, since opening a pipe would wait for a writer.
@@ -28,7 +32,7 @@ export function readSmallFile(file: string, maxBytes = maxFileBytes): string | u
     const stats = fstatSync(descriptor)
     if (!stats.isFile()) throw notAFile(file, kindOf(stats))
     if (stats.size > maxBytes) throw notAFile(file, `a file of ${stats.size} bytes`)
-    return readFileSync(descriptor, 'utf8')
+    return readFileSync(descriptor)
   } finally {
     closeSync(descriptor)
   }

@@ -96,9 +96,9 @@ function lookupSpans(source: string): readonly Span[] {
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
 
 /** Offsets at which the values of secret keys start, in ascending order. */
-function valueStarts(source: string): readonly number[] {
+function valueStarts(source: string, keys: readonly RegExp[]): readonly number[] {
   const starts = new Set<number>()
-  for (const pattern of secretKeys)
+  for (const pattern of keys)
     for (const { 0: key, index } of source.matchAll(pattern))
       if (!describesSecret.test(key)) starts.add(index + key.length)
   let end = 0
@@ -124,11 +124,11 @@ function matchAt(source: string, pattern: RegExp, at: number): RegExpExecArray |
   return pattern.exec(source)
 }
 
-function secretSpans(source: string): readonly Span[] {
+function secretSpans(source: string, keys = secretKeys): readonly Span[] {
   const spans: Span[] = []
   // Each kind of terminator is searched for once per stretch of text, which keeps the scan linear.
   const lastEnds = new Map<string, number>()
-  for (const start of valueStarts(source)) {
+  for (const start of valueStarts(source, keys)) {
     if (start >= source.length || matchAt(source, harmless, start) !== null) continue
     // Prose in a comment has no value terminator, and must not hide the lines after it.
     const prose = matchAt(source, inCommentLine, start)?.[0]
@@ -150,9 +150,18 @@ function secretSpans(source: string): readonly Span[] {
   return [...spans, ...lookupSpans(source), ...urlPasswords(source)]
 }
 
-/** Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one. */
-export const secretsIn = (source: string, { uuids }: { readonly uuids: boolean }): readonly string[] => [
-  ...secretSpans(source).map(span => source.slice(...span)),
+/** Also matches the values of declared keys, with or without a separator. */
+const secretAndValueKeys = [...secretKeys, /\bvalue["']?\s*(?:[:=]\s*)?/gi]
+
+/**
+ * Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one, and with `values`
+ * whatever follows the key `value`.
+ */
+export const secretsIn = (
+  source: string,
+  { uuids, values = false }: { readonly uuids: boolean; readonly values?: boolean },
+): readonly string[] => [
+  ...secretSpans(source, values ? secretAndValueKeys : secretKeys).map(span => source.slice(...span)),
   ...(uuids ? (source.match(uuid) ?? []) : []),
 ]
 
@@ -163,10 +172,15 @@ const stars = (secret: string): string =>
     (_all, preserved?: string) => preserved ?? '*',
   )
 
-/** Replaces secrets and UUIDs in a configuration file with asterisks. Lines and columns do not change. */
-export function withoutSecretValues(source: string): string {
+/**
+ * Replaces secrets and UUIDs in a configuration file with asterisks, and with `values` those of declared keys. Lines
+ * and columns do not change.
+ */
+export function withoutSecretValues(source: string, { values = false } = {}): string {
   let masked = ''
-  for (const [start, end] of secretSpans(source).toSorted(([a], [b]) => a - b)) {
+  for (const [start, end] of secretSpans(source, values ? secretAndValueKeys : secretKeys).toSorted(
+    ([a], [b]) => a - b,
+  )) {
     if (start > masked.length) masked += source.slice(masked.length, start)
     masked += stars(source.slice(masked.length, end))
   }

@@ -10,6 +10,9 @@ export const maxIdBytes = 1024
 /** Maximum service ID on an agent, in bytes. Leaves room for check ID prefixes such as `_service_maintenance:`. */
 export const maxServiceIdBytes = 1000
 
+/** Ten times the length of a long KV key in practice, yet small enough to index. */
+export const maxKvKeyBytes = 4096
+
 /** Returns an error message if `text` exceeds `limit` bytes. */
 export function lengthError(what: string, text: string, limit: number): string | undefined {
   // A UTF-16 unit is at most three bytes, so short strings need no counting.

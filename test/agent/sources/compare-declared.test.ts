@@ -17,6 +17,7 @@ const declared = (
   checks: new Map(checks.map(([definition, origin]) => [definition.id, { definition, origin }])),
   watches: [],
   templates: new Map(),
+  objects: new Map(),
   access: new Map(),
 })
 

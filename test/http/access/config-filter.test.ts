@@ -45,7 +45,7 @@ t.test('the API hides a config file unless the ACL token can read everything tha
         .join(' '),
       expected,
     )
-    t.equal(filter.readsAnyFile, expected.includes('unparsed'))
+    t.equal(filter.canReadText('{'), expected.includes('unparsed'))
     t.equal(reloadFor({ removalsWait: files.map(({ path }) => path) }, ...permissions).removalsWait.join(' '), expected)
   }
 })

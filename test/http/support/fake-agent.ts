@@ -28,6 +28,7 @@ export class FakeAgentApi implements AgentApi {
     checks: new Map(),
     watches: [],
     templates: new Map(),
+    objects: new Map(),
     access: new Map(),
   }
   files: readonly LoadedFile[] = []
@@ -190,7 +191,7 @@ export class FakeAgentApi implements AgentApi {
   }
 
   plan(): ReturnType<AgentApi['plan']> {
-    return Promise.resolve({ ...this.next, templates: new Map() })
+    return Promise.resolve({ ...this.next, declared: this.declared })
   }
   onSettings(): void {
     this.calls.push('onSettings')

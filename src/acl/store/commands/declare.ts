@@ -1,7 +1,7 @@
-import { createHash, randomUUID } from 'node:crypto'
+import { randomUUID } from 'node:crypto'
 import type { DeclaredAclObject, DeclaredToken } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import { uuidOf } from '../../../lib/text/uuid.js'
+import { derivedUuid } from '../../../lib/text/uuid.js'
 import { encodeAclOrigin } from '../../../catalog/acl/acl-codec.js'
 import type { AclOrigin, AclOriginData } from '../../../catalog/acl/types.js'
 import type { CatalogReads, CatalogCommand, PlannedWrite } from '../../../catalog/api.js'
@@ -38,7 +38,7 @@ export function declaredId(definition: DeclaredAclObject): string {
   const { kind, name } = definition
   if (kind === 'auth-method') return name
   if (kind === 'token' && definition.accessor !== '') return definition.accessor.toLowerCase()
-  return uuidOf(createHash('sha256').update(`declared ${kind} ${name.toLowerCase()}`).digest('hex'))
+  return derivedUuid(`declared ${kind} ${name.toLowerCase()}`)
 }
 
 /**

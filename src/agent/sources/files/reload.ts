@@ -187,7 +187,7 @@ export class Reloader {
       needsRestart,
       diagnostics,
       files,
-      templates: load.declared.templates,
+      declared: load.declared,
     }
   }
 

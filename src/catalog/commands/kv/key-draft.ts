@@ -19,7 +19,7 @@ export type DraftReads = Pick<CatalogReads, 'revision'>
   & TableSubset<'locks', 'get' | 'heldBy'>
   & TableSubset<'lockDelays', 'has'>
   & TableSubset<'guards', 'get'>
-  & Pick<CatalogReads, 'mirror'>
+  & Pick<CatalogReads, 'mirror' | 'origins' | 'digests'>
 
 /**
  * Maximum unchanged entries that a write has conditions on, so that a registration is complete when it is acknowledged.

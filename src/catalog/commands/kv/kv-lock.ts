@@ -7,6 +7,7 @@ import { assertKeyNotMirrored } from '../../mirrored.js'
 import type { KvData, LockData } from '../../kv/types.js'
 import { uuidError } from '../../uuid-error.js'
 import type { Session } from '../../sessions/types.js'
+import { assertNotDeclared } from '../declared/origin.js'
 import type { KeyDraft } from './key-draft.js'
 import { sameContent } from './kv-write.js'
 
@@ -20,6 +21,7 @@ export type LockOutcome = 'taken' | 'held by another' | 'delayed'
 export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): LockOutcome {
   const { key } = data
   assertKeyNotMirrored(draft.state, key)
+  assertNotDeclared(draft, 'key', key)
   // Another server may start mirroring the key concurrently.
   draft.requireUnchanged(mirrorKey, draft.state.mirror.get()?.modified)
   if (draft.state.lockDelays.has(key)) return 'delayed'
@@ -47,7 +49,11 @@ export function acquireKv(draft: KeyDraft, data: KvData, sessionId: string): Loc
 export function releaseKv(draft: KeyDraft, data: KvData, sessionId: string): boolean {
   if (sessionId === '') throw missingSession()
   const lock = draft.state.locks.get(data.key)
-  if (lock?.session !== sessionId.toLowerCase()) return false
+  if (lock?.session !== sessionId.toLowerCase()) {
+    // Only a holder, which an older server may have let in, can write a declared key.
+    assertNotDeclared(draft, 'key', data.key)
+    return false
+  }
   draft.requireUnchanged(lockKey(data.key), lock.modified)
   draft.put(kvKey(data.key), encodeKv(data))
   releaseLock(draft, data.key, lock.lockIndex)

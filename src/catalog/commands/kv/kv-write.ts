@@ -5,6 +5,7 @@ import { encodeKv } from '../../kv/kv-codec.js'
 import { encodeLock } from '../../kv/lock-codec.js'
 import { assertKeyNotMirrored } from '../../mirrored.js'
 import type { KvData } from '../../kv/types.js'
+import { assertNoneDeclaredBelow, assertNotDeclared } from '../declared/origin.js'
 import type { DraftReads, KeyDraft } from './key-draft.js'
 
 /** Whether two entries have the same flags and bytes. */
@@ -21,6 +22,7 @@ export const plainPut = (state: DraftReads, data: KvData): readonly PlannedWrite
  */
 export function setKv(draft: KeyDraft, data: KvData): void {
   assertKeyNotMirrored(draft.state, data.key)
+  assertNotDeclared(draft, 'key', data.key)
   const lock = draft.state.locks.get(data.key)
   if (lock !== undefined) draft.requireUnchanged(lockKey(data.key), lock.modified)
   const lockIndex = lock?.lockIndex ?? 0
@@ -35,6 +37,8 @@ export function setKv(draft: KeyDraft, data: KvData): void {
  * Like {@link setKv}, but only if the ModifyIndex matches (0 if the key must not exist). Returns whether it matched.
  */
 export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
+  // A client that retries on a mismatch would never learn that the key is read-only.
+  assertNotDeclared(draft, 'key', data.key)
   if (!matchesIndex(draft, data.key, index)) return false
   setKv(draft, data)
   return true
@@ -43,6 +47,7 @@ export function casKv(draft: KeyDraft, data: KvData, index: number): boolean {
 /** Deletes an entry, even if it is locked. */
 export function deleteKv(draft: KeyDraft, key: string): void {
   assertKeyNotMirrored(draft.state, key)
+  assertNotDeclared(draft, 'key', key)
   if (draft.state.kv.get(key) === undefined) return
   draft.delete(kvKey(key))
   // Delete the lock key even if it does not exist, so that a concurrent acquire conflicts with this write and waits for
@@ -52,6 +57,7 @@ export function deleteKv(draft: KeyDraft, key: string): void {
 
 /** Deletes an entry if its ModifyIndex matches. Returns false on a mismatch, and true if the key does not exist. */
 export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolean {
+  assertNotDeclared(draft, 'key', key)
   if (draft.state.kv.get(key) === undefined) {
     draft.requireUnchanged(kvKey(key), undefined)
     return true
@@ -64,6 +70,7 @@ export function deleteCasKv(draft: KeyDraft, key: string, index: number): boolea
 /** Deletes all entries under a prefix, even locked ones, including any written concurrently. */
 export function deleteTreeKv(draft: KeyDraft, prefix: string): void {
   assertKeyNotMirrored(draft.state, prefix, true)
+  assertNoneDeclaredBelow(draft, prefix)
   const keys = [...draft.state.kv.keysBelow(prefix)]
   if (keys.length === 0) return
   draft.deleteRange(prefixRange(kvKey(prefix)), keys.map(kvKey))

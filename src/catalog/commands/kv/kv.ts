@@ -2,6 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 import type { CatalogCommand } from '../../api.js'
 import { assertKvKey, isKvKey } from '../../keys.js'
 import type { KvData, LockData } from '../../kv/types.js'
+import { mayBeDeclared } from '../declared/origin.js'
 import { drafted } from '../draft.js'
 import { acquireKv, copyLock, releaseKv } from './kv-lock.js'
 import { casKv, deleteCasKv, deleteKv, deleteTreeKv, plainPut, setKv } from './kv-write.js'
@@ -10,13 +11,16 @@ import { casKv, deleteCasKv, deleteKv, deleteTreeKv, plainPut, setKv } from './k
 export const kvPut =
   (data: KvData): CatalogCommand<true> =>
   state => {
+    const { key } = data
+    const isGuarded =
+      state.mirror.covers(key) || state.origins.get('key', key) !== undefined || mayBeDeclared(state, 'key')
     // Fast path for entries that were never locked. A draft would dominate the cost of a small write.
-    if (state.locks.get(data.key) === undefined && isKvKey(data.key) && !state.mirror.covers(data.key))
+    if (state.locks.get(key) === undefined && isKvKey(key) && !isGuarded)
       return { when: [], then: plainPut(state, data), result: true }
-    return lockedPut(data)(state)
+    return guardedPut(data)(state)
   }
 
-const lockedPut = (data: KvData): CatalogCommand<true> =>
+const guardedPut = (data: KvData): CatalogCommand<true> =>
   drafted(draft => {
     assertKvKey(data.key)
     setKv(draft, data)
@@ -85,7 +89,7 @@ function withRaftErrorPrefix<Result>(run: () => Result): Result {
   try {
     return run()
   } catch (error) {
-    if (!(error instanceof MusterError) || error.code === 'CATALOG_MIRRORED') throw error
+    if (!(error instanceof MusterError) || error.status === 409) throw error
     throw new MusterError(error.code, `raft apply failed: ${error.message}`, { status: error.status })
   }
 }

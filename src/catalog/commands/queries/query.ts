@@ -5,6 +5,8 @@ import { queryKey, sessionGuardKey, sessionKey, assertId } from '../../keys.js'
 import { encodeQuery } from '../../queries/query-codec.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { isTemplate, type PreparedQuery, type QueryData, type ServiceQuery } from '../../queries/types.js'
+import type { OriginData } from '../../tables/origins.js'
+import { assertNotDeclared, putOrigin } from '../declared/origin.js'
 import { drafted, type CatalogDraft } from '../draft.js'
 import { reservedNameKey, removeQuery } from './query-removal.js'
 import { parseDuration } from '../../../lib/time/duration.js'
@@ -89,6 +91,7 @@ export const updateQuery =
   state =>
     drafted(draft => {
       const current = existing(state, data.id)
+      assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
       assertQuery(data)
       draft.requireUnchanged(queryKey(current.id), current.modified)
       putQuery(draft, state, { ...data, id: current.id }, current)
@@ -100,9 +103,45 @@ export const deleteQuery =
   (id: string): CatalogCommand<true> =>
   state =>
     drafted(draft => {
-      removeQuery(draft, existing(state, id))
+      const current = existing(state, id)
+      assertNotDeclared(draft, 'query', current.id.toLowerCase(), current.name)
+      removeQuery(draft, current)
       return true as const
     })(state)
+
+/**
+ * Writes a declared query. Returns whether the query itself changed. Rejects with QUERY_NAME_TAKEN if another query has
+ * the name: clients may know that one by its ID.
+ */
+export const putDeclaredQuery =
+  (data: QueryData, origin: OriginData): CatalogCommand<boolean> =>
+  state =>
+    drafted(draft => {
+      const [current, holder] = [state.queries.get(data.id), holderOfName(state, data)]
+      if (holder !== undefined && holder.id !== data.id)
+        throw new MusterError('QUERY_NAME_TAKEN', 'a query with this name was created through the API', {
+          hint: 'delete that one, or rename the one in the file',
+        })
+      assertQuery(data)
+      draft.requireUnchanged(queryKey(data.id), current?.modified)
+      putOrigin(draft, 'query', data.id, origin)
+      putQuery(draft, state, data, current)
+      return current === undefined || !sameQuery(current, data)
+    })(state)
+
+/** Deletes a query if config files own it. Returns whether it did. */
+export const deleteDeclaredQuery =
+  (id: string): CatalogCommand<boolean> =>
+  state =>
+    drafted(draft => {
+      const current = state.origins.get('query', id) && state.queries.get(id)
+      putOrigin(draft, 'query', id, undefined)
+      if (current !== undefined) removeQuery(draft, current)
+      return current !== undefined
+    })(state)
+
+const holderOfName = ({ queries }: CatalogReads, data: QueryData): PreparedQuery | undefined =>
+  data.name !== '' ? queries.named(data.name) : isTemplate(data) ? queries.templateFor('') : undefined
 
 function existing(state: CatalogReads, id: string): PreparedQuery {
   const found = state.queries.get(id)
@@ -131,8 +170,7 @@ function claimName(
 ): void {
   const newNameKey = reservedNameKey(data)
   const oldNameKey = existing === undefined ? undefined : reservedNameKey(existing)
-  const holder =
-    data.name !== '' ? state.queries.named(data.name) : isTemplate(data) ? state.queries.templateFor('') : undefined
+  const holder = holderOfName(state, data)
   if (holder !== undefined && holder.id !== existing?.id) {
     throw invalidQuery(
       data.name === ''
@@ -161,7 +199,7 @@ function bind(draft: CatalogDraft, { id: queryId, session: id }: QueryData): voi
   draft.put(sessionGuardKey(session.id, queryId), noValue)
 }
 
-const sameQuery = (a: QueryData, b: QueryData): boolean =>
+export const sameQuery = (a: QueryData, b: QueryData): boolean =>
   a.id === b.id
   && a.name === b.name
   && a.session === b.session

@@ -18,7 +18,7 @@ export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show configuration files and reloads',
       details:
-        'Omits files and changes that describe services, checks or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
+        'Omits files and changes that describe services, checks, keys, queries or ACL objects which the token cannot read. The lower-case fields are deprecated duplicates of the capitalized ones.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: ({ caller }) => json(configuration(deps, new ConfigFilter(caller, deps.agent))),
@@ -79,7 +79,11 @@ async function file({ agent }: RouteDeps, { query, caller }: ApiRequest): Promis
   const known = filter.files(agent.files).find(one => one.path === path)
   const redacted = known && (await readRedactedFile(known.path))
   // A file that changed since it was loaded may declare anything.
-  if (known === undefined || redacted === undefined || (redacted.hash !== known.hash && !filter.readsAnyFile)) {
+  if (
+    known === undefined
+    || redacted === undefined
+    || (redacted.hash !== known.hash && !filter.canReadText(redacted.text))
+  ) {
     throw new MusterError('HTTP_NO_FILE', `"${path}" is not a readable configuration file`, {
       status: 404,
       hint: '/v1/agent/config lists the files that this token can read',

@@ -6,7 +6,7 @@ import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
-import type { AgentToken } from '../../../config/index.js'
+import type { AgentToken, Diagnostic } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { diagnosticText, planJson, reloadJson } from '../../serializers/reload-json.js'
 import { revealTo, templatePreviewJson } from '../../serializers/template-json.js'
@@ -140,34 +140,51 @@ async function forceLeave({ membership }: RouteDeps, { rest, query, caller }: Ap
   return empty()
 }
 
-async function plan({ agent, templates }: RouteDeps, { caller }: ApiRequest): Promise<ApiResponse> {
+async function plan(
+  { agent, templates, declarations, catalog }: RouteDeps,
+  { caller }: ApiRequest,
+): Promise<ApiResponse> {
   const planned = await agent.plan()
   const { secrets } = agent.expansion
-  const { previews = [], diagnostics = [] } = (await templates?.plan(planned.templates)) ?? {}
+  const { previews = [], diagnostics = [] } = (await templates?.plan(planned.declared.templates)) ?? {}
   // A template whose source was edited changes although its declaration does not.
   const listed = new Set(planned.changes.filter(({ kind }) => kind === 'template').map(({ id }) => id))
   const edited = previews.flatMap(({ destination: id }) => {
-    const declared = planned.templates.get(id)
+    const declared = planned.declared.templates.get(id)
     return declared === undefined || listed.has(id) ? [] : ({ kind: 'template', op: 'change', id, declared } as const)
   })
+  // Keys are compared with the catalog, since their files change without the declarations.
+  const keys = catalog.loaded
+    ? await declarations?.planKeys({ declared: planned.declared, settings: agent.settings }, caller)
+    : undefined
   const report = new ConfigFilter(caller, agent).plan({
     ...planned,
-    changes: [...planned.changes, ...edited],
-    diagnostics: [...planned.diagnostics, ...diagnostics.map(one => ({ ...one, message: secrets.mask(one.message) }))],
+    changes: [...planned.changes.filter(({ kind }) => kind !== 'key' || keys === undefined), ...edited],
+    diagnostics: [...planned.diagnostics, ...masked([...diagnostics, ...(keys?.diagnostics ?? [])], agent)],
   })
   const reveal = revealTo(caller)
   return json({
-    ...withLegacyFields(planJson(report, agent.expansion)),
+    ...withLegacyFields(planJson(report, agent.expansion, keys)),
     Templates: secrets.maskAll(previews.map(one => templatePreviewJson(one, reveal))),
   })
 }
+
+const masked = (diagnostics: readonly Diagnostic[], { expansion }: RouteDeps['agent']): readonly Diagnostic[] =>
+  diagnostics.map(one => ({ ...one, message: expansion.secrets.mask(one.message) }))
 
 /**
  * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
  * still have been applied.
  */
-async function reload({ agent }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
-  const report = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
+async function reload({ agent, declarations }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+  const loaded = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
+  const unwritten = masked((await declarations?.settle(caller)) ?? [], agent)
+  const isIncomplete = loaded.outcome === 'applied' && unwritten.some(({ severity }) => severity === 'error')
+  const report = {
+    ...loaded,
+    diagnostics: [...loaded.diagnostics, ...unwritten],
+    ...(isIncomplete && { outcome: 'partly' as const }),
+  }
   const status = report.outcome === 'applied' ? 200 : 500
   if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report, agent.expansion)), status)
   return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)

@@ -1,0 +1,35 @@
+import type { Catalog } from '../../catalog/index.js'
+import type { ReadinessSource } from '../../cluster/index.js'
+import { Declarations } from '../../declared/index.js'
+import type { RoleDeps } from './role.js'
+
+/** Starts applying what this server's files declare for the datacenter. */
+export function openDeclarations(deps: RoleDeps, catalog: Catalog): Declarations {
+  const { settings, declared, nodeId: server, clock, log, problems, closers } = deps
+  const declarations = new Declarations(
+    { catalog, server, clock, log: log.child('declared') },
+    { declared, settings, isExplicit: false },
+  )
+  problems.add(caller => declarations.problems(caller))
+  closers.add('declarations', () => {
+    declarations.close()
+  })
+  return declarations
+}
+
+/** Delays readiness until the declared objects have been written once. */
+export const afterDeclarations = (source: ReadinessSource, declarations: Declarations): ReadinessSource => ({
+  lostContact: () => source.lostContact(),
+  readiness: async () => {
+    const readiness = await source.readiness()
+    if (!readiness.writable || !declarations.isPending) return readiness
+    const reason = 'the keys, queries and nodes in the config files are being written'
+    return {
+      writable: false,
+      serving: true,
+      reason,
+      hint: 'wait for it, or check the log for the cause',
+      reachable: [],
+    }
+  },
+})

@@ -1,0 +1,30 @@
+import type { DeclaredSection } from '../../../model/catalog/declared.js'
+import type { CatalogCommand } from '../../api.js'
+import { bytes } from '../../fields.js'
+import { digestKey, digestsRange } from '../../keys.js'
+import type { DigestData } from '../../tables/digests.js'
+import { drafted } from '../draft.js'
+
+/** Stores a server's digest of a section if it has changed, and then drops those of servers that are gone. */
+export const publishDigest =
+  (section: DeclaredSection, id: string, digest: string): CatalogCommand<true> =>
+  state =>
+    drafted(draft => {
+      if ((state.digests.get(section, id)?.digest ?? '') === digest) return true as const
+      for (const { server } of state.digests.of(section))
+        if (state.members.get(server) === undefined) draft.delete(digestKey(section, server))
+      draft.put(digestKey(section, id), bytes({ section, server: id.toLowerCase(), digest } satisfies DigestData))
+      return true as const
+    })(state)
+
+/** Makes a command conflict with any digest of a section that is published before it commits. */
+export const unlessDigestsChange =
+  <Result>(section: DeclaredSection, command: CatalogCommand<Result>): CatalogCommand<Result> =>
+  state => {
+    const plan = command(state)
+    if ('rejection' in plan) return plan
+    return {
+      ...plan,
+      when: [...plan.when, { test: 'range-unmodified', ...digestsRange(section), since: state.revision }],
+    }
+  }

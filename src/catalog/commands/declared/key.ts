@@ -1,0 +1,60 @@
+import { MusterError } from '../../../lib/errors.js'
+import type { CatalogCommand } from '../../api.js'
+import { kvKey, lockKey } from '../../keys.js'
+import { encodeKv } from '../../kv/kv-codec.js'
+import type { KvData } from '../../kv/types.js'
+import { assertKeyNotMirrored } from '../../mirrored.js'
+import type { OriginData } from '../../tables/origins.js'
+import { drafted } from '../draft.js'
+import type { KeyDraft } from '../kv/key-draft.js'
+import { sameContent } from '../kv/kv-write.js'
+import { putOrigin } from './origin.js'
+
+/**
+ * Writes a declared key, and takes it over if it was written through the API. Returns whether the key itself changed.
+ * Rejects with CATALOG_MIRRORED or KV_LOCKED.
+ */
+export const putDeclaredKey = (data: KvData, origin: OriginData): CatalogCommand<boolean> =>
+  drafted(draft => {
+    const existing = draft.state.kv.get(data.key)
+    assertKeyNotMirrored(draft.state, data.key)
+    requireUnlocked(draft, data.key)
+    putOrigin(draft, 'key', data.key, origin)
+    if (existing !== undefined && sameContent(existing, data)) return false
+    draft.put(kvKey(data.key), encodeKv(data))
+    return true
+  })
+
+/** Writes a key if it is absent, and leaves it to the API. Returns whether it was written. */
+export const putInitialKey = (data: KvData): CatalogCommand<boolean> =>
+  drafted(draft => {
+    putOrigin(draft, 'key', data.key, undefined)
+    if (draft.state.kv.get(data.key) !== undefined) return false
+    assertKeyNotMirrored(draft.state, data.key)
+    draft.requireUnchanged(kvKey(data.key), undefined)
+    draft.put(kvKey(data.key), encodeKv(data))
+    return true
+  })
+
+/** Deletes a key if config files own it. Returns whether it did. Rejects with KV_LOCKED. */
+export const deleteDeclaredKey = (key: string): CatalogCommand<boolean> =>
+  drafted(draft => {
+    const { origins, kv, mirror } = draft.state
+    if (origins.get('key', key) === undefined) return false
+    putOrigin(draft, 'key', key, undefined)
+    if (kv.get(key) === undefined || mirror.covers(key)) return false
+    requireUnlocked(draft, key)
+    draft.delete(kvKey(key))
+    draft.delete(lockKey(key))
+    return true
+  })
+
+/** The value of a locked key belongs to the holder, which may rely on it. */
+function requireUnlocked(draft: KeyDraft, key: string): void {
+  const lock = draft.state.locks.get(key)
+  if (lock !== undefined && lock.session !== '')
+    throw new MusterError('KV_LOCKED', 'a session holds a lock on the key', {
+      hint: 'release the lock or destroy the session, or declare the key with "initial": true',
+    })
+  draft.requireUnchanged(lockKey(key), lock?.modified)
+}

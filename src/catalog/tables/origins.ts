@@ -1,0 +1,72 @@
+import { SortedKeys } from '../../lib/data/sorted-keys.js'
+import type { DeclaredType } from '../../model/catalog/declared.js'
+import type { Revision, StoreChange } from '../../store/index.js'
+import { parse, text } from '../fields.js'
+import { originKey } from '../keys.js'
+import type { Topic, Topics, TouchedTopics } from '../topics.js'
+import { changedKey, type Table } from './table.js'
+
+/**
+ * Where an object is declared: at a position such as `conf/kv.json:4`, or for a key from a directory, wherever that
+ * directory's `prefix` is. Moving the declaration of a directory thus rewrites one record.
+ */
+export type OriginData = { readonly location: string } | { readonly prefix: string }
+
+export type OriginRecord = OriginData & { readonly modified: Revision }
+
+/** The ID of a key is its name, that of a query its UUID, and that of a node its name in lower case. */
+export interface OriginReads {
+  get(type: DeclaredType, id: string): OriginRecord | undefined
+  /** Returns the position that declares an object, or undefined if none does. */
+  locationOf(type: DeclaredType, id: string): string | undefined
+  /** Yields the IDs of declared objects in byte order. Consume them before the next write. */
+  ids(type: DeclaredType, prefix?: string): Iterable<string>
+  /** Called with the name of each key whose origin changes. */
+  readonly keyListeners: Set<(key: string) => void>
+  readonly topics: { all(): Topic }
+}
+
+/** Marks the objects that config files own. The objects themselves are unchanged, so older servers read them. */
+export class OriginTable implements Table<OriginReads>, OriginReads {
+  readonly prefix = 'origin'
+  readonly reads: OriginReads = this
+  readonly topics: OriginReads['topics'] = { all: () => this.#registry.table('origins') }
+  readonly keyListeners = new Set<(key: string) => void>()
+  readonly #registry: Topics
+  readonly #rows = new Map<string, OriginRecord>()
+  readonly #order = new SortedKeys()
+
+  constructor(registry: Topics) {
+    this.#registry = registry
+  }
+
+  get(type: DeclaredType, id: string): OriginRecord | undefined {
+    return this.#rows.size === 0 ? undefined : this.#rows.get(originKey(type, id))
+  }
+
+  locationOf(type: DeclaredType, id: string): string | undefined {
+    const origin = this.get(type, id)
+    if (origin === undefined) return undefined
+    return 'location' in origin ? origin.location : (this.locationOf('prefix', origin.prefix) ?? 'kv')
+  }
+
+  *ids(type: DeclaredType, prefix = ''): Iterable<string> {
+    const { length } = originKey(type, '')
+    for (const key of this.#order.below(originKey(type, prefix))) yield key.slice(length)
+  }
+
+  apply(change: StoreChange, touched: TouchedTopics): void {
+    const key = changedKey(change)
+    touched.add(this.#registry.tables, 'origins')
+    if (key.startsWith(ofKeys)) for (const listener of this.keyListeners) listener(key.slice(ofKeys.length))
+    this.#rows.delete(key)
+    this.#order.delete(key)
+    if (change.kind === 'delete') return
+    const { prefix, location } = parse(change.entry)
+    const { modified } = change.entry
+    this.#rows.set(key, typeof prefix === 'string' ? { prefix, modified } : { location: text(location), modified })
+    this.#order.add(key)
+  }
+}
+
+const ofKeys = originKey('key', '')

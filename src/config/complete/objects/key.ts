@@ -1,0 +1,44 @@
+import path from 'node:path'
+import type { WrittenKey } from '../../../generated/types.js'
+import { lengthError, maxKvKeyBytes } from '../../../model/catalog/name-limits.js'
+import { quote } from '../../read/key-diagnostic.js'
+import type { KeyDefinition, PrefixDefinition } from '../../types.js'
+import type { ProblemCollector } from '../problem.js'
+
+/** The sets of keys that an entry may have. */
+const forms = ['key,value', 'key,file', 'prefix,directory']
+
+/**
+ * Completes an entry of `kv`, without reading the files that it names.
+ * @param file the config file, whose directory relative paths start at
+ */
+export function completeKey(
+  written: WrittenKey,
+  problems: ProblemCollector,
+  file: string,
+): KeyDefinition | PrefixDefinition | undefined {
+  const given = (['key', 'value', 'file', 'prefix', 'directory'] as const).filter(key => written[key] !== undefined)
+  if (!forms.includes(given.join())) {
+    const found = given.map(quote).join(' and ') || 'none of them'
+    const message = `an entry of "kv" needs "key" with "value" or "file", or "prefix" with "directory"; found ${found}`
+    problems.error([], 'bad-source', message, 'write e.g. { key: "app/flag", value: "on" }')
+    return undefined
+  }
+  const { key, prefix = '', value, directory = '', flags = 0, initial: isInitial = false } = written
+  const absolute = (relative = ''): string => path.resolve(path.dirname(file), relative)
+  validateName(key ?? prefix, key === undefined ? 'prefix' : 'key', problems)
+  if (key !== undefined) {
+    const content = value === undefined ? { file: absolute(written.file) } : { value }
+    return { kind: 'key', name: key, content, flags, isInitial }
+  }
+  return { kind: 'prefix', name: prefix.replace(/[^/]$/, '$&/'), directory: absolute(directory), flags, isInitial }
+}
+
+function validateName(name: string, field: 'key' | 'prefix', problems: ProblemCollector): void {
+  const tooLong = lengthError(`the ${field}`, name, maxKvKeyBytes)
+  if (tooLong !== undefined) problems.error([field], 'too-long', tooLong, 'shorten it')
+  if (name.startsWith('/'))
+    problems.error([field], 'bad-value', `the ${field} ${quote(name)} starts with a slash`, 'remove the slash')
+  if (/[\p{Cc}\p{Cs}]/u.test(name))
+    problems.error([field], 'bad-value', `the ${field} ${quote(name)} has unprintable characters`, 'remove them')
+}

@@ -1,0 +1,42 @@
+import { keySourceOf, listKeyFiles } from './key-files.js'
+import { maxShown } from './read/diagnostic-limit.js'
+import { quote } from './read/key-diagnostic.js'
+import type { Settings } from './settings.js'
+import type { DeclaredEntries, Diagnostic, Origin } from './types.js'
+
+const skipped = 'its keys were not checked; a relative path starts at the directory of the configuration file'
+
+/**
+ * Checks the files and directories that `kv` names. One that is absent or not readable is a warning, because `validate`
+ * also runs in CI.
+ */
+export function keyFileFindings(objects: DeclaredEntries['objects'], { limits }: Settings): readonly Diagnostic[] {
+  const declaredAt = new Map<string, Origin>()
+  for (const { definition, origin } of objects.values())
+    if (definition.kind === 'key') declaredAt.set(definition.name, origin)
+  return [...objects.values()].flatMap(({ definition, origin: at }) => {
+    const source =
+      (definition.kind === 'key' || definition.kind === 'prefix') && keySourceOf(definition, limits.kvMaxValueSize)
+    if (source === false || source === undefined) return []
+    const found: Diagnostic[] = []
+    for (const entry of listKeyFiles(source)) {
+      if (entry.type === 'error') {
+        const { code, reason: message } = entry
+        const advice =
+          code === 'bad-file'
+            ? ({ severity: 'error', hint: 'correct or remove it' } as const)
+            : ({ severity: 'warning', hint: skipped } as const)
+        found.push({ ...advice, code, at, message })
+      }
+      if (entry.type !== 'file' || !source.isDirectory) continue
+      const key = source.prefix + entry.name
+      const other = declaredAt.get(key)
+      if (other === undefined) declaredAt.set(key, at)
+      else {
+        const message = `the key ${quote(key)} is declared twice: at ${other.file}:${other.line}:${other.column} and by ${entry.path}`
+        found.push({ severity: 'error', code: 'duplicate-id', at, other, message, hint: 'keep one of them' })
+      }
+    }
+    return found.sort((a, b) => a.severity.localeCompare(b.severity)).slice(0, maxShown)
+  })
+}

@@ -1,0 +1,134 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import { errorCode, errorMessage } from '../lib/errors.js'
+import { kindOf } from '../lib/fs/small-files.js'
+import { lengthError, maxKvKeyBytes } from '../model/catalog/name-limits.js'
+import type { KeyDefinition, PrefixDefinition } from './types.js'
+
+/** Maximum files and subdirectories in a directory of keys. */
+export const maxKeyFiles = 50_000
+/** Maximum total size of the files in a directory of keys. Each server holds them in memory besides the KV store. */
+export const maxKeyFileBytes = 64 * 1024 * 1024
+
+/** A file, or a directory in which each file is a key. */
+export interface KeySource {
+  readonly path: string
+  readonly isDirectory: boolean
+  /** The prefix of the keys, or the key of a single file. */
+  readonly prefix: string
+  readonly maxValueSize: number
+}
+
+/** `name` is the path within the source with `/` as its separator, and '' for the source itself. */
+export type KeyFileEntry = { readonly name: string } & (
+  | { readonly type: 'file' | 'directory'; readonly path: string; readonly stats: fs.Stats; readonly isLink: boolean }
+  | { readonly type: 'error'; readonly reason: string; readonly code: 'missing-file' | 'unreadable' | 'bad-file' }
+)
+
+export const childName = (parent: string, name: string): string => (parent === '' ? name : `${parent}/${name}`)
+
+/** Hidden names are not keys: a checkout has `.git`, and a ConfigMap has `..data`. */
+export const isHiddenName = (name: string): boolean => name.startsWith('.')
+
+/**
+ * Yields what exists at or below `name`, each directory before its entries, without reading any file. Nothing is
+ * yielded for a name that does not exist, unless it is the source itself.
+ */
+export function* walkKeyFiles(
+  source: KeySource,
+  name = '',
+  ancestors: readonly string[] = [],
+): Generator<KeyFileEntry> {
+  const entry = keyFileEntry(source, name)
+  if (entry === undefined) return
+  if (entry.type !== 'directory') {
+    yield entry
+    return
+  }
+  const id = `${entry.stats.dev}:${entry.stats.ino}`
+  if (ancestors.includes(id)) {
+    yield { name, type: 'error', code: 'bad-file', reason: `${entry.path} is a link to a directory that contains it` }
+    return
+  }
+  yield entry
+  let names: readonly string[] = []
+  try {
+    names = fs.readdirSync(entry.path)
+  } catch (error) {
+    yield unreadable(name, entry.path, error)
+  }
+  for (const child of names)
+    if (!isHiddenName(child)) yield* walkKeyFiles(source, childName(name, child), [...ancestors, id])
+}
+
+/** Describes one name of a source. Links are followed only within it. */
+export function keyFileEntry(source: KeySource, name: string): KeyFileEntry | undefined {
+  const file = path.join(source.path, name)
+  const invalid = (reason: string): KeyFileEntry => ({ name, type: 'error', code: 'bad-file', reason })
+  try {
+    const own = fs.lstatSync(file)
+    const isLink = own.isSymbolicLink()
+    if (isLink && name !== '' && !leadsToVisibleFile(source, file))
+      return invalid(`${file} is a link that leads out of the directory, or to a hidden file`)
+    const stats = isLink ? fs.statSync(file) : own
+    const reason = validate(source, name, file, stats)
+    return reason === undefined
+      ? { name, type: stats.isFile() ? 'file' : 'directory', path: file, stats, isLink }
+      : invalid(reason)
+  } catch (error) {
+    if (!['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '')) return unreadable(name, file, error)
+    if (name === '') return { name, type: 'error', code: 'missing-file', reason: `${file} does not exist` }
+    // Node.js lists such a name with replacement characters, under which it cannot be found.
+    return name.includes('\ufffd') ? invalid(`the name of ${file} is not UTF-8`) : undefined
+  }
+}
+
+function validate(
+  { isDirectory, prefix, maxValueSize }: KeySource,
+  name: string,
+  file: string,
+  stats: fs.Stats,
+): string | undefined {
+  const isExpected =
+    name === '' ? (isDirectory ? stats.isDirectory() : stats.isFile()) : stats.isDirectory() || stats.isFile()
+  if (!isExpected) return `${file} is ${kindOf(stats)}, not a ${name === '' && isDirectory ? 'directory' : 'file'}`
+  if (stats.isFile() && stats.size > maxValueSize)
+    return `${file} has ${stats.size} bytes, and a value may have ${maxValueSize} (limits.kv_max_value_size)`
+  return lengthError('the key', prefix + name, maxKvKeyBytes)
+}
+
+/** The files of a ConfigMap are links into a directory whose name starts with two dots. */
+const leadsToVisibleFile = (source: KeySource, link: string): boolean =>
+  path
+    .relative(fs.realpathSync.native(source.path), fs.realpathSync.native(link))
+    .split(path.sep)
+    .every(step => !isHiddenName(step) || /^\.\../.test(step))
+
+export const unreadable = (name: string, file: string, error: unknown): KeyFileEntry & { type: 'error' } => ({
+  ...{ name, type: 'error', code: 'unreadable' },
+  reason: `cannot read ${file}: ${errorMessage(error).replace(/, \w+ '.*'$/, '')}`,
+})
+
+/** Returns why a directory with this many entries and bytes is too large. */
+export const sizeError = ({ path: directory }: KeySource, entries: number, bytes: number): string | undefined =>
+  entries > maxKeyFiles || bytes > maxKeyFileBytes
+    ? `${directory} has more than ${maxKeyFiles} files or ${maxKeyFileBytes / 2 ** 20} MiB`
+    : undefined
+
+/** Like {@link walkKeyFiles} for a whole source. Ends with an error if it is too large. */
+export function* listKeyFiles(source: KeySource): Generator<KeyFileEntry> {
+  let [entries, bytes] = [-1, 0]
+  for (const entry of walkKeyFiles(source)) {
+    bytes += entry.type === 'file' ? entry.stats.size : 0
+    const reason = sizeError(source, ++entries, bytes)
+    yield reason === undefined ? entry : { name: '', type: 'error', code: 'bad-file', reason }
+    if (reason !== undefined) return
+  }
+}
+
+/** Returns the source that an entry of `kv` reads from, or undefined if it has its value inline. */
+export function keySourceOf(definition: KeyDefinition | PrefixDefinition, maxValueSize: number): KeySource | undefined {
+  const common = { prefix: definition.name, maxValueSize }
+  if (definition.kind === 'prefix') return { ...common, path: definition.directory, isDirectory: true }
+  return 'file' in definition.content ? { ...common, path: definition.content.file, isDirectory: false } : undefined
+}

@@ -1,0 +1,105 @@
+import type { CatalogReads } from '../catalog/index.js'
+import { sameName } from '../lib/text/same-name.js'
+import type { DeclaredSection } from '../model/catalog/declared.js'
+import type { Change, DeclaredKind } from './kind.js'
+
+/** What one server has published about a section. */
+export interface ServerFiles {
+  readonly name: string
+  readonly isSelf: boolean
+  /** An `absent` server is expected back, but does not write now. */
+  readonly state: 'alive' | 'absent' | 'failed'
+  /** Undefined if it never declared anything in the section, like every server of release 0.2.0 or earlier. */
+  readonly digest: string | undefined
+  /** The revision at which it published the digest, or 0. */
+  readonly published: number
+}
+
+/** How the files of this server compare with those of the others. */
+export interface Agreement {
+  /** Whether no server has ever declared anything. */
+  readonly isUndeclared: boolean
+  /** Whether no server has received other files more recently. */
+  readonly isNewest: boolean
+  /** Whether this is the one server that writes. */
+  readonly isWriter: boolean
+  /** Names of the servers that declare something else. */
+  readonly conflicting: readonly string[]
+  /** Names of the servers that declare nothing although this one does or did. */
+  readonly abstaining: readonly string[]
+}
+
+/** Lists the servers of the cluster, including this one even if it is not a member yet. */
+export function serverFiles(
+  { members, digests }: Pick<CatalogReads, 'members' | 'digests'>,
+  section: DeclaredSection,
+  self: string,
+): readonly ServerFiles[] {
+  const filesOf = (id: string): Pick<ServerFiles, 'digest' | 'published'> => {
+    const record = digests.get(section, id)
+    return { digest: record?.digest, published: record?.modified ?? 0 }
+  }
+  const others = members
+    .servers()
+    .filter(({ info, state }) => state !== 'left' && !sameName(info.id, self))
+    .map(({ info: { id, name }, state, absence }): ServerFiles => ({
+      ...{ name, isSelf: false, ...filesOf(id) },
+      state: state === 'failed' ? 'failed' : state === 'alive' && absence === undefined ? 'alive' : 'absent',
+    }))
+  return [{ name: '', isSelf: true, state: 'alive', ...filesOf(self) }, ...others]
+}
+
+/**
+ * The server that received the newest files last writes them. A failed server holds nothing back unless its files are
+ * the newest, which the others must not undo.
+ */
+export function agreementOf(servers: readonly ServerFiles[]): Agreement {
+  const own = servers.find(({ isSelf }) => isSelf)?.digest
+  const byAge = servers.toSorted((a, b) => b.published - a.published)
+  const [newest] = byAge
+  const isNewest = own !== undefined && newest?.digest === own
+  const writer = byAge.find(({ digest, state }) => digest === own && state === 'alive')
+  const counted = servers.filter(one => one.state !== 'failed' || one === newest)
+  const namesOf = (matches: (digest: string | undefined) => boolean): readonly string[] =>
+    counted.flatMap(({ name, digest }) => (matches(digest) ? name : []))
+  return {
+    isUndeclared: newest?.digest === undefined,
+    isNewest,
+    isWriter: isNewest && writer?.isSelf === true,
+    conflicting: namesOf(digest => digest !== undefined && digest !== (own ?? '')),
+    abstaining: own === undefined ? [] : namesOf(digest => digest === undefined),
+  }
+}
+
+/**
+ * Returns the changes that the writer may apply. While files conflict, it only adds objects, and not even that if they
+ * belong with an update, so that no reader sees half a release. It deletes only what no server may still declare.
+ */
+export function permittedChanges<Some extends Pick<Change, 'op'>>(
+  { conflicting, abstaining }: Agreement,
+  changes: readonly Some[],
+): readonly Some[] {
+  if (conflicting.length === 0) return abstaining.length === 0 ? changes : changes.filter(({ op }) => op !== 'delete')
+  return changes.some(({ op }) => op === 'update') ? [] : changes.filter(({ op }) => op === 'create')
+}
+
+export interface Conflict {
+  readonly cause: string
+  readonly remedy: string
+}
+
+/** Describes how the files of the servers differ, and what follows from it. */
+export function conflictOf(
+  { conflicting, abstaining }: Agreement,
+  { section, followsLeader }: Pick<DeclaredKind, 'section' | 'followsLeader'>,
+): Conflict | undefined {
+  const remedy = 'give all servers the same files'
+  if (conflicting.length > 0) {
+    const effect = followsLeader === true ? "the leader's files apply" : 'nothing is changed or deleted'
+    return { cause: `"${section}" differs from that of ${conflicting.join(', ')}, so ${effect}`, remedy }
+  }
+  // An earlier release applies its ACL files without publishing a digest.
+  if (abstaining.length === 0 || followsLeader === true) return undefined
+  const cause = `"${section}" is not declared on ${abstaining.join(', ')}, so nothing is deleted`
+  return { cause, remedy: `${remedy}, after upgrading those that run 0.2.0 or earlier` }
+}

@@ -1,0 +1,117 @@
+import fs from 'node:fs'
+import {
+  childName,
+  isHiddenName,
+  keyFileEntry,
+  listKeyFiles,
+  sizeError,
+  unreadable,
+  walkKeyFiles,
+  type KeyFileEntry,
+  type KeySource,
+} from '../../config/index.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { SortedKeys } from '../../lib/data/sorted-keys.js'
+import { readSmallFileBytes } from '../../lib/fs/small-files.js'
+
+/** Entries that are read in one turn of the event loop. */
+const sliceSize = 100
+
+/** What was found under a name. `signature` changes with it, and is '' for an error, so that it is tried again. */
+export type Found = { readonly signature: string; readonly isLink?: boolean } & (
+  | { readonly type: 'file'; readonly value: Buffer; readonly changedAt: number }
+  | { readonly type: 'directory'; readonly path: string; readonly listedAt: number }
+  | { readonly type: 'error'; readonly reason: string }
+)
+
+/** An in-memory copy of a file or directory tree, of which any part can be read again. */
+export class FileIndex {
+  readonly found = new Map<string, Found>()
+  /** The subsets of {@link found} that are errors and links. */
+  readonly errors = new Map<string, string>()
+  readonly links = new Set<string>()
+  readonly #source: KeySource
+  readonly #onChange: (name: string, found: Found | undefined) => void
+  readonly #order = new SortedKeys()
+  #files = 0
+  #bytes = 0
+
+  /** `onChange` is called for a directory each time before it is listed. */
+  constructor(source: KeySource, onChange: (name: string, found: Found | undefined) => void) {
+    this.#source = source
+    this.#onChange = onChange
+  }
+
+  get isEmpty(): boolean {
+    return this.#files === 0
+  }
+
+  /** Reads a name again, and of the files below it those whose metadata has changed. */
+  async read(name: string): Promise<void> {
+    const gone = new Set([name, ...this.#order.below(name === '' ? '' : `${name}/`)])
+    let count = 0
+    for (const entry of name === '' ? listKeyFiles(this.#source) : walkKeyFiles(this.#source, name)) {
+      gone.delete(entry.name)
+      const known = this.found.get(entry.name)
+      // Two writes within one tick of the file system's clock can leave the metadata unchanged.
+      if (entry.type !== 'file' || entry.name === name || known?.signature !== signatureOf(entry))
+        this.#set(entry.name, this.#load(entry))
+      if (name !== '' && sizeError(this.#source, this.found.size - 1, this.#bytes) !== undefined) return this.read('')
+      if (++count % sliceSize === 0) await nextTurn()
+    }
+    for (const one of gone) this.#set(one, undefined)
+  }
+
+  /** Returns the names that must be read again because of what a known name looks like now. */
+  poll(name: string): readonly string[] {
+    const [known, entry] = [this.found.get(name), keyFileEntry(this.#source, name)]
+    if (entry === undefined || entry.type === 'error' || known?.signature !== signatureOf(entry)) return [name]
+    if (known.type !== 'directory' || known.listedAt === entry.stats.ctimeMs) return []
+    this.found.set(name, { ...known, listedAt: entry.stats.ctimeMs })
+    try {
+      const names = fs.readdirSync(entry.path).filter(child => !isHiddenName(child))
+      return names.map(child => childName(name, child)).filter(child => !this.found.has(child))
+    } catch {
+      return [name]
+    }
+  }
+
+  #load(entry: KeyFileEntry): Found | undefined {
+    if (entry.type === 'error') return { type: 'error', signature: '', reason: entry.reason }
+    const { path, isLink, stats } = entry
+    const signature = signatureOf(entry)
+    if (entry.type === 'directory') return { type: 'directory', signature, isLink, path, listedAt: stats.ctimeMs }
+    try {
+      const value = readSmallFileBytes(path, this.#source.maxValueSize)
+      return value && { type: 'file', signature, isLink, value, changedAt: stats.ctimeMs }
+    } catch (error) {
+      return this.#load(unreadable(entry.name, path, error))
+    }
+  }
+
+  #set(name: string, found: Found | undefined): void {
+    this.#count(this.found.get(name), -1)
+    this.#count(found, 1)
+    this.errors.delete(name)
+    this.links.delete(name)
+    if (found === undefined) {
+      this.found.delete(name)
+      this.#order.delete(name)
+    } else {
+      this.found.set(name, found)
+      this.#order.add(name)
+      if (found.type === 'error') this.errors.set(name, found.reason)
+      else if (found.isLink === true && name !== '') this.links.add(name)
+    }
+    this.#onChange(name, found)
+  }
+
+  #count(found: Found | undefined, sign: 1 | -1): void {
+    if (found?.type !== 'file') return
+    this.#files += sign
+    this.#bytes += sign * found.value.length
+  }
+}
+
+const signatureOf = ({ type, stats }: Exclude<KeyFileEntry, { type: 'error' }>): string =>
+  [stats.dev, stats.ino, ...(type === 'file' ? [stats.size, stats.mtimeMs, stats.ctimeMs] : [])].join()

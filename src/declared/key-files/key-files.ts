@@ -1,0 +1,160 @@
+import type { KeySource } from '../../config/index.js'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { nextTurn } from '../../lib/async/next-turn.js'
+import { pause } from '../../lib/async/pause.js'
+import { errorMessage } from '../../lib/errors.js'
+import { FilePoller } from '../../lib/fs/file-poller.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { hashOf } from '../digest.js'
+import { quietMs } from '../kind.js'
+import { FileIndex } from './file-index.js'
+import { TreeWatcher } from './tree-watcher.js'
+
+/** Changes that are less than this many milliseconds apart are published together, as those of a checkout are. */
+const burstGapMs = 50
+/** A continuous burst is published after this long. */
+const maxBurstMs = 1500
+
+interface KeyFilesDeps {
+  readonly clock: Clock
+  readonly log: Logger
+  readonly isWatched: boolean
+  /** Called after each read, with the names whose values have changed. */
+  readonly onChange: (names: readonly string[]) => void
+}
+
+/** The values in a file or directory. What is missing as a whole or cannot be read keeps its last good content. */
+export class KeyFiles {
+  /** By name within the source. */
+  readonly values = new Map<string, { readonly value: Buffer; readonly hash: bigint }>()
+  /** Covers all names and values. */
+  hash = 0n
+  /** Why names cannot be read, as of the last read. */
+  errors: ReadonlyMap<string, string> = new Map()
+  isEmpty = true
+  readonly source: KeySource
+  readonly #deps: KeyFilesDeps
+  readonly #index: FileIndex
+  readonly #watcher: TreeWatcher | undefined
+  readonly #poller: FilePoller | undefined
+  /** Names to read again. */
+  readonly #changed = new Set<string>()
+  /** Names whose values may differ from the index. */
+  readonly #unpublished = new Set<string>()
+  #changedAt = -Infinity
+  #reading: Promise<void> | undefined
+  #truncationTimer: Timer | undefined
+  #isClosed = false
+
+  constructor(source: KeySource, deps: KeyFilesDeps) {
+    this.source = source
+    this.#deps = deps
+    this.#index = new FileIndex(source, (name, found) => {
+      this.#unpublished.add(name)
+      this.#watcher?.watchDirectory(name, found?.type === 'directory' ? found.path : undefined)
+    })
+    if (!deps.isWatched) return
+    const log = new DeduplicatingLog(deps.log, deps.clock)
+    this.#watcher = new TreeWatcher(
+      name => {
+        this.#changedAt = deps.clock.monotonic()
+        void this.#read([name, ...this.#index.links])
+      },
+      (directory, error) => {
+        log.log('warn', 'cannot watch a directory; falling back to polling', source.path, {
+          directory,
+          error: errorMessage(error),
+        })
+      },
+    )
+    // Watches miss changes on bind mounts and network file systems.
+    const check = (name: string): void => void this.#read(this.#index.poll(name))
+    this.#poller = new FilePoller(deps.clock, { known: this.#index.found, check, onRoundEnd: () => undefined })
+  }
+
+  /** Reads the whole source, and resolves once {@link values} reflects it. */
+  async readAll(): Promise<void> {
+    await this.#reading
+    await this.#read([''])
+  }
+
+  /** Whether the absence of a name proves nothing, because it or the whole source cannot be read. */
+  isUnknown(name: string): boolean {
+    if (this.isEmpty || this.errors.has('') || this.errors.has(name)) return true
+    return name.includes('/') && this.errors.size > 0 && this.isUnknown(name.slice(0, name.lastIndexOf('/')))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#watcher?.close()
+    this.#poller?.close()
+    this.#truncationTimer?.cancel()
+  }
+
+  #read(names: readonly string[]): Promise<void> | undefined {
+    for (const name of names) this.#changed.add(name)
+    if (this.#changed.size === 0 || this.#isClosed) return undefined
+    return (this.#reading ??= this.#readBurst().finally(() => {
+      this.#reading = undefined
+      void this.#read([])
+    }))
+  }
+
+  /** Publishes only when no change has arrived during the read, so that the values are those of one moment. */
+  async #readBurst(): Promise<void> {
+    const { clock } = this.#deps
+    const deadline = clock.monotonic() + maxBurstMs
+    const remainingMs = (): number => Math.min(this.#changedAt + burstGapMs, deadline) - clock.monotonic()
+    do {
+      await nextTurn()
+      while (remainingMs() > 0) await pause(clock, remainingMs())
+      // Reading a part of a source that has failed as a whole could not tell whether it has recovered.
+      const names = this.#index.errors.has('') ? [''] : [...this.#changed]
+      this.#changed.clear()
+      let count = 0
+      for (const name of names) {
+        if (this.#isClosed) return
+        if (name === '') this.#watcher?.watchRoot(this.source.path)
+        await this.#index.read(name)
+        if (++count % 100 === 0) await nextTurn()
+      }
+      await nextTurn()
+    } while (this.#changed.size > 0 && clock.monotonic() < deadline)
+    this.#publish()
+  }
+
+  #publish(): void {
+    this.errors = new Map(this.#index.errors)
+    this.isEmpty = this.#index.isEmpty
+    const changed: string[] = []
+    const truncated: string[] = []
+    for (const name of this.errors.has('') ? [] : this.#unpublished) {
+      const [found, before] = [this.#index.found.get(name), this.values.get(name)]
+      const file = found?.type === 'file' ? found : undefined
+      if (file === undefined && before !== undefined && this.isUnknown(name)) continue
+      if (file !== undefined && before !== undefined && this.#isBeingRewritten(file, before.value)) {
+        truncated.push(name)
+        continue
+      }
+      this.#unpublished.delete(name)
+      const after = file && { value: file.value, hash: hashOf(name, file.value) }
+      if (after === undefined) this.values.delete(name)
+      else this.values.set(name, after)
+      if (after?.hash === before?.hash) continue
+      this.hash ^= (before?.hash ?? 0n) ^ (after?.hash ?? 0n)
+      changed.push(name)
+    }
+    this.#truncationTimer?.cancel()
+    if (truncated.length > 0)
+      this.#truncationTimer = this.#deps.clock.after(quietMs / 4, () => void this.#read(truncated))
+    if (!this.#isClosed) this.#deps.onChange(changed)
+  }
+
+  /** `program > file` empties the file long before it writes the new value. */
+  #isBeingRewritten(
+    { value, changedAt }: { readonly value: Buffer; readonly changedAt: number },
+    before: Buffer,
+  ): boolean {
+    return value.length === 0 && before.length > 0 && Math.abs(this.#deps.clock.now() - changedAt) < quietMs
+  }
+}

@@ -1,0 +1,91 @@
+import type { Catalog, CatalogCommand, Topic } from '../catalog/index.js'
+import type { Declared, DeclaredObject, ObjectDefinition, Origin, Settings } from '../config/index.js'
+import type { Clock } from '../lib/async/clock.js'
+import type { Logger } from '../lib/telemetry/index.js'
+import type { DeclaredSection } from '../model/catalog/declared.js'
+
+/** An object is deleted once the declarations have not changed for this long, since files may be half written. */
+export const quietMs = 2000
+
+/** A declared object, or one that is no longer declared. */
+export interface Subject {
+  /** Such as `key` or `policy`. */
+  readonly kind: string
+  readonly name: string
+  /** Such as `conf/kv.json:4`. */
+  readonly location: string
+}
+
+/** One difference between the files and the catalog. */
+export interface Change extends Subject {
+  /** `record` changes only where the object is said to be declared. */
+  readonly op: 'create' | 'update' | 'delete' | 'record'
+  /** Resolves to whether the object itself changed. Plans no write if there is no difference. */
+  readonly command: CatalogCommand<boolean>
+  /** The update overwrites what was written through the API. */
+  readonly isTakeover?: boolean
+}
+
+/** Why an object in the catalog may not match its declaration. Never quotes a value. */
+export interface Failure extends Subject {
+  readonly code: 'declared-rejected' | 'declared-unreadable' | 'acl-unapplied'
+  readonly cause: string
+  readonly remedy: string
+}
+
+/** One kind of object that servers declare in files. */
+export interface DeclaredKind {
+  readonly section: DeclaredSection
+  /** For the log, such as `a key`. */
+  readonly noun: string
+  /** A caller must be able to read an object of this resource to see its name. */
+  readonly resource: 'acl' | 'key' | 'query' | 'node'
+  /** The leader applies its own files at once, whatever the other servers declare. */
+  readonly followsLeader?: true
+  /** Accepts the declarations of a load, and resolves once the files that they name have been read. Never rejects. */
+  update(load: DeclaredLoad): Promise<void> | void
+  /** Equal on servers that declare the same, wherever their files are. '' if nothing is declared. */
+  digest(): string
+  /**
+   * The changes that make the catalog equal the declarations that {@link digest} describes, in stages. The changes of a
+   * stage must not depend on each other.
+   */
+  difference(): readonly (readonly Change[])[]
+  /** The topics that advance when the difference may have changed. */
+  topics(): readonly Topic[]
+  failures?(): readonly Failure[]
+  close?(): void
+}
+
+export interface DeclaredLoad {
+  readonly declared: Pick<Declared, 'access' | 'objects'>
+  readonly settings: Settings
+  /** Requested by a user, so the files that declarations name must be read again. */
+  readonly isExplicit: boolean
+}
+
+export interface KindDeps {
+  readonly catalog: Catalog
+  /** Node ID of this server. */
+  readonly server: string
+  readonly clock: Clock
+  readonly log: Logger
+  /** To be called when the declarations have changed. */
+  readonly onChange: () => void
+}
+
+export const locationOf = ({ file, line }: Origin): string => `${file}:${line}`
+
+type ObjectOf<Kind> = DeclaredObject<Extract<ObjectDefinition, { kind: Kind }>>
+
+export const objectsOf = <Kind extends ObjectDefinition['kind']>(
+  { declared }: DeclaredLoad,
+  ...kinds: readonly Kind[]
+): readonly ObjectOf<Kind>[] =>
+  [...declared.objects.values()].filter((one): one is ObjectOf<Kind> =>
+    kinds.some(kind => kind === one.definition.kind),
+  )
+
+/** The declarations of a file that has not changed are the same objects in each load. */
+export const sameItems = <Item>(a: readonly Item[], b: readonly Item[]): boolean =>
+  a.length === b.length && a.every((item, i) => item === b[i])

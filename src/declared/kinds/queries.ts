@@ -1,0 +1,60 @@
+import { deleteDeclaredQuery, hasOrigin, putDeclaredQuery, sameQuery, type Topic } from '../../catalog/index.js'
+import type { DeclaredObject, QueryDefinition } from '../../config/index.js'
+import { digestOf, hashOf } from '../digest.js'
+import {
+  locationOf,
+  objectsOf,
+  sameItems,
+  type Change,
+  type DeclaredKind,
+  type DeclaredLoad,
+  type KindDeps,
+} from '../kind.js'
+
+/** `prepared_queries`. */
+export class DeclaredQueries implements DeclaredKind {
+  readonly section = 'prepared_queries'
+  readonly noun = 'a prepared query'
+  readonly resource = 'query'
+  readonly #deps: KindDeps
+  #entries: readonly DeclaredObject<QueryDefinition>[] = []
+  #digest = ''
+
+  constructor(deps: KindDeps) {
+    this.#deps = deps
+  }
+
+  update(load: DeclaredLoad): void {
+    const entries = objectsOf(load, 'query')
+    if (sameItems(entries, this.#entries)) return
+    this.#entries = entries
+    this.#digest = digestOf(entries.map(({ definition }) => hashOf(definition.query)))
+    this.#deps.onChange()
+  }
+
+  digest(): string {
+    return this.#digest
+  }
+
+  difference(): readonly (readonly Change[])[] {
+    const { catalog } = this.#deps
+    const undeclared = new Set(catalog.origins.ids('query'))
+    const writes = this.#entries.flatMap(({ definition: { kind, name, query }, origin }): Change | [] => {
+      undeclared.delete(query.id)
+      const [existing, location] = [catalog.queries.get(query.id), locationOf(origin)]
+      const op = existing === undefined ? 'create' : sameQuery(existing, query) ? 'record' : 'update'
+      if (op === 'record' && hasOrigin(catalog, kind, query.id, { location })) return []
+      return { op, kind, name, location, command: putDeclaredQuery(query, { location }) }
+    })
+    const deletions = [...undeclared].map((id): Change => ({
+      ...{ op: 'delete', kind: 'query', name: catalog.queries.get(id)?.name ?? id },
+      ...{ location: catalog.origins.locationOf('query', id) ?? '', command: deleteDeclaredQuery(id) },
+    }))
+    return [[...writes, ...deletions]]
+  }
+
+  topics(): readonly Topic[] {
+    const { origins, queries } = this.#deps.catalog
+    return [origins.topics.all(), queries.topics.all()]
+  }
+}

@@ -1,0 +1,21 @@
+/** The config keys under which servers declare the contents of the catalog. Each is reconciled on its own. */
+export type DeclaredSection = 'acl.declared' | 'kv' | 'prepared_queries' | 'nodes'
+
+/** The types of declared objects other than ACL objects, and their sections. A `prefix` is a directory of keys. */
+export const sectionOfType = {
+  key: 'kv',
+  prefix: 'kv',
+  query: 'prepared_queries',
+  node: 'nodes',
+} as const satisfies Record<string, DeclaredSection>
+
+export type DeclaredType = keyof typeof sectionOfType
+
+/** The keys that a reload would write or delete. */
+export interface KeyPlan {
+  readonly changes: readonly {
+    readonly op: 'add' | 'change' | 'remove'
+    readonly key: string
+    readonly location: string
+  }[]
+}

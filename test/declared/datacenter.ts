@@ -1,0 +1,175 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import type { Test } from 'tap'
+import { initializeAcls } from '../../src/acl/store/index.js'
+import { Catalog, memberAlive, memberLeft, membersFailed } from '../../src/catalog/index.js'
+import { agentFlags, ConfigSource } from '../../src/config/index.js'
+import { Declarations } from '../../src/declared/index.js'
+import { nextTurn } from '../../src/lib/async/next-turn.js'
+import { parseFlags } from '../../src/lib/process/flags.js'
+import { derivedUuid } from '../../src/lib/text/uuid.js'
+import { milliseconds } from '../../src/lib/time/duration.js'
+import { unrestrictedCaller } from '../../src/policy/index.js'
+import { openMemoryStore, type Store } from '../../src/store/index.js'
+import { countCommits, type CountedStore } from '../support/engines.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { RecordingLog } from '../support/recording-log.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+
+/** Files by path within a server's directory, in which `conf` is loaded. Undefined removes a file or directory. */
+export type Files = Readonly<Record<string, unknown>>
+
+export function writeFiles(directory: string, files: Files): void {
+  for (const [name, content] of Object.entries(files)) {
+    const file = path.join(directory, name)
+    fs.mkdirSync(path.dirname(file), { recursive: true })
+    if (content === undefined) fs.rmSync(file, { recursive: true, force: true })
+    else {
+      const bytes = typeof content === 'string' || Buffer.isBuffer(content) ? content : JSON.stringify(content)
+      fs.writeFileSync(file, bytes, { mode: 0o600 })
+    }
+  }
+}
+
+/** A server that has only its files and its reconcilers. It reloads when a test writes. */
+export class TestServer {
+  readonly log = new RecordingLog()
+  readonly id: string
+  #source: ConfigSource | undefined
+  #declarations: Declarations | undefined
+
+  constructor(
+    readonly name: string,
+    readonly directory: string,
+    readonly datacenter: Datacenter,
+  ) {
+    this.id = derivedUuid(name)
+    fs.mkdirSync(path.join(directory, 'conf'), { recursive: true })
+  }
+
+  get declarations(): Declarations {
+    if (this.#declarations === undefined) throw new Error(`${this.name} is not running`)
+    return this.#declarations
+  }
+
+  /** Joins as a server of an earlier release does: without reconcilers. */
+  async join(): Promise<void> {
+    const { id, name } = this
+    const [address, ports] = ['127.0.0.1', { raft: 0, lan: 0, wan: 0 }]
+    const info = { id, name, address, ports, wanAddress: address, datacenter: 'dc1', build: '', server: true }
+    await this.datacenter.catalog.execute(memberAlive({ info, tags: {} }))
+  }
+
+  async start(): Promise<void> {
+    const { catalog, clock } = this.datacenter
+    await this.join()
+    this.#source = new ConfigSource({
+      paths: [path.join(this.directory, 'conf')],
+      flags: parseFlags(agentFlags, ['-auto-reload-config=false']),
+      hostname: this.name,
+      lastGood: { all: () => [], set: () => undefined },
+    })
+    this.#declarations = new Declarations({ catalog, clock, server: this.id, log: this.log }, this.#load(false))
+  }
+
+  stop(): void {
+    this.#declarations?.close()
+    this.#declarations = undefined
+  }
+
+  async fail(): Promise<void> {
+    this.stop()
+    await this.datacenter.catalog.execute(membersFailed([this.id], milliseconds(3_600_000)))
+  }
+
+  async leave(): Promise<void> {
+    this.stop()
+    await this.datacenter.catalog.execute(memberLeft(this.id, milliseconds(3_600_000)))
+  }
+
+  write(files: Files): void {
+    writeFiles(this.directory, files)
+    this.#declarations?.update(this.#load(true))
+  }
+
+  /** As `CODE SUBJECT: CAUSE`, with paths relative to its directory. */
+  problems(caller = unrestrictedCaller): readonly string[] {
+    return this.declarations
+      .problems(caller)
+      .map(({ code, subject, cause }) => `${code} ${subject}: ${cause}`.replaceAll(`${this.directory}/`, ''))
+  }
+
+  /** Returns the keys that a reload would change, as `OP KEY`. */
+  async plan(files: Files, caller = unrestrictedCaller): Promise<readonly string[]> {
+    writeFiles(this.directory, files)
+    const { changes } = await this.declarations.planKeys(this.#load(false), caller)
+    return changes.map(({ op, key }) => `${op} ${key}`).sort()
+  }
+
+  #load(isExplicit: boolean) {
+    const { declared, settings, diagnostics } = this.#source?.load() ?? {}
+    const error = diagnostics?.find(({ severity }) => severity === 'error')
+    if (declared === undefined || settings === undefined || error !== undefined) throw new Error(error?.message)
+    return { declared, settings, isExplicit }
+  }
+}
+
+/** Servers that share a catalog and a fake clock. */
+export class Datacenter {
+  readonly servers: TestServer[] = []
+
+  constructor(
+    readonly directory: string,
+    readonly clock: FakeClock,
+    readonly catalog: Catalog,
+    readonly counted: CountedStore,
+  ) {}
+
+  /** Adds a server that is not running yet. */
+  add(files: Files = {}): TestServer {
+    const name = `s${this.servers.length + 1}`
+    const server = new TestServer(name, path.join(this.directory, name), this)
+    server.write(files)
+    this.servers.push(server)
+    return server
+  }
+
+  /** Starts a server and lets it apply its files. */
+  async start(files: Files = {}): Promise<TestServer> {
+    const server = this.add(files)
+    await server.start()
+    await this.run()
+    return server
+  }
+
+  /** Lets time pass. The default is too short for a deletion. */
+  async run(ms = 500): Promise<void> {
+    for (let passed = 0; passed <= ms; passed += 250) {
+      if (passed > 0) await this.clock.advance(250)
+      for (let turn = 0; turn < 60; turn++) await nextTurn()
+    }
+  }
+
+  /** The KV store. */
+  get keys(): Record<string, string> {
+    return Object.fromEntries(Array.from(this.catalog.kv.below(''), ({ key, value }) => [key, value.toString()]))
+  }
+}
+
+export async function openDatacenter(t: Test, wrap = (store: Store): Store => store): Promise<Datacenter> {
+  const clock = new FakeClock()
+  const counted = countCommits(wrap(openMemoryStore({ clock })))
+  const catalog = await Catalog.open({ store: counted.store, clock })
+  await catalog.execute(initializeAcls({ now: clock.now() }))
+  const datacenter = new Datacenter(temporaryDirectory(t), clock, catalog, counted)
+  t.teardown(() => {
+    for (const server of datacenter.servers) server.stop()
+    catalog.close()
+  })
+  return datacenter
+}
+
+/** A config file that declares these values. */
+export const kv = (values: Readonly<Record<string, string>>): Files => ({
+  'conf/kv.json': { kv: Object.entries(values).map(([key, value]) => ({ key, value })) },
+})

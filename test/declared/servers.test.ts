@@ -1,0 +1,168 @@
+import fc from 'fast-check'
+import t from 'tap'
+import { kvPut } from '../../src/catalog/index.js'
+import { MusterError } from '../../src/lib/errors.js'
+import { unrestrictedCaller } from '../../src/policy/index.js'
+import { propertyRuns } from '../support/property-runs.js'
+import { kv, openDatacenter, type Files } from './datacenter.js'
+
+async function threeServers(t: Parameters<typeof openDatacenter>[0], files: Files) {
+  const dc = await openDatacenter(t)
+  return { dc, s1: await dc.start(files), s2: await dc.start(files), s3: await dc.start(files) }
+}
+
+t.test('a release is written in one transaction once all servers have it, and the wait is reported', async t => {
+  const { dc, s1, s2, s3 } = await threeServers(t, kv({ a: '1', gone: '1' }))
+  const release = kv({ a: '2', added: '2' })
+  s1.write(release)
+  await dc.run()
+  t.strictSame(s1.problems(), [], 'a rollout takes a moment')
+  s2.write(release)
+  await dc.run(5000)
+  t.strictSame(dc.keys, { a: '1', gone: '1' })
+  t.strictSame(s1.problems(), ['declared-conflict kv: "kv" differs from that of s3, so nothing is changed or deleted'])
+  t.match(s3.problems(), [/differs from that of s1, s2/])
+  t.ok(s3.log.messages('warn').includes('the config files of the servers differ'))
+  s3.write(release)
+  await dc.run(0)
+  t.strictSame(dc.keys, { a: '2', added: '2', gone: '1' })
+  t.equal(dc.catalog.kv.get('a')?.modified, dc.catalog.kv.get('added')?.modified)
+  await dc.run(2500)
+  t.strictSame([dc.keys, ...dc.servers.flatMap(server => server.problems())], [{ a: '2', added: '2' }])
+})
+
+t.test('a key that is only added needs no agreement, and a server with other files becomes ready', async t => {
+  const { dc, s1 } = await threeServers(t, kv({ a: '1' }))
+  s1.write(kv({ a: '1', added: '1' }))
+  await dc.run()
+  const s4 = await dc.start(kv({ a: 'other', more: 'other' }))
+  t.strictSame(dc.keys, { a: '1', added: '1' })
+  t.equal(s4.declarations.isPending, false)
+})
+
+t.test('a failed server holds nothing back, and its old files undo nothing when it returns or survives', async t => {
+  const { dc, s1, s2, s3 } = await threeServers(t, kv({ a: '1', gone: '1' }))
+  await s3.fail()
+  for (const server of [s1, s2]) server.write(kv({ a: '1', added: '2' }))
+  await dc.run(2500)
+  t.strictSame(dc.keys, { a: '1', added: '2' })
+  await s3.start()
+  await dc.run(2500)
+  t.strictSame(dc.keys, { a: '1', added: '2' })
+  await Promise.all([s1.fail(), s2.fail()])
+  await dc.run(4000)
+  t.strictSame(dc.keys, { a: '1', added: '2' })
+  t.match(s3.problems(), [/^declared-conflict/])
+})
+
+t.test('a server that has left no longer counts', async t => {
+  const { dc, s1 } = await threeServers(t, kv({ a: '1' }))
+  s1.write(kv({ a: 'draft' }))
+  await dc.run()
+  await s1.leave()
+  await dc.run(4000)
+  t.strictSame([dc.keys, dc.servers[1]?.problems()], [{ a: '1' }, []])
+})
+
+t.test('while a server declares nothing or runs an earlier release, values change and nothing is deleted', async t => {
+  const dc = await openDatacenter(t)
+  const [s1, s2, old] = [await dc.start(kv({ a: '1', gone: '1' })), await dc.start(), dc.add()]
+  s2.declarations.setLeader(true)
+  await old.join()
+  s1.write(kv({ a: '2' }))
+  await dc.run(12_000)
+  t.strictSame(dc.keys, { a: '2', gone: '1' })
+  t.strictSame(s1.problems(), ['declared-conflict kv: "kv" is not declared on s2, s3, so nothing is deleted'])
+  t.match(s2.problems(), [/differs from that of s1/])
+  for (const server of [s2, old]) server.write(kv({ a: '2' }))
+  await old.start()
+  await dc.run(2500)
+  t.strictSame(dc.keys, { a: '2' })
+})
+
+t.test('objects that no server declares become ordinary ones, as after a restore into another cluster', async t => {
+  const [source, dc] = [await openDatacenter(t), await openDatacenter(t)]
+  await source.start(kv({ a: '1' }))
+  ;(await dc.start()).declarations.setLeader(true)
+  await dc.catalog.restore((await source.catalog.save()).entries)
+  await dc.run(11_000)
+  t.strictSame(dc.keys, { a: '1' })
+  await dc.catalog.execute(kvPut({ key: 'a', value: Buffer.from('2'), flags: 0n }))
+  t.strictSame(dc.keys, { a: '2' })
+})
+
+t.test('a server is not ready before its keys are written, and a reload reports when they are not', async t => {
+  let isDown = false
+  const dc = await openDatacenter(t, store => {
+    const commit = store.commit.bind(store)
+    store.commit = txn =>
+      isDown ? Promise.reject(new MusterError('STORE_NO_LEADER', 'No cluster leader')) : commit(txn)
+    return store
+  })
+  const server = dc.add(kv({ a: '1' }))
+  await server.start()
+  isDown = true
+  const reloaded = server.declarations.settle(unrestrictedCaller)
+  await dc.run(6000)
+  t.equal(server.declarations.isPending, true)
+  t.match(await reloaded, [{ severity: 'warning', message: '"kv" has not been written to the catalog yet' }])
+  isDown = false
+  await dc.run(1500)
+  t.strictSame([server.declarations.isPending, dc.keys], [false, { a: '1' }])
+})
+
+t.test('a release that the store finds too large is written in several transactions', async t => {
+  const dc = await openDatacenter(t, store => {
+    const commit = store.commit.bind(store)
+    store.commit = txn =>
+      txn.then.length > 8 || txn.then.some(write => write.kind === 'put' && write.value.length > 2000)
+        ? Promise.reject(new MusterError('STORE_TOO_LARGE', 'over the limit'))
+        : commit(txn)
+    return store
+  })
+  const values = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`k${i}`, 'v']))
+  const server = await dc.start(kv({ ...values, large: 'x'.repeat(3000) }))
+  t.strictSame(dc.keys, values)
+  t.strictSame(server.problems(), ['declared-rejected conf/kv.json:1: the key "large": over the limit'])
+})
+
+t.test('through any rollout and restarts, a value never returns to an older release and the last one arrives', t => {
+  const step = fc.record({
+    server: fc.nat(2),
+    action: fc.constantFrom('deploy', 'deploy', 'release', 'fail', 'start', 'lead'),
+    ms: fc.constantFrom(0, 250, 2250),
+  })
+  const filesOf = (release: number): Files => kv({ version: String(release), [`only-${release}`]: '', always: '' })
+  return fc
+    .assert(
+      fc.asyncProperty(fc.array(step, { minLength: 8, maxLength: 16 }), async steps => {
+        const { dc } = await threeServers(t, filesOf(0))
+        const down = new Set<number>()
+        let [release, served] = [0, 0]
+        for (const { server: at, action, ms } of steps) {
+          const server = dc.servers[at]
+          if (action === 'release') release++
+          if (action === 'release' || action === 'deploy') server?.write(filesOf(release))
+          if (action === 'fail' && down.add(at)) await server?.fail()
+          if (action === 'start' && down.delete(at)) await server?.start()
+          if (action === 'lead')
+            dc.servers.forEach((one, i) => {
+              if (!down.has(i)) one.declarations.setLeader(i === at)
+            })
+          await dc.run(ms)
+          const { version = '', always, [`only-${version}`]: own } = dc.keys
+          if (Number(version) < served || always === undefined || own === undefined) return false
+          served = Number(version)
+        }
+        for (const [at, server] of dc.servers.entries()) {
+          server.write(filesOf(release))
+          if (down.has(at)) await server.start()
+        }
+        await dc.run(2500)
+        for (const server of dc.servers) server.stop()
+        return Object.keys(dc.keys).join() === `always,only-${release},version` && dc.keys.version === String(release)
+      }),
+      { numRuns: propertyRuns(60) },
+    )
+    .then(() => t.pass('no counterexample'))
+})
