@@ -41,7 +41,10 @@ const names: readonly (readonly [string, string])[] = [
 ]
 
 /** Maps whose members are not settings of their own, so they are compared as a whole. */
-const opaqueMaps = new Set(['nodeMeta', 'locality', 'taggedAddresses', 'dns.serviceTtl', 'http.responseHeaders'])
+const opaqueMaps = new Set([
+  ...['nodeMeta', 'locality', 'taggedAddresses', 'http.responseHeaders'],
+  ...['dns.serviceTtl', 'dns.prefer', 'dns.preferMinInstances', 'dns.serveCritical'],
+])
 
 /** Settings without a config key: `dev` is only a flag, and the others are derived. */
 const keyless = new Set(['dev', 'engine', 'hasNoRole', 'writtenAddresses'])

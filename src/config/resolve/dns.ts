@@ -1,22 +1,34 @@
 import { isIP, isIPv6 } from 'node:net'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { InterfaceAddress } from './interface-address.js'
 import { expandAddress, stripBrackets } from './addresses.js'
 import type { SettingsReader } from './settings-reader.js'
 
-export function resolveDns(reader: SettingsReader): Settings['dns'] {
+export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 'locality'>): Settings['dns'] {
   const key = (name: string): string => `dns_config.${name}`
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(
     ([name, text]) => [name, reader.parsed(key(`service_ttl.${name}`), text)] as const,
   )
   const truncate = reader.written(key('enable_truncate'))
   const minTtl = reader.written(key('soa.min_ttl'))
+  const prefer = byService(reader, key('prefer'), value => (value === 'node' || value === 'zone' ? value : 'off'))
+  if (Object.values(prefer).includes('zone') && locality.region === '')
+    reader.report(key('prefer'), {
+      severity: 'warning',
+      code: 'bad-value',
+      message: '"dns_config.prefer" has "zone", but this agent has no "locality", so it answers with all instances',
+      hint: 'add locality: { region: "eu-west", zone: "eu-west-1a" }',
+    })
   return {
     allowStale: reader.flag(key('allow_stale')),
     maxStale: reader.duration(key('max_stale')),
     nodeTtl: reader.duration(key('node_ttl')),
     serviceTtl: Object.fromEntries(serviceTtl),
+    prefer,
+    preferMinInstances: byService(reader, key('prefer_min_instances'), Number),
+    serveCritical: byService(reader, key('serve_critical'), value => value === true),
     onlyPassing: reader.flag(key('only_passing')),
     enableTruncate: typeof truncate === 'boolean' ? truncate : undefined,
     udpAnswerLimit: reader.number(key('udp_answer_limit')),
@@ -33,6 +45,18 @@ export function resolveDns(reader: SettingsReader): Settings['dns'] {
       minTtl: typeof minTtl === 'number' ? minTtl : undefined,
     },
   }
+}
+
+/** Reads a map whose keys are service names, `prefix*` or `*`. Lowercases them, since DNS ignores case. */
+function byService<Value>(reader: SettingsReader, key: string, read: (value: unknown) => Value): Record<string, Value> {
+  const entries = Object.entries(fieldsOf(reader.written(key)))
+  for (const [name] of entries.filter(([name]) => name === '' || name.slice(0, -1).includes('*')))
+    reader.report(`${key}.${name}`, {
+      code: 'bad-value',
+      message: `a key of ${quote(key)} is a service name that may end in "*", found ${quote(name)}`,
+      hint: 'write "web", "web-*" or "*"',
+    })
+  return Object.fromEntries(entries.map(([name, value]) => [name.toLowerCase(), read(value)]))
 }
 
 /** Recursors as `host:port`, each once, in the order written. */

@@ -71,7 +71,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
       group: reader.text('unix_sockets.group'),
       mode: socketMode(reader),
     },
-    dns: resolveDns(reader),
+    dns: resolveDns(reader, identity),
     recursors: resolveRecursors(reader, environment.interfaces),
     http: resolveHttp(reader),
     limits: resolveLimits(reader),
