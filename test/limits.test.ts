@@ -142,6 +142,7 @@ const sources: Readonly<Record<string, string>> = {
   'TCP connections': 'dns/tcp defaultLimits.connections',
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',
   'Queries in flight to recursors': 'dns/recursors maxInFlight',
+  'Questions with critical answers that the list of problems tracks': 'dns/critical-answers maxTracked',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
   'Time that failures are held while the servers reach no client agent':

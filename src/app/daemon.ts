@@ -123,7 +123,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const agent = (running = createAgent(context))
   config.setKnownServices(() => agent.services().keys())
   const servers = createServers(context, agent, openHttpAcl(role, deps))
-  problems.add(...agentProblems({ ...options, ...deps, agent, certificates, templates: servers.templates }))
+  problems.add(...agentProblems({ ...options, ...deps, ...servers, agent, certificates }))
   rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, { ...deps, role }, options)
   await startComponents(context, agent, servers, closers)

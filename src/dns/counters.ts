@@ -1,7 +1,7 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { Counter, Distribution, Metrics } from '../lib/telemetry/index.js'
 
-const names = ['queries', 'cacheHits', 'refused', 'malformed', 'truncated', 'failed', 'recursed'] as const
+const names = ['queries', 'cacheHits', 'refused', 'malformed', 'truncated', 'failed', 'recursed', 'critical'] as const
 
 type Name = (typeof names)[number]
 
@@ -24,6 +24,7 @@ export class DnsCounters {
   truncated = 0
   failed = 0
   recursed = 0
+  critical = 0
   readonly #counters: Readonly<Record<Name, Counter>>
   readonly #duration: Distribution | undefined
   #cacheHitsBefore = 0
@@ -44,6 +45,7 @@ export class DnsCounters {
       truncated: metrics.counter('dns.truncated', 'Truncated responses'),
       failed: metrics.counter('dns.failed', 'Queries answered SERVFAIL'),
       recursed: metrics.counter('dns.recursed', 'Queries forwarded to recursors'),
+      critical: metrics.counter('dns.critical_answers', 'Answers with unhealthy instances, because of serve_critical'),
     }
   }
 

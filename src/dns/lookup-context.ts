@@ -1,6 +1,6 @@
 import type { CatalogReads, Instance, Node, QueryClient, ResolvedQuery, Topic, ViewKind } from '../catalog/index.js'
 import type { Profile } from './profile.js'
-import type { AnswerSet, DnsRecord } from './records/records.js'
+import type { AnswerSet, CriticalInstances, DnsRecord } from './records/records.js'
 import { serialOf } from './records/serial.js'
 
 /**
@@ -120,6 +120,7 @@ export class DnsLookupContext {
   maxAge = Number.POSITIVE_INFINITY
   isDated = false
   perClient = false
+  critical: CriticalInstances | undefined
   /** Set if a datacenter's state is unavailable. */
   unavailable = false
   #usesFallback = false
@@ -156,6 +157,11 @@ export class DnsLookupContext {
   /** Whether entries may be missing because of an outage, so that a name without any may still exist. */
   get isIncomplete(): boolean {
     return this.#usesFallback || this.#sources.access?.isTokenUnresolved === true
+  }
+
+  /** Whether critical instances may be returned. An agent that knows only its own cannot tell that all are critical. */
+  servesCritical(service: string): boolean {
+    return !this.#usesFallback && this.profile.servesCritical(service)
   }
 
   /** Whether a datacenter is the local one, which '' also denotes. */
@@ -245,7 +251,8 @@ export class DnsLookupContext {
     if (this.#sources.queries === undefined) return undefined
     if (this.#fetched.failed) this.unavailable = true
     if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
-    const outcome = this.#sources.queries.resolve(name, this.#client, this.profile.maxStale)
+    const client = this.profile.servesAnyCritical ? { ...this.#client, withCritical: true } : this.#client
+    const outcome = this.#sources.queries.resolve(name, client, this.profile.maxStale)
     if (!(outcome instanceof Promise)) return outcome
     this.pendingQueries.set(name, outcome)
     return undefined

@@ -12,6 +12,13 @@ export interface Profile extends Zones, TruncationSettings {
   readonly nodeTtl: number
   /** Returns the TTL for a lowercase service name. */
   readonly serviceTtl: (service: string) => number
+  readonly prefer: (service: string) => Settings['dns']['prefer'][string]
+  readonly preferMinInstances: (service: string) => number
+  readonly servesCritical: (service: string) => boolean
+  /** Whether `servesCritical` is true for any service. */
+  readonly servesAnyCritical: boolean
+  readonly nodeName: string
+  readonly locality: Settings['locality']
   readonly onlyPassing: boolean
   /** How old data may be, in ms; negative if a leader must confirm every answer. */
   readonly maxStale: number
@@ -24,12 +31,19 @@ export interface Profile extends Zones, TruncationSettings {
 
 export function profileOf(settings: Settings): Profile {
   const { dns } = settings
+  const serviceTtl = byService<number>(dns.serviceTtl, 0)
   return {
     domain: settings.domain,
     altDomain: settings.altDomain,
     datacenter: settings.datacenter,
     nodeTtl: wholeSeconds(dns.nodeTtl),
-    serviceTtl: serviceTtls(dns.serviceTtl),
+    serviceTtl: service => wholeSeconds(serviceTtl(service)),
+    prefer: byService(dns.prefer, 'off'),
+    preferMinInstances: byService(dns.preferMinInstances, 1),
+    servesCritical: byService(dns.serveCritical, false),
+    servesAnyCritical: Object.values(dns.serveCritical).includes(true),
+    nodeName: settings.nodeName,
+    locality: settings.locality,
     onlyPassing: dns.onlyPassing,
     maxStale: dns.allowStale ? dns.maxStale : -1,
     aRecordLimit: Math.max(0, dns.aRecordLimit),
@@ -49,14 +63,15 @@ export function profileOf(settings: Settings): Profile {
 export const wholeSeconds = (milliseconds: number): number =>
   Math.min(0x7fffffff, Math.max(0, Math.floor(milliseconds / 1000)))
 
-/** Matches the exact name, then the longest `prefix*`, and defaults to 0. `*` alone matches every name. */
-function serviceTtls(configured: Settings['dns']['serviceTtl']): (service: string) => number {
-  const exact = new Map<string, number>()
-  const prefixes: { prefix: string; ttl: number }[] = []
-  for (const [key, ttl] of Object.entries(configured)) {
-    if (key.endsWith('*')) prefixes.push({ prefix: key.slice(0, -1), ttl: wholeSeconds(ttl) })
-    else exact.set(key, wholeSeconds(ttl))
+/** Matches the exact name, then the longest `prefix*`. `*` alone matches every name. */
+function byService<Value>(configured: Readonly<Record<string, Value>>, unset: Value): (service: string) => Value {
+  const exact = new Map<string, Value>()
+  const prefixes: { prefix: string; value: Value }[] = []
+  for (const [key, value] of Object.entries(configured)) {
+    if (key.endsWith('*')) prefixes.push({ prefix: key.slice(0, -1), value })
+    else exact.set(key, value)
   }
+  if (exact.size + prefixes.length === 0) return () => unset
   prefixes.sort((a, b) => b.prefix.length - a.prefix.length)
-  return service => exact.get(service) ?? prefixes.find(({ prefix }) => service.startsWith(prefix))?.ttl ?? 0
+  return service => exact.get(service) ?? prefixes.find(({ prefix }) => service.startsWith(prefix))?.value ?? unset
 }

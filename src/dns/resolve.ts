@@ -75,7 +75,8 @@ function answer(context: DnsLookupContext, question: ZoneQuestion, parsed: Parse
     case 'query': {
       if (isForeign(context, parsed.datacenter)) return noSuchName(context, question)
       const outcome = resolveQuery(context, parsed.query)
-      return outcome?.isParent === true ? noData(context, question) : answerQuery(context, question, outcome)
+      const set = answerQuery(context, question, outcome)
+      return outcome?.isParent === true && set.rcode === rcode.NXDOMAIN ? noData(context, question) : set
     }
     case 'apex':
       return answerApex(context, question)
@@ -99,7 +100,9 @@ const unknownAddress = (context: DnsLookupContext, question: ZoneQuestion): Reso
 function resolveQuery(context: DnsLookupContext, name: string): ResolvedQuery | undefined {
   const literal = context.query(name)
   const [, bare] = /^_(.+)\._[^.]+$/.exec(name) ?? []
-  return bare === undefined || (literal?.instances.length ?? 0) > 0 ? literal : (context.query(bare) ?? literal)
+  if (bare === undefined || (literal?.instances.length ?? 0) > 0) return literal
+  const found = context.query(bare) ?? literal
+  return found?.instances.length === 0 && literal?.critical !== undefined ? literal : found
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */

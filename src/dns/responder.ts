@@ -7,6 +7,7 @@ import { AnswerCache } from './cache/answer-cache.js'
 import type { AnswerObserver } from './cache/answer-sets.js'
 import { echoSubnet, subnetAddress } from './wire/client-subnet.js'
 import type { DnsCounters } from './counters.js'
+import { CriticalAnswers, type CriticalAnswer } from './critical-answers.js'
 import { encodeBareHeader, encodeMessage } from './wire/encode.js'
 import { externalKey, DnsLookupContext, type FetchedData, type DnsSources } from './lookup-context.js'
 import { CachedAnswer } from './cache/cached-answer.js'
@@ -63,10 +64,12 @@ export class Responder {
   readonly #caches = { udp: new AnswerCache(), tcp: new AnswerCache() }
   readonly #layout = newLayout()
   readonly #dedupedLog: DeduplicatingLog
+  readonly criticalAnswers: CriticalAnswers
 
   constructor(settings: Settings, deps: ResponderDeps) {
     this.#deps = deps
     this.#dedupedLog = new DeduplicatingLog(deps.log, deps.clock)
+    this.criticalAnswers = new CriticalAnswers(deps.clock, () => this.#currentEpoch())
     this.#profile = profileOf(settings)
     deps.recursors.update(settings)
   }
@@ -107,6 +110,7 @@ export class Responder {
         ready[0] = packet[0] ?? 0
         ready[1] = packet[1] ?? 0
         counts.cacheHits++
+        if (cached.critical !== undefined) this.#countCritical(cached.critical)
         if (isTruncated(ready)) counts.truncated++
         return ready
       }
@@ -240,21 +244,29 @@ export class Responder {
     if (resolution.rcode === rcode.NXDOMAIN && this.#deps.sources.access?.isTokenInvalid === true)
       return this.#withoutToken(request.query)
     if (resolution.rcode === rcode.SERVFAIL) return this.#emptyAnswer(request.query, rcode.SERVFAIL)
+    const critical = request.observe ? undefined : this.criticalAnswers.replace(request.query, resolution)
+    if (critical !== undefined) this.#countCritical(critical)
     const packet =
       request.key === undefined || !(resolution.maxAge > 0) || !this.#caches[request.transport].shouldCache(request.key)
         ? this.#writeOnce(request, resolution)
-        : this.#cache(request, request.key, resolution)
+        : this.#cache(request, request.key, resolution, critical)
     if (isTruncated(packet)) this.#deps.counts.truncated++
     return packet
+  }
+
+  #countCritical(answer: CriticalAnswer): void {
+    this.#deps.counts.critical++
+    this.criticalAnswers.onSent(answer)
   }
 
   #writeOnce(request: DnsRequest, set: AnswerSet): Buffer {
     return this.#writer(request, set)(new Orders(set.units.length, !set.shuffled, this.#deps.random).next())
   }
 
-  #cache(request: DnsRequest, key: string, set: AnswerSet): Buffer {
+  #cache(request: DnsRequest, key: string, set: AnswerSet, critical: CriticalAnswer | undefined): Buffer {
     const { clock, random } = this.#deps
     const cached = new CachedAnswer(set, this.#currentEpoch(), this.#writer(request, set), random, clock)
+    cached.critical = critical
     this.#caches[request.transport].put(key, cached)
     return cached.first
   }

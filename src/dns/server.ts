@@ -6,6 +6,7 @@ import type { Settings } from '../config/index.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import { DnsCounters, type DnsMetrics } from './counters.js'
 import type { DnsAccess, DnsViews, FallbackEntries, PreparedQueries } from './lookup-context.js'
+import type { CriticalInstances } from './records/records.js'
 import { Recursors } from './recursors.js'
 import { Responder, type Freshness, type Transport } from './responder.js'
 import { TcpListener } from './tcp.js'
@@ -61,6 +62,8 @@ export interface DnsServer {
   answer(packet: Buffer, transport: Transport, client: string): Buffer | undefined | Promise<Buffer>
   /** Looks up a name, which may be abbreviated, and returns the entries behind the answers. */
   trace(name: string): Promise<NameTrace>
+  /** The unhealthy instances of each recent answer that relies on `dns_config.serve_critical` and still holds. */
+  criticalAnswers(): readonly CriticalInstances[]
   /** Stops answering and releases the sockets. */
   close(): Promise<void>
 }
@@ -146,6 +149,10 @@ class Listeners implements DnsServer {
   trace(name: string): Promise<NameTrace> {
     const isTokenInvalid = (): boolean => this.#deps.access?.isTokenInvalid === true
     return traceName({ responder: this.#responder, isTokenInvalid }, name)
+  }
+
+  criticalAnswers(): readonly CriticalInstances[] {
+    return this.#responder.criticalAnswers.inUse()
   }
 
   update(settings: Settings): void {

@@ -1,9 +1,18 @@
 import type { Instance, Node } from '../catalog/index.js'
 import type { AnswerObserver } from './cache/answer-sets.js'
 import type { DnsLookupContext } from './lookup-context.js'
+import type { Proximity } from './records/nearby.js'
 import type { Responder } from './responder.js'
 import { completeName, nameParts, parseLabels, type NameParts } from './typed-name.js'
 import { headerSize, rcode, recordClass, recordType } from './wire/protocol.js'
+
+interface TracedInstance {
+  readonly instance: Instance
+  /** The query types that get a record for it. */
+  readonly types: string[]
+  /** Where the instances are that `dns_config.prefer` returns instead of this one. */
+  nearer?: Proximity
+}
 
 /** What DNS answers for a name, and from which entries. It is filtered by the DNS token only. */
 export interface NameTrace extends NameParts {
@@ -16,8 +25,10 @@ export interface NameTrace extends NameParts {
    * data. `recursors`: they would answer.
    */
   readonly failure: 'token' | 'no-data' | 'recursors' | undefined
-  /** The healthy instances that the name selects, each with the query types that get a record for it. */
-  readonly instances: readonly { readonly instance: Instance; readonly types: readonly string[] }[]
+  /** The instances that the name selects. */
+  readonly instances: readonly TracedInstance[]
+  /** Whether they are unhealthy, and returned because of `dns_config.serve_critical`. */
+  readonly isLastResort: boolean
   readonly node: Node | undefined
   /** The datacenter of the entries, after any failover; '' for the local one. */
   readonly datacenter: string
@@ -31,13 +42,16 @@ class Recorder implements AnswerObserver {
   datacenter: string | undefined
   node: Node | undefined
   selected: readonly Instance[] = []
+  isLastResort = false
   readonly answered = new Set<Instance>()
+  readonly farther = new Map<Instance, Proximity>()
 
   /** Called for each attempt; the last one yields the answer. */
   readonly startAttempt = (context: DnsLookupContext): AnswerObserver => {
     this.context = context
     this.selected = []
     this.answered.clear()
+    this.farther.clear()
     return this
   }
 
@@ -45,9 +59,14 @@ class Recorder implements AnswerObserver {
     this.node = node
   }
 
-  onSelected(instances: readonly Instance[], datacenter: string): void {
+  onSelected(instances: readonly Instance[], datacenter: string, isLastResort: boolean): void {
     this.selected = instances
     this.datacenter = datacenter
+    this.isLastResort = isLastResort
+  }
+
+  onFarther(instances: readonly Instance[], preferred: Proximity): void {
+    for (const instance of instances) this.farther.set(instance, preferred)
   }
 
   onRecord(instance: Instance): void {
@@ -72,12 +91,14 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
       ? []
       : await Promise.all(types.map(type => runQuery(deps, labels, type)))
   const answered = results.filter(({ hasRecords }) => hasRecords)
-  const instances = new Map<string, { instance: Instance; types: string[] }>()
+  const instances = new Map<string, TracedInstance>()
   for (const { type, hasRecords, recorder } of results)
     for (const instance of recorder.selected) {
       const key = `${instance.node.node}\0${instance.service.id}`
       const entry = instances.get(key) ?? { instance, types: [] }
       if (hasRecords && recorder.answered.has(instance)) entry.types.push(type)
+      const nearer = recorder.farther.get(instance)
+      if (nearer !== undefined) entry.nearer ??= nearer
       instances.set(key, entry)
     }
   const found = results.find(({ recorder }) => recorder.selected.length > 0)?.recorder.datacenter ?? parts.datacenter
@@ -88,6 +109,7 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
     types: answered.map(({ type }) => type),
     failure: failureOf(deps, parts, results),
     instances: [...instances.values()],
+    isLastResort: results.some(({ recorder }) => recorder.isLastResort),
     node: results[0]?.recorder.node,
     datacenter,
     age: parts.kind === 'query' ? 0 : deps.responder.age(datacenter),

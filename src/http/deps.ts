@@ -58,7 +58,12 @@ export interface DnsTrace extends Readonly<
 > {
   readonly types: readonly string[]
   readonly failure: 'token' | 'no-data' | 'recursors' | undefined
-  readonly instances: readonly { readonly instance: Instance; readonly types: readonly string[] }[]
+  readonly instances: readonly {
+    readonly instance: Instance
+    readonly types: readonly string[]
+    readonly nearer?: string
+  }[]
+  readonly isLastResort: boolean
   readonly node: Node | undefined
   readonly age: number
 }

@@ -16,6 +16,7 @@ export const problemSeverities = {
   'source-error': 'error',
   'source-warning': 'warning',
   'views-stale': 'warning',
+  'dns-serving-critical': 'warning',
   'no-servers': 'error',
   'no-leader': 'error',
   'etcd-unreachable': 'error',

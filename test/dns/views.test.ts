@@ -13,6 +13,7 @@ import { until } from '../support/until.js'
 import { seconds } from '../../src/lib/time/duration.js'
 import { queryDns, type Question, type Reply } from './support/dns-client.js'
 import { openCatalog } from './support/fixture.js'
+import { localityOf, shortAnswer, web } from './support/instances.js'
 import { dnsSettings } from './support/settings.js'
 
 /** Starts a client agent's DNS server, and the server that streams it views (cached parts of the catalog). */
@@ -208,4 +209,21 @@ void t.test("if a client agent cannot fetch a service, DNS answers with the agen
 void t.test('if no server can resolve the ACL token used for DNS, queries get SERVFAIL, not NXDOMAIN', async t => {
   const access = { epoch: 0, isTokenUnresolved: true, node: () => false, service: () => false }
   t.equal(await (await withFixedViews(t, { access })).result('web.service'), 'SERVFAIL')
+})
+
+void t.test("a client agent's views have the localities and the critical instances that its settings need", async t => {
+  const dns = { prefer: { web: 'zone' }, serveCritical: { web: true } } as const
+  const { catalog, query } = await start(t, { settings: dnsSettings({ locality: localityOf('eu/a'), dns }) })
+  const down = { status: 'critical', service: { tags: ['down'] } }
+  for (const entry of [
+    web(1, { at: 'eu/a' }),
+    web(2, { at: 'eu/b', service: { locality: localityOf('eu/a') } }),
+    web(3, { at: 'eu/b' }),
+    web(4, down),
+    web(5, { ...down, failing: '_service_maintenance:web' }),
+    web(6, { ...down, failing: 'serfHealth' }),
+  ])
+    await catalog.execute(register(entry))
+  t.equal(shortAnswer(await query('web.service.consul')), '1 2')
+  t.equal(shortAnswer(await query('down.web.service.consul')), '4')
 })

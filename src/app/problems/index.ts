@@ -1,4 +1,5 @@
 import type { Agent } from '../../agent/index.js'
+import type { DnsServer } from '../../dns/index.js'
 import type { AgentCertificates } from '../cluster/certificates.js'
 import type { DeclaredTemplates } from '../declared-templates.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
@@ -6,6 +7,7 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { RoleDeps } from '../roles/role.js'
 import { certificateProblems } from './certificate-problems.js'
 import { configProblems } from './config-problems.js'
+import { criticalAnswerProblems } from './dns-problems.js'
 import { moveProblems, unusedCatalogProblems } from './move-problems.js'
 import type { ProblemSource } from './problem-list.js'
 import { sourceProblems } from './source-problems.js'
@@ -17,6 +19,7 @@ interface AgentProblemsDeps extends Pick<RoleDeps, 'settings' | 'views' | 'previ
   readonly agent: Agent
   readonly config: StartConfig
   readonly certificates: AgentCertificates
+  readonly dns: DnsServer
   readonly templates: DeclaredTemplates
   readonly moveFailures: MoveFailures
 }
@@ -33,6 +36,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     templateProblems(deps.templates),
     sourceProblems(agent),
     viewProblems(deps.views.all, settings.datacenter, clock),
+    criticalAnswerProblems(deps.dns),
     unusedCatalogProblems(deps.previousStore),
     moveProblems(deps.moveFailures, settings.nodeName),
   ]

@@ -3,6 +3,7 @@ import { hedged } from '../../lib/async/hedged.js'
 import { shuffled } from '../../lib/data/shuffled.js'
 import type { CatalogReads } from '../api.js'
 import { defaultPriority } from '../../model/catalog/service-fields.js'
+import { lastResort } from '../health.js'
 import type { Instance, Check } from '../types.js'
 import { resolveQuery } from './lookup.js'
 import { nearestFirst, originNode, type QueryOrigin } from './near.js'
@@ -13,14 +14,14 @@ type StringMap = Readonly<Record<string, string>>
 type Selection = Pick<ServiceQuery, 'onlyPassing' | 'ignoreCheckIds' | 'tags' | 'nodeMeta' | 'serviceMeta' | 'connect'>
 
 /** Returns the matching instances, preserving their order. */
-export function select(instances: readonly Instance[], query: Selection): readonly Instance[] {
+export function select(instances: readonly Instance[], query: Selection, anyHealth = false): readonly Instance[] {
   // There is no service mesh, so no instance is connect-enabled.
   if (query.connect) return []
   const hasTags = tagTest(query.tags ?? [])
   const ignored = new Set(query.ignoreCheckIds)
   return instances.filter(
     ({ node, service, checks }) =>
-      checks.every(check => ignored.has(check.id) || isGood(check, query.onlyPassing))
+      (anyHealth || checks.every(check => ignored.has(check.id) || isGood(check, query.onlyPassing)))
       && hasAll(node.meta, query.nodeMeta)
       && hasAll(service.meta, query.serviceMeta)
       && hasTags(service.tags),
@@ -89,6 +90,8 @@ export interface QueryRun extends QueryOrigin {
   readonly near: string
   readonly limit: number
   readonly connect: boolean
+  /** Requests {@link QueryOutcome.critical}. */
+  readonly withCritical?: boolean
 }
 
 /** The result of a query. `ordered` means sorted nearest first. */
@@ -99,6 +102,8 @@ export interface QueryOutcome {
   readonly datacenter: string
   readonly failovers: number
   readonly ordered: boolean
+  /** The local instances to use as a last resort, if neither this datacenter nor a failover has a healthy one. */
+  readonly critical?: readonly Instance[]
 }
 
 /**
@@ -116,24 +121,29 @@ export function runQuery(
   if (query === undefined) return undefined
   const { service } = query
   const serviceQuery = run.connect ? { ...service, connect: true } : service
-  const all = selectForQuery(catalog, serviceQuery, random)
-  const found = sees === undefined ? all : all.filter(one => sees(query, one))
+  const visible = (all: readonly Instance[]) => (sees === undefined ? all : all.filter(one => sees(query, one)))
+  const found = visible(selectForQuery(catalog, serviceQuery, random))
   const origin = originNode(catalog, run.near === '' ? service.near : run.near, run)
-  const sorted =
+  const sorted = (instances: readonly Instance[]): readonly Instance[] =>
     origin === ''
-      ? found
+      ? instances
       : nearestFirst(
-          found,
+          instances,
           origin,
           one => one.node.node,
           node => catalog.coordinates.get(node)?.coordinate,
         )
+  const unhealthy =
+    found.length === 0 && run.withCritical === true
+      ? shuffled(visible(select(catalog.health.instances(service.service), serviceQuery, true)), random)
+      : []
   const outcome = {
     query,
-    instances: limited(sorted, run.limit),
+    instances: limited(sorted(found), run.limit),
     datacenter,
     failovers: 0,
     ordered: origin !== '',
+    ...(unhealthy.length > 0 && { critical: sorted(lastResort(unhealthy, service.ignoreCheckIds ?? [])) }),
   }
   const targets = found.length > 0 || others === undefined ? [] : failoverTargets(service, others.nearest())
   return others === undefined || targets.length === 0

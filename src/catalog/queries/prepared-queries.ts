@@ -11,6 +11,8 @@ import { isTemplate, type PreparedQuery } from './types.js'
 export interface QueryClient {
   readonly address: string
   readonly subnet: string | undefined
+  /** Whether the answering agent has `dns_config.serve_critical` for any service. */
+  readonly withCritical?: boolean
 }
 
 /**
@@ -24,6 +26,8 @@ export interface ResolvedQuery {
   readonly datacenter?: string
   /** Set if there are no instances, but the name is the parent of a query's dotted name. */
   readonly isParent?: boolean
+  /** The last resort if there are no instances and the client requested it. Older servers omit it. */
+  readonly critical?: readonly Instance[]
 }
 
 /** Whether a query below the name, also in the form `_NAME._PROTOCOL`, may have results for the caller. */
@@ -43,6 +47,7 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
     ttl: outcome.query.ttl === '' ? undefined : parseDuration(outcome.query.ttl),
     ordered: outcome.ordered,
     ...(outcome.datacenter !== runner.datacenter && { datacenter: outcome.datacenter }),
+    ...(outcome.critical && { critical: outcome.critical }),
   })
   return {
     resolve(nameOrId: string, client: QueryClient): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined> {
@@ -52,12 +57,13 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
         connect: false,
         agentNode: runner.nodeName,
         address: client.subnet ?? client.address,
+        withCritical: client.withCritical === true,
       }
       try {
         const outcome = runQuery(runner, nameOrId, run)
         const result = (found: QueryOutcome | undefined): ResolvedQuery | undefined =>
           (found?.instances.length ?? 0) === 0 && isParent(runner, nameOrId)
-            ? { instances: [], ttl: undefined, isParent: true }
+            ? { instances: [], ttl: undefined, ...(found?.critical && named(found)), isParent: true }
             : found && named(found)
         return outcome instanceof Promise ? outcome.then(result) : result(outcome)
       } catch (error) {

@@ -43,6 +43,7 @@ export function registerQueryHandler(
     const found = await queriesOf(request.text('agent'), await authorize()).resolve(request.text('name'), {
       address: client.text('address'),
       subnet: client.optionalText('subnet'),
+      withCritical: client.has('withCritical') && client.flag('withCritical'),
     })
     return found === undefined
       ? { found: false }
@@ -53,6 +54,7 @@ export function registerQueryHandler(
           ...(found.ttl !== undefined && { ttl: found.ttl }),
           ...(found.datacenter !== undefined && { datacenter: found.datacenter }),
           instances: found.instances.slice(0, maxInstances),
+          ...(found.critical && { critical: found.critical.slice(0, maxInstances) }),
         }
   })
 }
@@ -135,6 +137,7 @@ async function fetchResult(
     ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
     ...(datacenter !== undefined && { datacenter }),
     ...(response.has('isParent') && { isParent: response.flag('isParent') }),
+    ...(response.has('critical') && { critical: response.list('critical', maxInstances, readInstance) }),
   }
 }
 

@@ -1,13 +1,16 @@
 import type { Instance, Node } from '../../catalog/index.js'
 import type { DnsLookupContext } from '../lookup-context.js'
+import type { Proximity } from '../records/nearby.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
 
 /** Is notified of the entries that an answer is built from. */
 export interface AnswerObserver {
   onNode(node: Node): void
-  /** The healthy instances that the name selects, and their datacenter in lowercase; '' for the local one. */
-  onSelected(instances: readonly Instance[], datacenter: string): void
+  /** The instances that the name selects, and their datacenter in lowercase; '' for the local one. */
+  onSelected(instances: readonly Instance[], datacenter: string, isLastResort: boolean): void
+  /** The instances that `dns_config.prefer` leaves out, and where the preferred ones are. */
+  onFarther(instances: readonly Instance[], preferred: Proximity): void
   onRecord(instance: Instance): void
 }
 
@@ -45,6 +48,7 @@ export function answerSet(context: DnsLookupContext, fields: Partial<AnswerSet>)
     maxAge: context.maxAge,
     isDated: context.isDated,
     perClient: context.perClient,
+    critical: context.critical,
   }
 }
 

@@ -1,5 +1,6 @@
 import type { Topic } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
+import type { CriticalAnswer } from '../critical-answers.js'
 import { Orders } from './orders.js'
 import type { AnswerSet } from '../records/records.js'
 import { serialAt, serialOf } from '../records/serial.js'
@@ -36,6 +37,8 @@ export class CachedAnswer {
   readonly #random: () => number
   /** The variant for the first client. */
   readonly first: Buffer
+  /** Set by the responder, which counts each use of such an answer. */
+  critical: CriticalAnswer | undefined
   readonly #topics: readonly Topic[]
   readonly #indexes: readonly number[]
   readonly #orders: Orders

@@ -1,4 +1,4 @@
-import type { Topic } from '../../catalog/index.js'
+import type { Instance, Topic } from '../../catalog/index.js'
 
 /**
  * A resource record before encoding. Names have no trailing dot, TTLs are whole seconds, and addresses are 4 or 16
@@ -42,6 +42,12 @@ export interface RecordUnit {
   readonly additional: readonly DnsRecord[]
 }
 
+/** Instances that are returned although they are unhealthy, and their datacenter; '' for the local one. */
+export interface CriticalInstances {
+  readonly instances: readonly Instance[]
+  readonly datacenter: string
+}
+
 /**
  * The complete answer to a question, before ordering and truncation. It is valid while the index of every topic in
  * `sources` is unchanged, for at most `maxAge` milliseconds (0: do not cache).
@@ -73,6 +79,8 @@ export interface AnswerSet {
   readonly isDated: boolean
   /** EDNS client subnet scope: whether the answer depends on the client. */
   readonly perClient: boolean
+  /** Set if the answer, or a name that it follows, relies on `dns_config.serve_critical`. */
+  readonly critical?: CriticalInstances | undefined
 }
 
 /** Wraps each record in its own unit. */

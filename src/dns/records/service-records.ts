@@ -1,5 +1,5 @@
 import { sameName } from '../../lib/text/same-name.js'
-import type { Instance, ResolvedQuery } from '../../catalog/index.js'
+import { isOutOfService, lastResort, type Instance, type ResolvedQuery } from '../../catalog/index.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
 import { answerSet, noData, noSuchName, type ZoneQuestion } from '../cache/answer-sets.js'
 import type { DnsLookupContext } from '../lookup-context.js'
@@ -7,6 +7,7 @@ import { bestPriority, hasTag, isHealthy, priorityOf, weightOf } from './health.
 import { resolveHost, classifyTarget } from './host-names.js'
 import { nodeDnsAddress, portNamed, serviceDnsAddress, servicePort, type DnsTarget } from './instance-addresses.js'
 import { isDomainName, splitPortPrefix, type ServiceName } from '../names.js'
+import { nearestGroup } from './nearby.js'
 import { metadataRecords } from './node-records.js'
 import { wholeSeconds } from '../profile.js'
 import { recordType } from '../wire/protocol.js'
@@ -25,7 +26,14 @@ interface AnswerContext {
 
 /** Answers `<service>.service` and its longer forms. */
 export function answerService(context: DnsLookupContext, question: ZoneQuestion, parsed: ServiceName): AnswerSet {
-  return answerInstances(context, question, instancesNamed(context, parsed), {
+  const named = instancesNamed(context, parsed)
+  const healthy = context.servesCritical(parsed.service)
+    ? named.filter(one => isHealthy(one, context.profile.onlyPassing))
+    : named
+  const isLastResort = healthy.length === 0 && named.length > 0
+  return answerInstances(context, question, isLastResort ? lastResort(named) : healthy, {
+    service: parsed.service,
+    isLastResort,
     ttl: context.profile.serviceTtl(parsed.service),
     datacenter: parsed.datacenter,
     port: parsed.port ?? splitPortPrefix(parsed.tag)?.port ?? '',
@@ -33,7 +41,7 @@ export function answerService(context: DnsLookupContext, question: ZoneQuestion,
   })
 }
 
-/** Returns the healthy instances that a name selects. */
+/** Returns the instances that a name selects: the healthy ones, and those that may serve as a last resort. */
 export function instancesNamed(context: DnsLookupContext, { datacenter, service, tag, port }: ServiceName): Instance[] {
   const prefixed = port === undefined ? splitPortPrefix(tag) : undefined
   const hasPort = (one: Instance, name: string): boolean => portNamed(one.service, name) !== undefined
@@ -42,7 +50,10 @@ export function instancesNamed(context: DnsLookupContext, { datacenter, service,
     (hasTag(one, tag) && (port === undefined || hasPort(one, port)))
     || (prefixed !== undefined && hasPort(one, prefixed.port) && hasTag(one, prefixed.tag))
   const all = context.instances(datacenter, service) ?? []
-  return all.filter(one => matches(one) && isHealthy(one, context.profile.onlyPassing))
+  const servesCritical = context.servesCritical(service)
+  return all.filter(
+    one => matches(one) && (isHealthy(one, context.profile.onlyPassing) || (servesCritical && !isOutOfService(one))),
+  )
 }
 
 /** Answers a prepared query, whose result may come from another datacenter. */
@@ -51,9 +62,13 @@ export function answerQuery(
   question: ZoneQuestion,
   outcome: ResolvedQuery | undefined,
 ): AnswerSet {
-  const service = outcome?.instances[0]?.service.name.toLowerCase() ?? ''
+  const { instances = [], critical = [] } = outcome ?? {}
+  const service = (instances[0] ?? critical[0])?.service.name.toLowerCase() ?? ''
+  const isLastResort = critical.length > 0 && context.servesCritical(service)
   const ttl = outcome?.ttl === undefined ? context.profile.serviceTtl(service) : wholeSeconds(outcome.ttl)
-  return answerInstances(context, question, outcome?.instances ?? [], {
+  return answerInstances(context, question, isLastResort ? critical : instances, {
+    service,
+    isLastResort,
     ttl,
     datacenter: (outcome?.datacenter ?? '').toLowerCase(),
     port: '',
@@ -61,22 +76,24 @@ export function answerQuery(
   })
 }
 
+interface Selection extends Pick<AnswerContext, 'ttl' | 'datacenter' | 'port'> {
+  /** In lowercase. */
+  readonly service: string
+  readonly shuffle: boolean
+  /** Whether the instances are unhealthy. */
+  readonly isLastResort: boolean
+}
+
 function answerInstances(
   context: DnsLookupContext,
   question: ZoneQuestion,
-  healthy: readonly Instance[],
-  {
-    ttl,
-    datacenter,
-    port,
-    shuffle,
-  }: Pick<AnswerContext, 'ttl' | 'datacenter' | 'port'> & { readonly shuffle: boolean },
+  selected: readonly Instance[],
+  { ttl, datacenter, port, service, shuffle, isLastResort }: Selection,
 ): AnswerSet {
-  question.observer?.onSelected(healthy, datacenter)
-  if (healthy.length === 0) return noSuchName(context, question)
-  // Only SRV records can tell the client which instances are backups.
-  const instances = question.type === recordType.SRV ? healthy : bestPriority(healthy)
+  question.observer?.onSelected(selected, datacenter, isLastResort)
+  if (selected.length === 0) return noSuchName(context, question)
   const local = context.isLocal(datacenter)
+  if (isLastResort) context.critical = { instances: selected, datacenter: local ? '' : datacenter }
   const shared: AnswerContext = {
     context,
     question,
@@ -85,6 +102,11 @@ function answerInstances(
     datacenter: local ? context.profile.datacenter : datacenter,
     wan: !local && context.profile.translateWanAddresses,
   }
+  // Only SRV records can tell the client which instances are backups.
+  let instances = question.type === recordType.SRV ? selected : bestPriority(selected)
+  // A query with `Near` has its own idea of distance, and the nearest critical instance may really be down.
+  if (question.type !== recordType.SRV && local && shuffle && !isLastResort)
+    instances = preferred(shared, service, instances)
   const unitsOf = (unitOf: (instance: Instance) => RecordUnit | undefined): readonly RecordUnit[] =>
     sampleUnits(context, instances, shuffle, instance => {
       const unit = unitOf(instance)
@@ -108,6 +130,23 @@ function answerInstances(
   return aliases.length === 0
     ? noData(context, question)
     : answerSet(context, { ...fields, units: aliases, oneOf: true })
+}
+
+/** Applies `dns_config.prefer`. */
+function preferred(shared: AnswerContext, service: string, instances: readonly Instance[]): readonly Instance[] {
+  const { context, question } = shared
+  const group = nearestGroup(context.profile, service, instances, instance => {
+    const address = instanceAddress(shared, instance, question.type)
+    return (
+      address !== undefined && ('ip' in address || (isDomainName(address.host) && !isQueriedName(address, question)))
+    )
+  })
+  if (group === undefined) return instances
+  question.observer?.onFarther(
+    instances.filter(one => !group.isMember(one)),
+    group.proximity,
+  )
+  return group.instances
 }
 
 /** Includes TXT, because Consul 1.10 answers a TXT question for a service with its addresses. */

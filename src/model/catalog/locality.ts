@@ -1,7 +1,7 @@
 import { FieldTable, type Field } from './field-table.js'
 import { lengthError } from './name-limits.js'
 
-/** Where a node or service runs. It is stored and returned, but does not affect routing. */
+/** Where a node or service runs. Only `dns_config.prefer` acts on it. */
 export interface Locality {
   readonly region: string
   readonly zone: string

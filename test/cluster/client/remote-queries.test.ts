@@ -48,6 +48,18 @@ void t.test('a client agent serves the last result of a prepared query while no 
   t.equal(await resolve({ error: 'CLUSTER_UNREACHABLE' }), 'CLUSTER_UNREACHABLE after 6000', 'not after a denial')
 })
 
+/** Returns a client agent's resolver that calls a server's handler directly. */
+function connect(queriesOf: Parameters<typeof registerQueryHandler>[1]): ReturnType<typeof remoteQueries> {
+  let handler: RpcHandler | undefined
+  registerQueryHandler({ handle: (_method, _access, given) => void (handler = given) }, queriesOf)
+  const call = async (_method: string, body: unknown) =>
+    handler?.(body, { ...unrestrictedPeer, address: '', aborted: new LightSignal() })
+  return remoteQueries({
+    pool: { call, isDown: false },
+    ...{ nodeName: 'c1', token: () => '', mayUseCache: () => true, clock: new FakeClock() },
+  })
+}
+
 void t.test(
   'a client agent treats the DNS name prod as the parent of prepared query web.prod only if its token sees the query',
   async t => {
@@ -55,19 +67,27 @@ void t.test(
     await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' } }))
     await catalog.execute(createQuery(queryData({ name: 'web.prod' })))
     let isVisible = true
-    let handler: RpcHandler | undefined
-    registerQueryHandler({ handle: (_method, _access, given) => void (handler = given) }, nodeName =>
+    const queries = connect(nodeName =>
       preparedQueries({ catalog, datacenter: 'dc1', nodeName, random: () => 0, sees: () => isVisible }),
     )
-    const call = async (_method: string, body: unknown) =>
-      handler?.(body, { ...unrestrictedPeer, address: '', aborted: new LightSignal() })
-    const queries = remoteQueries({
-      pool: { call, isDown: false },
-      ...{ nodeName: 'c1', token: () => '', mayUseCache: () => true, clock: new FakeClock() },
-    })
     const resolve = () => queries.resolve('prod', { address: '', subnet: undefined }, 0)
     t.equal((await resolve())?.isParent, true)
     isVisible = false
     t.equal(await resolve(), undefined)
+  },
+)
+
+void t.test(
+  "a server sends a prepared query's critical instances only to a client agent that requests them",
+  async t => {
+    const { catalog } = await openCatalog(t)
+    const checks = [{ name: 'c', status: 'critical' }]
+    await catalog.execute(register({ node: 'n', address: '192.0.2.1', service: { name: 'web' }, checks }))
+    await catalog.execute(createQuery(queryData({ name: 'q' })))
+    const queries = connect(nodeName => preparedQueries({ catalog, datacenter: 'dc1', nodeName, random: () => 0 }))
+    const client = { address: '', subnet: undefined }
+    const requested = await queries.resolve('q', { ...client, withCritical: true }, 0)
+    t.strictSame([requested?.instances, requested?.critical?.map(({ node }) => node.node)], [[], ['n']])
+    t.equal((await queries.resolve('q', client, 0))?.critical, undefined)
   },
 )

@@ -9,6 +9,8 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
   const zero = seconds(0)
   const settings: Pick<
     Settings,
+    | 'nodeName'
+    | 'locality'
     | 'datacenter'
     | 'domain'
     | 'altDomain'
@@ -19,6 +21,8 @@ export function dnsSettings(changes: DnsChanges = {}): Settings {
     | 'consulVersion'
     | 'dns'
   > = {
+    nodeName: 'self',
+    locality: { region: '', zone: '' },
     datacenter: 'dc1',
     domain: 'consul',
     altDomain: '',

@@ -34,13 +34,15 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller }: ApiRequest)
     InDNS,
     Cause,
     AgeSeconds: InDNS === null ? 0 : Number.isFinite(trace.age) ? Math.floor(trace.age / 1000) : -1,
-    Instances: (isEnabled ? instances : []).map(({ instance: { node, service }, types }) => ({
+    Instances: (isEnabled ? instances : []).map(({ instance: { node, service }, types, nearer }) => ({
       Node: node.node,
       ID: service.id,
       Service: service.name,
       Address: service.address || node.address,
       Port: service.port,
       Types: types,
+      ...(trace.isLastResort && { LastResort: true }),
+      ...(nearer !== undefined && types.every(type => type === 'SRV') && { Nearer: nearer }),
     })),
   })
 }

@@ -30,7 +30,7 @@ export const agentDnsRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Check whether a name is in DNS',
       details:
-        "Runs A, AAAA and SRV queries, or a PTR query, in the agent's DNS server. `InDNS` is true if one gets records, and null if that is unknown. `Cause` is empty if the catalog decides, or else `permission` (of the caller), `disabled`, `token` (the DNS token is invalid), `no-data` or `recursors`. `Instances` are the healthy ones that the name selects, each with the query `Types` that return it. `AgeSeconds` is the time since a server confirmed the data, or -1 if none has.",
+        "Runs A, AAAA and SRV queries, or a PTR query, in the agent's DNS server. `InDNS` is true if one gets records, and null if that is unknown. `Cause` is empty if the catalog decides, or else `permission` (of the caller), `disabled`, `token` (the DNS token is invalid), `no-data` or `recursors`. `Instances` are those that the name selects, each with the query `Types` that return it. `LastResort` marks one that only `dns_config.serve_critical` admits. `Nearer` (`node`, `zone` or `region`) marks one that `dns_config.prefer` leaves out of address answers, and tells where the preferred ones are. `AgeSeconds` is the time since a server confirmed the data, or -1 if none has.",
       parameters: { name: 'A DNS name, with or without the domain, or `[TAG.]SERVICE`. Required.' },
       requires: { checkedByHandler: 'the verdict is unknown unless the token may read what the name stands for' },
       filtersBy: ['node', 'service'],

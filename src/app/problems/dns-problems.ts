@@ -1,0 +1,28 @@
+import type { DnsServer } from '../../dns/index.js'
+import type { Problem } from '../../lib/problem.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** The services that DNS currently answers with unhealthy instances, because of `dns_config.serve_critical`. */
+export const criticalAnswerProblems =
+  (dns: Pick<DnsServer, 'criticalAnswers'>): ProblemSource =>
+  ({ authorizer }) => {
+    const problems = new Map<string, Problem>()
+    for (const { instances, datacenter } of dns.criticalAnswers()) {
+      // A token's permissions in another datacenter are unknown here, unless it can grant itself any.
+      if (datacenter !== '' && !authorizer.allows('acl', 'write')) continue
+      const readable = instances.find(
+        ({ node, service }) =>
+          authorizer.allows('service', 'read', service.name) && authorizer.allows('node', 'read', node.node),
+      )
+      if (readable === undefined) continue
+      const { name } = readable.service
+      const subject = datacenter === '' ? name : `${name}.service.${datacenter}`
+      problems.set(subject, {
+        code: 'dns-serving-critical',
+        subject,
+        cause: `a lookup of ${subject} finds no healthy instance, so DNS answers with those whose checks fail`,
+        remedy: `repair the service or its checks; "muster explain ${subject}" shows them`,
+      })
+    }
+    return [...problems.values()]
+  }
