@@ -138,6 +138,7 @@ const sources: Readonly<Record<string, string>> = {
   'File that `${file:PATH}` reads': 'config/read/expand maxFileBytes',
   'Characters that the references of a file yield': 'config/read/syntax/index sizeLimit',
   'Instances on other nodes whose origin `explain` looks up': 'cli/explain/facts maxRemoteLookups',
+  'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
   'TCP connections': 'dns/tcp defaultLimits.connections',
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',

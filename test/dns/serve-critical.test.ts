@@ -1,5 +1,5 @@
 import t, { type Test } from 'tap'
-import { criticalAnswerProblems } from '../../src/app/problems/dns-problems.js'
+import { dnsProblems } from '../../src/app/problems/dns-problems.js'
 import { createQuery, preparedQueries, register, type Instance, type ServiceQuery } from '../../src/catalog/index.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import { queryData, queryId } from '../catalog/queries/samples.js'
@@ -18,7 +18,7 @@ const fleet = (...samples: readonly Sample[]) => samples.map((sample, i) => web(
 const lookUp = async (dns: DnsFixture, name = 'web.service', type: 'A' | 'AAAA' | 'SRV' = 'A'): Promise<string> =>
   shortAnswer(await dns.query({ name: `${name}.consul`, type, edns: 4096 }))
 const problemsOf = ({ server }: DnsFixture, caller = unrestrictedCaller): readonly string[] =>
-  criticalAnswerProblems(server)(caller).map(({ subject }) => subject)
+  dnsProblems(server)(caller).map(({ subject }) => subject)
 
 void t.test('a service without a healthy instance is answered with those whose own checks fail', async t => {
   const outOfService = ['serfHealth', '_node_maintenance', '_service_maintenance:web'].map(failing => ({ failing }))

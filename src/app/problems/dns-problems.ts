@@ -3,7 +3,7 @@ import type { Problem } from '../../lib/problem.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** The services that DNS currently answers with unhealthy instances, because of `dns_config.serve_critical`. */
-export const criticalAnswerProblems =
+export const dnsProblems =
   (dns: Pick<DnsServer, 'criticalAnswers'>): ProblemSource =>
   ({ authorizer }) => {
     const problems = new Map<string, Problem>()

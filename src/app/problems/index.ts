@@ -7,7 +7,7 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { RoleDeps } from '../roles/role.js'
 import { certificateProblems } from './certificate-problems.js'
 import { configProblems } from './config-problems.js'
-import { criticalAnswerProblems } from './dns-problems.js'
+import { dnsProblems } from './dns-problems.js'
 import { moveProblems, unusedCatalogProblems } from './move-problems.js'
 import type { ProblemSource } from './problem-list.js'
 import { sourceProblems } from './source-problems.js'
@@ -36,7 +36,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     templateProblems(deps.templates),
     sourceProblems(agent),
     viewProblems(deps.views.all, settings.datacenter, clock),
-    criticalAnswerProblems(deps.dns),
+    dnsProblems(deps.dns),
     unusedCatalogProblems(deps.previousStore),
     moveProblems(deps.moveFailures, settings.nodeName),
   ]

@@ -9,7 +9,7 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
-import { explain, summary, type DnsExplanation, type InstanceExplanation } from './explanation.js'
+import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 
 export const command: CliCommand = {
@@ -52,13 +52,21 @@ function text(verdict: string, explanation: DnsExplanation, now: number): string
   return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
 }
 
+const lastResortReason = 'no instance is healthy, and dns_config.serve_critical is set'
+
+function nameText(name: DnsName): string {
+  const { Name, Nearer } = name
+  if (Nearer !== undefined) return `${Name} (SRV only: dns_config.prefer chooses the instances of this ${Nearer})`
+  return name.InAddressAnswers ? Name : `${Name} (SRV only: a better priority is healthy)`
+}
+
 function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExplanation, now: number): string {
   const { ID, Node, Address, Port, Origin, OriginUnknown, Synced, SyncProblem = '', Maintenance, ACL } = instance
   const result = ({ Status, StatusSince, Output }: TagCheckRow): string =>
     `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(Output)}`}`
   const token = DNSToken === '' || DNSToken === anonymousAccessor ? 'the anonymous token' : `token ${DNSToken}`
   const sections: readonly (readonly [string, readonly string[]])[] = [
-    ['Because', instance.Reasons],
+    ['Because', instance.LastResort ? [lastResortReason] : instance.Reasons],
     ['Declared', [Origin || `unknown${OriginUnknown === undefined ? '' : ` (${OriginUnknown})`}`]],
     ['Synced', [Synced === null ? 'unknown' : Synced ? 'yes' : `no: ${SyncProblem}`]],
     ['Checks', instance.Checks.map(check => `${check.CheckID} is ${result(check)}`)],
@@ -66,10 +74,7 @@ function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExpla
     ['Maintenance', Maintenance.length === 0 ? ['no'] : Maintenance],
     ['Priority', [String(instance.Priority)]],
     ['ACL', [ACL === 'allowed' || ACL === 'denied' ? `${ACL} for ${token}` : ACL]],
-    [
-      'Names',
-      instance.Names.map(one => one.Name + (one.InAddressAnswers ? '' : ' (SRV only: a better priority is healthy)')),
-    ],
+    ['Names', instance.Names.map(nameText)],
   ]
   const where = `${ID} on ${Node || 'this node'} at ${hostPort(Address, Port)}`
   return (

@@ -5,13 +5,24 @@ import { count } from '../../lib/text/count.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { checkText, isMaintenance, type CheckRow } from '../services/check-lines.js'
-import type { DnsFacts, Facts, InstanceFacts, ServiceRow, TagCheckRow } from './facts.js'
+import {
+  instanceKey,
+  isPlainName,
+  type DnsFacts,
+  type Facts,
+  type InstanceFacts,
+  type ServiceRow,
+  type TagCheckRow,
+} from './facts.js'
+import { longerNames } from './longer-names.js'
 import type { DnsVerdict } from './verdict.js'
 
 export interface DnsName {
   readonly Name: string
-  /** False if only SRV answers have the instance, because one with a better priority is healthy. */
+  /** False if only SRV answers have the instance, because one with a better priority or a nearer one is healthy. */
   readonly InAddressAnswers: boolean
+  /** Where that nearer one is: in the agent's `node`, `zone` or `region`. */
+  readonly Nearer?: string
 }
 
 export interface InstanceExplanation {
@@ -23,6 +34,8 @@ export interface InstanceExplanation {
   readonly InDNS: boolean | null
   /** Why it is not in DNS. */
   readonly Reasons: readonly string[]
+  /** Set if it is in DNS only because of `dns_config.serve_critical`. */
+  readonly LastResort?: true
   /** '' if unknown, in which case `OriginUnknown` has the reason. */
   readonly Origin: string
   readonly OriginUnknown?: string
@@ -82,13 +95,16 @@ export function explain(facts: Facts): DnsExplanation {
   }
 }
 
-const isInDns = ({ types = [] }: InstanceFacts): boolean => types.length > 0
+const isInDns = ({ selected }: InstanceFacts): boolean => (selected?.Types.length ?? 0) > 0
 
 /** The DNS server's verdict decides `InDNS`. The other facts only supply the reasons. */
-function instanceVerdict(instance: InstanceFacts, facts: Facts): Pick<InstanceExplanation, 'InDNS' | 'Reasons'> {
-  if (isInDns(instance)) return { InDNS: true, Reasons: [] }
+function instanceVerdict(
+  instance: InstanceFacts,
+  facts: Facts,
+): Pick<InstanceExplanation, 'InDNS' | 'Reasons' | 'LastResort'> {
+  if (isInDns(instance)) return { InDNS: true, Reasons: [], ...(instance.selected?.LastResort && { LastResort: true }) }
   const { InDNS, Kind, Cause } = facts.verdict
-  if (instance.types !== undefined)
+  if (instance.selected !== undefined)
     return { InDNS: false, Reasons: ['its address is neither an IP address nor a host name that DNS can return'] }
   const Reasons = reasonsAgainst(instance, facts)
   if (Reasons.length > 0) return { InDNS: false, Reasons }
@@ -144,7 +160,7 @@ export function summary(facts: Facts): string {
   const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
   if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${causes[Cause]}`
   if (instances.length > 0 && instances.some(isInDns) === InDNS)
-    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}`
+    return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${instances.some(one => InDNS && one.selected?.LastResort) ? ', as a last resort' : ''}`
   if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
   return `${head}: ${absenceReasons[Kind]?.(facts) ?? 'DNS has no name of this form'}`
 }
@@ -168,22 +184,30 @@ function verdictNotes({ verdict: { AgeSeconds, InDNS, Instances }, isComplete }:
 }
 
 /** Returns the requested name for each instance in DNS, and for a plain service name also its longer forms. */
-function namesByInstance({ verdict, instances, service }: Facts): ReadonlyMap<InstanceFacts, readonly DnsName[]> {
+function namesByInstance({
+  verdict,
+  instances,
+  service,
+  longerVerdicts,
+}: Facts): ReadonlyMap<InstanceFacts, readonly DnsName[]> {
   const { Name: requested, Domain } = verdict
-  const isPlain = requested === `${service.toLowerCase()}.service.${Domain}`
+  const isPlain = isPlainName(verdict, service)
   const names = new Map(instances.filter(isInDns).map(one => [one, isPlain ? longerNames(one.service, Domain) : []]))
   // Each name selects its own instances, and so has its own best priority.
   const best = new Map<string, number>()
   for (const [{ service }, longer] of names)
     for (const one of longer) best.set(one, Math.min(best.get(one) ?? Infinity, priorityOf(service)))
+  const longerName = ({ node, service, selected }: InstanceFacts, Name: string): DnsName => {
+    // Without a verdict on this name, assume that it has the same nearest group.
+    const Nearer = (longerVerdicts.get(Name)?.get(instanceKey(node, service.ID)) ?? selected)?.Nearer
+    return { Name, InAddressAnswers: !Nearer && best.get(Name) === priorityOf(service), ...(Nearer && { Nearer }) }
+  }
   return new Map(
-    [...names].map(([one, longer]) => [
-      one,
-      [
-        { Name: requested, InAddressAnswers: one.types?.some(type => type !== 'SRV') === true },
-        ...longer.map(Name => ({ Name, InAddressAnswers: best.get(Name) === priorityOf(one.service) })),
-      ],
-    ]),
+    [...names].map(([one, longer]) => {
+      const { Types = [], Nearer } = one.selected ?? {}
+      const first = { Name: requested, InAddressAnswers: Types.some(type => type !== 'SRV'), ...(Nearer && { Nearer }) }
+      return [one, [first, ...longer.map(name => longerName(one, name))]]
+    }),
   )
 }
 
@@ -239,21 +263,6 @@ function syncProblem({ service, declared, isInCatalog, denial }: InstanceFacts):
   const keys = ['Address', 'Port', 'Ports', 'Tags', 'Priority'] as const
   const differing = keys.filter(key => !sameData(valueOf(service, key), valueOf(declared, key)))
   return differing.length === 0 ? undefined : `the catalog differs from its agent in ${differing.join(', ')}`
-}
-
-/** DNS compares bytes, and a dot would start another label. */
-const isLabel = (text: string): boolean => /^[ -~]{1,63}$/.test(text) && !text.includes('.')
-
-function longerNames({ Service, Tags, Ports = [] }: ServiceRow, domain: string): readonly string[] {
-  // `_v1._web.service` would be read as the service `v1`.
-  const tags = (Tags ?? []).filter(
-    tag => tag.split('.').every(isLabel) && !(Service.startsWith('_') && /^_[^.]*$/.test(tag)),
-  )
-  const names = [
-    ...tags.map(tag => `${tag}.${Service}.service`),
-    ...Ports.flatMap(({ Name }) => [`${Service}.service.${Name}.port`, `_${Name}._tcp.${Service}.service`]),
-  ]
-  return [...new Set(names.map(name => `${name}.${domain}`.toLowerCase()))].filter(name => name.length <= 253)
 }
 
 function selectionReasons(

@@ -8,11 +8,14 @@ import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
+import { longerNames } from './longer-names.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
 const concurrency = 16
 /** Maximum number of instances on other nodes whose definitions are fetched from their agents. */
 const maxRemoteLookups = 200
+/** Maximum number of tag and port names whose verdicts are fetched. */
+const maxLongerNames = 32
 const remoteTimeoutMs = 5000
 
 export interface TagCheckRow {
@@ -44,8 +47,8 @@ export interface InstanceFacts {
   readonly declared: ServiceRow | string
   readonly checks: readonly CheckRow[]
   readonly denial: Denial | undefined
-  /** The query types that return it; undefined if DNS does not select it. */
-  readonly types: readonly string[] | undefined
+  /** Its entry in the verdict; undefined if DNS does not select it. */
+  readonly selected: SelectedInstance | undefined
 }
 
 /** `/v1/agent/dns` */
@@ -67,6 +70,8 @@ export interface Facts {
   /** '' if the name refers to no service. */
   readonly service: string
   readonly instances: readonly InstanceFacts[]
+  /** The instances that some of the service's tag and port names select, by name and {@link instanceKey}. */
+  readonly longerVerdicts: ReadonlyMap<string, ReadonlyMap<string, SelectedInstance>>
   /** False if the caller's token or an outage may hide instances. */
   readonly isComplete: boolean
   /** Undefined without agent:read, or on an older agent. */
@@ -93,6 +98,26 @@ async function readVerdict(client: ApiClient, name: string): Promise<DnsVerdict>
   if (response.status === 404) return verdictOfOlderAgent(client, name)
   if (response.status !== 200) throw unexpected(response)
   return JSON.parse(response.body) as DnsVerdict
+}
+
+export const instanceKey = (node: string, id: string): string => `${node}\0${id}`
+
+const byKey = (instances: readonly SelectedInstance[]) =>
+  new Map(instances.map(one => [instanceKey(one.Node, one.ID), one]))
+
+export const isPlainName = ({ Name, Domain }: DnsVerdict, service: string): boolean =>
+  Name === `${service.toLowerCase()}.service.${Domain}`
+
+/** Each name has its own nearest group, so an instance that the plain name leaves out may be in a longer one. */
+async function readLongerVerdicts(
+  client: ApiClient,
+  { Domain }: DnsVerdict,
+  instances: readonly InstanceFacts[],
+): Promise<Facts['longerVerdicts']> {
+  const leftOut = instances.filter(({ selected }) => selected?.Types.join() === 'SRV')
+  const names = [...new Set(leftOut.flatMap(({ service }) => longerNames(service, Domain)))].slice(0, maxLongerNames)
+  const read = async (name: string) => [name, byKey((await readVerdict(client, name)).Instances)] as const
+  return new Map(await mapConcurrently(names, concurrency, read))
 }
 
 /** Returns the service behind a name; '' if there is none, or the token may not read the prepared query. */
@@ -128,9 +153,9 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const verdict = await readVerdict(client, input)
   const found = await serviceOf(client, verdict)
   const service = sameName(found, input) ? input : found
-  const { Datacenter: dc, Name } = verdict
+  const { Datacenter: dc } = verdict
   // A service may have a name that DNS reads differently, such as `a.b`.
-  const literal = service !== input && Name === `${input.toLowerCase()}.service.${verdict.Domain}` ? input : ''
+  const literal = service !== input && isPlainName(verdict, input) ? input : ''
   const [listing, literalListing] = await Promise.all([
     readHealth(client, service, dc),
     readHealth(client, literal, ''),
@@ -150,13 +175,15 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
       : []),
     ...(isAbsent && !isPartial && listing.error === undefined ? await absenceNotes(client, service) : []),
   ]
-  return { verdict, service, instances, isComplete: !isPartial && listing.error === undefined, dns, notes }
+  const longerVerdicts = await readLongerVerdicts(client, verdict, isPlainName(verdict, service) ? instances : [])
+  const isComplete = !isPartial && listing.error === undefined
+  return { verdict, service, instances, longerVerdicts, isComplete, dns, notes }
 }
 
 /** Joins the instances in the catalog, in DNS and on this agent. */
 async function describeInstances(
   client: ApiClient,
-  { Datacenter, Instances: selected }: DnsVerdict,
+  { Datacenter, Instances }: DnsVerdict,
   serviceNames: readonly string[],
   health: readonly HealthServiceRow[],
 ): Promise<Pick<Facts, 'instances' | 'dns'>> {
@@ -183,7 +210,7 @@ async function describeInstances(
   const denialOf = (id: string) =>
     denials.find(({ Kind, ID }) => (Kind === 'check' ? checks[ID]?.ServiceID : Kind === 'service' && ID) === id)
   const checksOf = (id: string) => localChecks.filter(({ ServiceID }) => ServiceID === '' || ServiceID === id)
-  const pending = new Map(selected.map(one => [`${one.Node}\0${one.ID}`, one]))
+  const pending = byKey(Instances)
   let lookups = 0
   const listed = await mapConcurrently(health, concurrency, async (row): Promise<InstanceFacts> => {
     const {
@@ -191,13 +218,13 @@ async function describeInstances(
       Service: service,
       Checks,
     } = row
-    const types = pending.get(`${node}\0${service.ID}`)?.Types
-    pending.delete(`${node}\0${service.ID}`)
+    const selected = pending.get(instanceKey(node, service.ID))
+    pending.delete(instanceKey(node, service.ID))
     const local = localServiceOf(node, service.ID)
     const declared =
       local ?? (!canQueryOwners || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
     const denial = local && denialOf(local.ID)
-    return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, types }
+    return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, selected }
   })
   const onlyInDns = [...pending.values()].map(one =>
     factsFromDns(one, localServiceOf(one.Node, one.ID), checksOf(one.ID)),
@@ -208,20 +235,23 @@ async function describeInstances(
     .filter(({ ID }) => !found.has(ID))
     .map(service => ({
       ...{ node: self ?? '', nodeAddress: '', service, isInCatalog: false, declared: service },
-      ...{ checks: checksOf(service.ID), denial: denialOf(service.ID), types: undefined },
+      ...{ checks: checksOf(service.ID), denial: denialOf(service.ID), selected: undefined },
     }))
   return { instances: [...known, ...unlisted], dns }
 }
 
 /** Describes an instance that only DNS has, as in an outage. `local` and `checks` apply if it is on this agent. */
-const factsFromDns = (
-  { Node: node, Types: types, ...row }: SelectedInstance,
+function factsFromDns(
+  selected: SelectedInstance,
   local: ServiceRow | undefined,
   checks: readonly CheckRow[],
-): InstanceFacts => ({
-  ...{ node, nodeAddress: row.Address, service: local ?? { ...row, Tags: null }, checks: local ? checks : [] },
-  ...{ isInCatalog: true, declared: 'not looked up', denial: undefined, types },
-})
+): InstanceFacts {
+  const { Node: node, ID, Service, Address, Port } = selected
+  return {
+    ...{ node, nodeAddress: Address, service: local ?? { ID, Service, Address, Port, Tags: null } },
+    ...{ checks: local ? checks : [], isInCatalog: true, declared: 'not looked up', denial: undefined, selected },
+  }
+}
 
 const isSilent = ({ Checks }: HealthServiceRow): boolean =>
   Checks.some(({ CheckID, Output }) => CheckID === serfHealthCheckId && Output === silentAgentOutput)

@@ -1,4 +1,4 @@
-/** A healthy instance that a name selects. */
+/** An instance that a name selects. */
 export interface SelectedInstance {
   readonly Node: string
   readonly ID: string
@@ -7,6 +7,10 @@ export interface SelectedInstance {
   readonly Port: number
   /** The query types that get a record for it. */
   readonly Types: readonly string[]
+  /** Set if it is unhealthy, and selected because of `dns_config.serve_critical`. */
+  readonly LastResort?: true
+  /** Set if `dns_config.prefer` leaves it out of address answers: `node`, `zone` or `region`. */
+  readonly Nearer?: string
 }
 
 /** `/v1/agent/dns/verdict`: what the agent's DNS server answers for a name, as far as the token may know. */

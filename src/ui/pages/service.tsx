@@ -95,8 +95,28 @@ function Names({
           <Name key={tag} name={`${tag}.${full}`} type="A" version={version} />
         ))}
       </ul>
+      <Selection name={full} version={version} />
     </section>
   )
+}
+
+const selectionTexts = {
+  lastResort: 'No instance is healthy, so this agent answers with failing ones (dns_config.serve_critical).',
+  nearer: (group: string, leftOut: number) =>
+    `This agent prefers its own ${group}, and leaves ${texts.count(leftOut, 'instance')} out of address answers (dns_config.prefer).`,
+}
+
+interface DnsVerdictJson {
+  readonly Instances: readonly { readonly LastResort?: true; readonly Nearer?: string }[]
+}
+
+/** Explains an answer that has unhealthy instances, or only the nearby ones. */
+function Selection({ name, version }: { readonly name: string; readonly version: string }) {
+  const verdict = useData<DnsVerdictJson>(withQuery('/v1/agent/dns/verdict', { name }), version)
+  const instances = verdict.state === 'ready' ? verdict.data.Instances : []
+  if (instances.some(one => one.LastResort)) return <p class="faint">{selectionTexts.lastResort}</p>
+  const farther = instances.flatMap(({ Nearer }) => Nearer ?? [])
+  return farther[0] === undefined ? null : <p class="faint">{selectionTexts.nearer(farther[0], farther.length)}</p>
 }
 
 interface DnsLookupJson {

@@ -70,6 +70,11 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
     await page.setViewportSize(wide)
   }
 
+  await go('#/services/batch')
+  await page.getByText('This agent prefers its own node, and leaves 1 instance out').waitFor()
+  await go('#/services/cart')
+  await page.getByText('No instance is healthy, so this agent answers with failing ones').waitFor()
+
   await page.setViewportSize(narrow)
   await go('#/')
   await page.getByRole('link', { name: /Node mail has failed/ }).click()
@@ -100,6 +105,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
       'n1.pem': cert,
       'n1-key.pem': key,
       'agent.json5': `{\n  ports: { https: 0 },\n  tls: { https: { cert_file: "conf/n1.pem", key_file: "conf/n1-key.pem" } },\n}\n`,
+      'dns.json': { dns_config: { prefer: { batch: 'node' }, serve_critical: { cart: true } } },
       'templates.json': {
         templates: [
           { contents: '{{ key "shop/banner" }}', destination: 'banner.txt' },
@@ -134,6 +140,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
   const put = async (where: string, body: unknown): Promise<string> =>
     (await agent.api(where, { method: 'PUT', body: JSON.stringify(body) })).text()
   await put('/v1/agent/service/register', { Name: 'batch', Port: 7000, Meta: { 'external-source': 'nomad' } })
+  await put('/v1/catalog/register', { Node: 'outside', Address: '192.0.2.1', Service: { Service: 'batch' } })
   const { ID } = JSON.parse(await put('/v1/session/create', { Name: 'cron' })) as { readonly ID: string }
   await put(`/v1/kv/locks/cron?acquire=${ID}`, { since: 12 })
   await agent.api('/v1/query', { method: 'POST', body: '{"Name": "near-shop", "Service": {"Service": "shop"}}' })
