@@ -14,6 +14,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   agent: () => import('./agent.js'),
   ready: () => import('./ready.js'),
   files: () => import('./files.js'),
+  declared: () => import('./declared-keys.js'),
   containers: () => import('./containers.js'),
   checks: () => import('./checks.js'),
   store: () => import('./store.js'),
