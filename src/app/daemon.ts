@@ -110,7 +110,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets },
-    declared: config.initial.load.declared,
+    load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
@@ -168,7 +168,12 @@ function propagateSettings(
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
   agent.onReload(({ cause }) => {
-    role.declarations?.update({ declared: agent.declared, settings: agent.settings, isExplicit: cause !== 'file' })
+    role.declarations?.update({
+      declared: agent.declared,
+      settings: agent.settings,
+      files: agent.files,
+      isExplicit: cause !== 'file',
+    })
   })
 }
 

@@ -6,9 +6,9 @@ import { lengthError, maxKvKeyBytes } from '../model/catalog/name-limits.js'
 import type { KeyDefinition, PrefixDefinition } from './types.js'
 
 /** Maximum files and subdirectories in a directory of keys. */
-export const maxKeyFiles = 50_000
+const maxKeyFiles = 50_000
 /** Maximum total size of the files in a directory of keys. Each server holds them in memory besides the KV store. */
-export const maxKeyFileBytes = 64 * 1024 * 1024
+const maxKeyFileBytes = 64 * 1024 * 1024
 
 /** A file, or a directory in which each file is a key. */
 export interface KeySource {
@@ -34,19 +34,15 @@ export const isHiddenName = (name: string): boolean => name.startsWith('.')
  * Yields what exists at or below `name`, each directory before its entries, without reading any file. Nothing is
  * yielded for a name that does not exist, unless it is the source itself.
  */
-export function* walkKeyFiles(
-  source: KeySource,
-  name = '',
-  ancestors: readonly string[] = [],
-): Generator<KeyFileEntry> {
+export function* walkKeyFiles(source: KeySource, name = '', ancestors?: readonly string[]): Generator<KeyFileEntry> {
   const entry = keyFileEntry(source, name)
   if (entry === undefined) return
   if (entry.type !== 'directory') {
     yield entry
     return
   }
-  const id = `${entry.stats.dev}:${entry.stats.ino}`
-  if (ancestors.includes(id)) {
+  const [id, above] = [inodeOf(entry.stats), ancestors ?? inodesAbove(source, name)]
+  if (above.includes(id)) {
     yield { name, type: 'error', code: 'bad-file', reason: `${entry.path} is a link to a directory that contains it` }
     return
   }
@@ -58,16 +54,27 @@ export function* walkKeyFiles(
     yield unreadable(name, entry.path, error)
   }
   for (const child of names)
-    if (!isHiddenName(child)) yield* walkKeyFiles(source, childName(name, child), [...ancestors, id])
+    if (!isHiddenName(child)) yield* walkKeyFiles(source, childName(name, child), [...above, id])
+}
+
+const inodeOf = ({ dev, ino }: fs.Stats): string => `${dev}:${ino}`
+
+function inodesAbove(source: KeySource, name: string): readonly string[] {
+  const steps = name === '' ? [] : name.split('/')
+  return steps.flatMap((_, i) => {
+    const entry = keyFileEntry(source, steps.slice(0, i).join('/'))
+    return entry?.type === 'directory' ? inodeOf(entry.stats) : []
+  })
 }
 
 /** Describes one name of a source. Links are followed only within it. */
 export function keyFileEntry(source: KeySource, name: string): KeyFileEntry | undefined {
   const file = path.join(source.path, name)
   const invalid = (reason: string): KeyFileEntry => ({ name, type: 'error', code: 'bad-file', reason })
+  let isLink = false
   try {
     const own = fs.lstatSync(file)
-    const isLink = own.isSymbolicLink()
+    isLink = own.isSymbolicLink()
     if (isLink && name !== '' && !leadsToVisibleFile(source, file))
       return invalid(`${file} is a link that leads out of the directory, or to a hidden file`)
     const stats = isLink ? fs.statSync(file) : own
@@ -77,7 +84,13 @@ export function keyFileEntry(source: KeySource, name: string): KeyFileEntry | un
       : invalid(reason)
   } catch (error) {
     if (!['ENOENT', 'ENOTDIR'].includes(errorCode(error) ?? '')) return unreadable(name, file, error)
-    if (name === '') return { name, type: 'error', code: 'missing-file', reason: `${file} does not exist` }
+    if (name === '' || isLink)
+      return {
+        name,
+        type: 'error',
+        code: 'missing-file',
+        reason: `${file} ${isLink ? 'is a link to nothing' : 'does not exist'}`,
+      }
     // Node.js lists such a name with replacement characters, under which it cannot be found.
     return name.includes('\ufffd') ? invalid(`the name of ${file} is not UTF-8`) : undefined
   }

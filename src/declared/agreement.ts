@@ -17,7 +17,7 @@ export interface ServerFiles {
 
 /** How the files of this server compare with those of the others. */
 export interface Agreement {
-  /** Whether no server has ever declared anything. */
+  /** Whether no server declares anything. */
   readonly isUndeclared: boolean
   /** Whether no server has received other files more recently. */
   readonly isNewest: boolean
@@ -25,7 +25,7 @@ export interface Agreement {
   readonly isWriter: boolean
   /** Names of the servers that declare something else. */
   readonly conflicting: readonly string[]
-  /** Names of the servers that declare nothing although this one does or did. */
+  /** Names of the servers that declare nothing although this one does, or never did although this one did. */
   readonly abstaining: readonly string[]
 }
 
@@ -35,15 +35,16 @@ export function serverFiles(
   section: DeclaredSection,
   self: string,
 ): readonly ServerFiles[] {
-  const filesOf = (id: string): Pick<ServerFiles, 'digest' | 'published'> => {
-    const record = digests.get(section, id)
+  const filesOf = (id: string, build = ''): Pick<ServerFiles, 'digest' | 'published'> => {
+    // A downgrade leaves a digest behind.
+    const record = /^0\.[012]\./.test(build) ? undefined : digests.get(section, id)
     return { digest: record?.digest, published: record?.modified ?? 0 }
   }
   const others = members
     .servers()
     .filter(({ info, state }) => state !== 'left' && !sameName(info.id, self))
-    .map(({ info: { id, name }, state, absence }): ServerFiles => ({
-      ...{ name, isSelf: false, ...filesOf(id) },
+    .map(({ info: { id, name, build }, state, absence }): ServerFiles => ({
+      ...{ name, isSelf: false, ...filesOf(id, build) },
       state: state === 'failed' ? 'failed' : state === 'alive' && absence === undefined ? 'alive' : 'absent',
     }))
   return [{ name: '', isSelf: true, state: 'alive', ...filesOf(self) }, ...others]
@@ -63,11 +64,11 @@ export function agreementOf(servers: readonly ServerFiles[]): Agreement {
   const namesOf = (matches: (digest: string | undefined) => boolean): readonly string[] =>
     counted.flatMap(({ name, digest }) => (matches(digest) ? name : []))
   return {
-    isUndeclared: newest?.digest === undefined,
+    isUndeclared: counted.every(({ digest = '' }) => digest === ''),
     isNewest,
     isWriter: isNewest && writer?.isSelf === true,
-    conflicting: namesOf(digest => digest !== undefined && digest !== (own ?? '')),
-    abstaining: own === undefined ? [] : namesOf(digest => digest === undefined),
+    conflicting: namesOf(digest => digest !== undefined && digest !== '' && digest !== own),
+    abstaining: own === undefined ? [] : namesOf(digest => digest === undefined || (digest === '' && own !== '')),
   }
 }
 
@@ -90,7 +91,7 @@ export interface Conflict {
 
 /** Describes how the files of the servers differ, and what follows from it. */
 export function conflictOf(
-  { conflicting, abstaining }: Agreement,
+  { conflicting, abstaining, isUndeclared }: Agreement,
   { section, followsLeader }: Pick<DeclaredKind, 'section' | 'followsLeader'>,
 ): Conflict | undefined {
   const remedy = 'give all servers the same files'
@@ -99,7 +100,7 @@ export function conflictOf(
     return { cause: `"${section}" differs from that of ${conflicting.join(', ')}, so ${effect}`, remedy }
   }
   // An earlier release applies its ACL files without publishing a digest.
-  if (abstaining.length === 0 || followsLeader === true) return undefined
+  if (abstaining.length === 0 || isUndeclared || followsLeader === true) return undefined
   const cause = `"${section}" is not declared on ${abstaining.join(', ')}, so nothing is deleted`
   return { cause, remedy: `${remedy}, after upgrading those that run 0.2.0 or earlier` }
 }

@@ -1,5 +1,5 @@
 import PQueue from 'p-queue'
-import type { Diagnostic } from '../config/index.js'
+import type { Diagnostic, FileSubject } from '../config/index.js'
 import { problemSeverities, type Problem } from '../lib/problem.js'
 import type { Caller } from '../model/acl/access.js'
 import type { KeyPlan } from '../model/catalog/declared.js'
@@ -33,7 +33,9 @@ export class Declarations {
     this.#deps = deps
     this.#load = load
     const isLeader = (): boolean => this.#isLeader
-    this.#reconcilers = kinds.map(Kind => new Reconciler(all => new Kind(all), { ...deps, isLeader }))
+    this.#reconcilers = kinds.map(
+      Kind => new Reconciler(all => new Kind(all), { ...deps, isLeader, isComplete: () => this.#isComplete }),
+    )
     for (const { kind, loop } of this.#reconcilers)
       // The catalog fails to load only if the agent closes first.
       Promise.all([kind.update(load), deps.catalog.whenLoaded]).then(
@@ -46,6 +48,12 @@ export class Declarations {
   get isPending(): boolean {
     const isWaiting = ({ kind, hasSettled }: Reconciler): boolean => kind.followsLeader !== true && !hasSettled
     return this.#load.declared.objects.size > 0 && this.#reconcilers.some(isWaiting)
+  }
+
+  /** False while a file that may declare objects has no usable content, not even a last good one. */
+  get #isComplete(): boolean {
+    const isLocal = ({ kind }: FileSubject): boolean => kind === 'service' || kind === 'check'
+    return this.#load.files.every(({ state, subjects }) => state !== 'refused' || subjects.every(isLocal))
   }
 
   update(load: DeclaredLoad): void {
@@ -91,12 +99,12 @@ export class Declarations {
 
   /** Reads the files that `kv` names, and returns the keys that differ from the catalog and the caller may read. */
   async planKeys(
-    { declared, settings }: Omit<DeclaredLoad, 'isExplicit'>,
+    { declared, settings }: Pick<DeclaredLoad, 'declared' | 'settings'>,
     caller: Caller,
   ): Promise<KeyPlan & { readonly diagnostics: readonly Diagnostic[] }> {
     const plan = async () => {
       const kind = new DeclaredKeys({ ...this.#deps, onChange: () => undefined })
-      await kind.update({ declared, settings: { ...settings, autoReloadConfig: false }, isExplicit: false })
+      await kind.update({ declared, settings: { ...settings, autoReloadConfig: false }, files: [], isExplicit: false })
       const changes = kind
         .difference()
         .flat()

@@ -1,5 +1,5 @@
 import type { Catalog, CatalogCommand, Topic } from '../catalog/index.js'
-import type { Declared, DeclaredObject, ObjectDefinition, Origin, Settings } from '../config/index.js'
+import type { Declared, DeclaredObject, LoadedFile, ObjectDefinition, Origin, Settings } from '../config/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { DeclaredSection } from '../model/catalog/declared.js'
@@ -60,6 +60,7 @@ export interface DeclaredKind {
 export interface DeclaredLoad {
   readonly declared: Pick<Declared, 'access' | 'objects'>
   readonly settings: Settings
+  readonly files: readonly Pick<LoadedFile, 'state' | 'subjects'>[]
   /** Requested by a user, so the files that declarations name must be read again. */
   readonly isExplicit: boolean
 }

@@ -11,13 +11,21 @@ import { planChanges, together } from './transactions.js'
 const conflictGraceMs = 3000
 /** How long objects stay read-only when no server declares their kind, as after a restore into another cluster. */
 const releaseAfterMs = 10_000
+/** How long a server waits for the one that writes before it reports that and becomes ready anyway. */
+const writerTimeoutMs = 30_000
 const retryMs = { store: 1000, rejected: 5000 } as const
 
 export interface ReconcilerDeps extends Omit<KindDeps, 'onChange'> {
   readonly isLeader: () => boolean
+  /** Whether all files that may declare objects are loaded. */
+  readonly isComplete: () => boolean
 }
 
-type Stages = readonly (readonly Change[])[]
+/** Changes in stages, and whether this server is the one that writes them. */
+interface Work {
+  readonly stages: readonly (readonly Change[])[]
+  readonly isWriter: (agreement: Agreement) => boolean
+}
 
 /**
  * Keeps one kind of object in the catalog equal to the declarations. Runs on every server: each publishes a digest of
@@ -33,6 +41,9 @@ export class Reconciler {
   #conflict: (Conflict & { readonly since: number }) | undefined
   #digest: { readonly value: string; readonly since: number } | undefined
   #undeclaredSince: number | undefined
+  #unwrittenSince: number | undefined
+  /** Whether this process has seen the files declare objects that may still be in the catalog. */
+  #hasDeclared = false
 
   constructor(createKind: (deps: KindDeps) => DeclaredKind, deps: ReconcilerDeps) {
     const { catalog, clock, log } = deps
@@ -81,34 +92,55 @@ export class Reconciler {
 
   /** Returns whether everything is written that can be now. */
   async #round(): Promise<boolean> {
-    const { catalog, clock, server } = this.#deps
+    const { clock, isLeader } = this.#deps
     const { kind } = this
     const digest = kind.digest()
     if (digest !== this.#digest?.value) this.#digest = { value: digest, since: clock.monotonic() }
-    // Even without a change, the command makes the state current before it is first trusted.
-    if (digest !== (catalog.digests.get(kind.section, server)?.digest ?? '') || (digest !== '' && !this.#hasSettled)) {
-      await catalog.execute(publishDigest(kind.section, server, digest))
-      this.loop.repeatIn(0)
-      if (kind.digest() !== digest) return false
+    this.#hasDeclared ||= digest !== ''
+    if (kind.followsLeader === true) {
+      // The digest comes second, because a full store still accepts a deletion.
+      const isComplete = await this.#apply({ stages: isLeader() ? kind.difference() : [], isWriter: isLeader })
+      await this.#publish(digest)
+      return isComplete
     }
+    const agreement = await this.#publish(digest)
+    if (kind.digest() !== digest) return false
+    const started = clock.monotonic()
+    const work = this.#permitted(agreement, this.#digest.since)
+    this.loop.charge(clock.monotonic() - started)
+    return this.#apply(work)
+  }
+
+  async #publish(digest: string): Promise<Agreement> {
+    const { catalog, server } = this.#deps
+    const { section } = this.kind
+    // Even without a change, the command makes the state current before it is first trusted.
+    if (digest !== (catalog.digests.get(section, server)?.digest ?? '') || (digest !== '' && !this.#hasSettled))
+      await catalog.execute(publishDigest(section, server, digest))
     const agreement = this.#agreement(catalog)
     this.#noteConflict(agreement)
-    const started = clock.monotonic()
-    const stages = this.#permitted(agreement, this.#digest.since)
-    this.loop.charge(clock.monotonic() - started)
-    return this.#apply(stages)
+    return agreement
   }
 
   /** The changes that the writer may apply now. */
-  #permitted(agreement: Agreement, changedAt: number): Stages {
-    if (this.kind.followsLeader === true) return this.#deps.isLeader() ? this.kind.difference() : []
-    if (agreement.isUndeclared) return [this.#releases()]
+  #permitted(agreement: Agreement, changedAt: number): Work {
+    const { isLeader, isComplete } = this.#deps
+    // A server that has never declared anything may just lack its files.
+    if (agreement.isUndeclared && (!this.#hasDeclared || agreement.abstaining.length > 0))
+      return { stages: [this.#releases()], isWriter: ({ isUndeclared }) => isUndeclared && isLeader() }
     this.#undeclaredSince = undefined
-    if (!agreement.isNewest) return []
+    const stages = agreement.isNewest ? this.kind.difference() : []
+    if (agreement.isUndeclared && stages.every(stage => stage.length === 0)) this.#hasDeclared = false
     const isQuiet = this.#hasPassed(changedAt + quietMs)
-    return this.kind
-      .difference()
-      .map(stage => permittedChanges(agreement, stage).filter(({ op }) => isQuiet || op !== 'delete'))
+    const guarded = (change: Change): Change | [] => {
+      if (change.op !== 'delete') return change
+      if (!isQuiet) return []
+      return isComplete() ? change : { ...change, command: () => ({ rejection: incompleteFiles }) }
+    }
+    return {
+      stages: stages.map(stage => permittedChanges(agreement, stage).flatMap(guarded)),
+      isWriter: ({ isWriter }) => isWriter,
+    }
   }
 
   /** Turns declared objects into ordinary ones, since nothing could ever change them otherwise. */
@@ -130,45 +162,45 @@ export class Reconciler {
     return this.#undeclaredSince !== undefined && this.#hasPassed(this.#undeclaredSince + releaseAfterMs) ? changes : []
   }
 
-  async #apply(stages: Stages): Promise<boolean> {
-    const { catalog } = this.#deps
-    const rejected: Failure[] = []
-    let isComplete = true
-    for (const stage of stages) {
+  async #apply(work: Work): Promise<boolean> {
+    const { catalog, clock } = this.#deps
+    const isWriter = (state: CatalogReads): boolean => !this.loop.isClosed && work.isWriter(this.#agreement(state))
+    let rejected: readonly Failure[] = []
+    const unwritten: Change[] = []
+    for (const stage of work.stages) {
       const planned = await planChanges(stage, catalog)
-      for (const { change, error } of planned.rejected) rejected.push(failureOf(change, error))
+      rejected = rejected.concat(planned.rejected.map(({ change, error }) => failureOf(change, error)))
       for (const changes of planned.transactions) {
-        if (this.#isWriter(catalog)) rejected.push(...(await this.#write(changes)))
-        isComplete &&= this.#isWriter(catalog) || changes.every(({ op }) => op === 'delete' || op === 'record')
+        if (isWriter(catalog)) rejected = rejected.concat(await this.#write(changes, isWriter))
+        if (!isWriter(catalog)) unwritten.push(...changes.filter(({ op }) => op === 'create' || op === 'update'))
       }
     }
-    this.#rejected = rejected
+    this.#unwrittenSince = unwritten.length === 0 ? undefined : (this.#unwrittenSince ?? clock.monotonic())
+    const isOverdue = this.#unwrittenSince !== undefined && this.#hasPassed(this.#unwrittenSince + writerTimeoutMs)
+    this.#rejected = isOverdue ? rejected.concat(unwritten.map(change => failureOf(change, notWritten))) : rejected
     if (rejected.length > 0) this.loop.repeatIn(retryMs.rejected)
-    return isComplete
+    return unwritten.length === 0 || isOverdue
   }
 
   /** Applies changes in one transaction, or in several if the store finds it too large. Returns those that failed. */
-  async #write(changes: readonly Change[]): Promise<readonly Failure[]> {
-    const whileWriter = (state: CatalogReads) => together(this.#isWriter(state) ? changes : [])(state)
+  async #write(changes: readonly Change[], isWriter: (state: CatalogReads) => boolean): Promise<readonly Failure[]> {
+    const whileWriter = (state: CatalogReads) => together(isWriter(state) ? changes : [])(state)
     try {
       this.#log.written((await this.#deps.catalog.execute(unlessDigestsChange(this.kind.section, whileWriter))).result)
       return []
     } catch (error) {
-      if (!hasCode(error, /^STORE_TOO_LARGE$/)) throw error
-      if (changes.length === 1) return changes.map(change => failureOf(change, error))
+      if (!hasCode(error, /^STORE_(TOO_LARGE|FULL)$/)) throw error
+      if (changes.length === 1 || hasCode(error, /FULL/)) return changes.map(change => failureOf(change, error))
       const half = changes.length >> 1
-      return [...(await this.#write(changes.slice(0, half))), ...(await this.#write(changes.slice(half)))]
+      return [
+        ...(await this.#write(changes.slice(0, half), isWriter)),
+        ...(await this.#write(changes.slice(half), isWriter)),
+      ]
     }
   }
 
   #agreement(state: CatalogReads): Agreement {
     return agreementOf(serverFiles(state, this.kind.section, this.#deps.server))
-  }
-
-  #isWriter(state: CatalogReads): boolean {
-    if (this.loop.isClosed) return false
-    const { isUndeclared, isWriter } = this.#agreement(state)
-    return this.kind.followsLeader === true || isUndeclared ? this.#deps.isLeader() : isWriter
   }
 
   #noteConflict(agreement: Agreement): void {
@@ -187,6 +219,14 @@ export class Reconciler {
     return waitMs <= 0
   }
 }
+
+const incompleteFiles = new MusterError('DECLARED_HELD', 'it is not deleted while a config file cannot be loaded', {
+  hint: 'correct or remove the file that "muster validate" reports',
+})
+
+const notWritten = new MusterError('DECLARED_UNWRITTEN', 'the server that should write it has not done so', {
+  hint: 'run "muster doctor" on the other servers',
+})
 
 const hasCode = (error: unknown, code: RegExp): boolean => error instanceof MusterError && code.test(error.code)
 

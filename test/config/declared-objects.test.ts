@@ -56,6 +56,15 @@ for (const [what, settings, declared, expected] of [
     t.end()
   })
 
+t.test('a file that ran before a restart still runs if the new settings reject one of its keys', t => {
+  const conf = openConf(t, { 'data.json': { ...key('a', 'too long'), service: { name: 'web' } } })
+  conf.source.load()
+  conf.write('agent.json', { limits: { kv_max_value_size: 4 } })
+  const load = conf.restart().load()
+  t.strictSame([findings(load), [...load.declared.services.keys()]], [['data.json:1:27 error too-long'], ['web']])
+  t.end()
+})
+
 t.test('validate checks the sizes and duplicates of files, and only warns about a missing one', t => {
   const kv = [
     { prefix: 'p', directory: 'values' },

@@ -3,6 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { deletePolicy, destroyLegacyToken, updateToken } from '../../src/acl/store/index.js'
 import type { Catalog } from '../../src/catalog/index.js'
+import { MusterError } from '../../src/lib/errors.js'
 import { addPolicy, assertRejected, jwtConfig, now, tokenRequest } from '../acl/store/requests.js'
 import { callerAllowed } from '../support/caller.js'
 import { EmptyArray } from '../support/empty.js'
@@ -68,6 +69,28 @@ t.test('ACL objects track the config files that declare them, and those of the A
   server.write(acl({}))
   await dc.run()
   t.strictSame([namesIn(catalog), catalog.aclOrigins.all(), server.problems()], [['by-api'], [], []])
+})
+
+t.test('a store that accepts only deletions does not hold up a revocation', async t => {
+  let isFull = false
+  const dc = await openDatacenter(t, store => {
+    const commit = store.commit.bind(store)
+    store.commit = txn =>
+      isFull && txn.then.some(({ kind }) => kind === 'put')
+        ? Promise.reject(new MusterError('STORE_FULL', 'full'))
+        : commit(txn)
+    return store
+  })
+  const server = await dc.start(policies('p', 'q'))
+  server.declarations.setLeader(true)
+  await dc.run()
+  isFull = true
+  server.write(policies('p', 'new'))
+  await dc.run()
+  t.strictSame(
+    [namesIn(dc.catalog), server.problems()],
+    [['p'], ['declared-rejected conf/acl.json:1: the policy "new": full']],
+  )
 })
 
 t.test('of two tokens with one secret, one is written and the other is reported', async t => {

@@ -11,7 +11,7 @@ import { derivedUuid } from '../../src/lib/text/uuid.js'
 import { milliseconds } from '../../src/lib/time/duration.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
-import { countCommits, type CountedStore } from '../support/engines.js'
+import { version } from '../../src/version.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -52,11 +52,11 @@ export class TestServer {
     return this.#declarations
   }
 
-  /** Joins as a server of an earlier release does: without reconcilers. */
-  async join(): Promise<void> {
+  /** Joins without starting the reconcilers. */
+  async join(build = version): Promise<void> {
     const { id, name } = this
     const [address, ports] = ['127.0.0.1', { raft: 0, lan: 0, wan: 0 }]
-    const info = { id, name, address, ports, wanAddress: address, datacenter: 'dc1', build: '', server: true }
+    const info = { id, name, address, ports, wanAddress: address, datacenter: 'dc1', build, server: true }
     await this.datacenter.catalog.execute(memberAlive({ info, tags: {} }))
   }
 
@@ -107,10 +107,9 @@ export class TestServer {
   }
 
   #load(isExplicit: boolean) {
-    const { declared, settings, diagnostics } = this.#source?.load() ?? {}
-    const error = diagnostics?.find(({ severity }) => severity === 'error')
-    if (declared === undefined || settings === undefined || error !== undefined) throw new Error(error?.message)
-    return { declared, settings, isExplicit }
+    const { declared, settings, files = [], diagnostics } = this.#source?.load() ?? {}
+    if (declared === undefined || settings === undefined) throw new Error(JSON.stringify(diagnostics))
+    return { declared, settings, files, isExplicit }
   }
 }
 
@@ -122,7 +121,6 @@ export class Datacenter {
     readonly directory: string,
     readonly clock: FakeClock,
     readonly catalog: Catalog,
-    readonly counted: CountedStore,
   ) {}
 
   /** Adds a server that is not running yet. */
@@ -158,10 +156,9 @@ export class Datacenter {
 
 export async function openDatacenter(t: Test, wrap = (store: Store): Store => store): Promise<Datacenter> {
   const clock = new FakeClock()
-  const counted = countCommits(wrap(openMemoryStore({ clock })))
-  const catalog = await Catalog.open({ store: counted.store, clock })
+  const catalog = await Catalog.open({ store: wrap(openMemoryStore({ clock })), clock })
   await catalog.execute(initializeAcls({ now: clock.now() }))
-  const datacenter = new Datacenter(temporaryDirectory(t), clock, catalog, counted)
+  const datacenter = new Datacenter(temporaryDirectory(t), clock, catalog)
   t.teardown(() => {
     for (const server of datacenter.servers) server.stop()
     catalog.close()

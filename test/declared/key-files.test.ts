@@ -77,11 +77,23 @@ t.test('a directory that appears late, is relinked, or is deleted and created ag
   await becomes('a=2')
   writeFiles(home, { two: undefined })
   await until('the directory is reported as missing', () => files.errors.has(''))
-  t.equal(files.values.size, 1)
+  t.ok(files.isUnknown('a'))
   writeFiles(home, { 'two/b': '3' })
   await becomes('b=3')
   writeFiles(home, { 'two/b': '4' })
   await becomes('b=4')
+})
+
+t.test('a link that loops yields no keys, and one whose target is gone is followed when it returns', async t => {
+  const { home, files, becomes } = await watch(t, { 'values/common/db': '1', 'values/prod/.keep': '' })
+  relink(home, 'values/prod/db', '../common/db')
+  relink(home, 'values/prod/loop', '..')
+  await becomes('common/db=1 prod/db=1')
+  writeFiles(home, { 'values/common/db': undefined, 'values/other': '1' })
+  await becomes('other=1')
+  t.ok(files.isUnknown('prod/db'))
+  writeFiles(home, { 'values/common/db': '2' })
+  await becomes('common/db=2 other=1 prod/db=2')
 })
 
 t.test('a single file is followed when an editor replaces it', async t => {
@@ -109,12 +121,12 @@ t.test('polling finds a change that causes no event in the directory', async t =
   t.equal(published.length, 2)
 })
 
-t.test('a directory that grows too large retains its last good content until it shrinks', async t => {
+t.test('a directory that grows too large yields nothing until it shrinks', async t => {
   const { home, files, published, becomes } = await watch(t, { 'values/a': '1' })
   writeFiles(home, { 'values/a': '2', 'values/large/0': Buffer.alloc(512 * 1024) })
   for (let i = 1; i <= 128; i++) fs.linkSync(path.join(home, 'values/large/0'), path.join(home, `values/large/${i}`))
   t.match(await until('the size is reported', () => files.errors.get('')), 'has more than 50000 files or 64 MiB')
   writeFiles(home, { 'values/large': undefined })
   await becomes('a=2')
-  t.strictSame(published, ['a=1', 'a=2'])
+  t.strictSame(published, ['a=1', '', 'a=2'])
 })

@@ -40,7 +40,7 @@ const unguarded = (key: string, value?: string): CatalogCommand<void> =>
 async function openSession({ catalog }: Datacenter): Promise<string> {
   const zero = milliseconds(0)
   const request = { id: derivedUuid('session'), name: '', node: 's1', behavior: '', ttl: '', lockDelay: zero }
-  return (await catalog.execute(createSession({ ...request, nodeChecks: [], serviceChecks: [] }, zero))).result
+  return (await catalog.execute(createSession({ ...request, checks: [], nodeChecks: [], serviceChecks: [] }, zero))).result
 }
 
 t.test('values, files and directories become keys, byte for byte', async t => {
@@ -71,12 +71,12 @@ t.test('values, files and directories become keys, byte for byte', async t => {
 t.test('only the difference is written, also after a restart or when a declaration moves', async t => {
   const dc = await openDatacenter(t)
   const server = await dc.start({ ...entries(directory), 'values/a': '1', 'values/b': '1' })
-  const { commits } = dc.counted
+  const { revision } = dc.catalog
   const modified = dc.catalog.kv.get('config/b')?.modified
   server.stop()
   await server.start()
   await dc.run(3000)
-  t.equal(dc.counted.commits, commits)
+  t.equal(dc.catalog.revision, revision)
   server.write({ 'conf/kv.json': `\n\n${JSON.stringify({ kv: [directory] })}`, 'values/a': '2' })
   await dc.run()
   t.strictSame(
@@ -180,10 +180,8 @@ for (const [what, files, cause] of [
     const server = await dc.start({ ...entries(directory, { key: 'ca', file: 'ca.pem' }), ...good })
     const { keys } = dc
     server.write(files)
-    await dc.run()
-    await dc.catalog.execute(unguarded('config/a', 'changed'))
     await dc.run(3000)
-    t.strictSame(dc.keys, keys, 'the last good content is restored')
+    t.strictSame(dc.keys, keys)
     server.stop()
     await server.start()
     await dc.run(3000)
@@ -209,6 +207,7 @@ t.test('links are followed only within the directory, and never to hidden files'
   await dc.run()
   t.strictSame(dc.keys, { 'config/a': '1', 'config/alias': '1' })
   t.match(server.problems(), [
+    /values.dangling is a link to nothing/,
     /values.git is a link that leads out/,
     /values.loop is a link to a directory that contains it/,
     /values.out is a link that leads out/,

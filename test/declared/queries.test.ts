@@ -30,9 +30,9 @@ t.test('a declared query equals the one that the API creates from the same field
     },
   })
   t.strictSame(dc.catalog.queries.all().map(withoutRevisions), [expected])
-  const { commits } = dc.counted
+  const { revision } = dc.catalog
   await dc.run(3000)
-  t.equal(dc.counted.commits, commits)
+  t.equal(dc.catalog.revision, revision)
 })
 
 t.test('a declared query is read-only, retains its ID through edits, and is deleted with its declaration', async t => {

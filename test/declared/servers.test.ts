@@ -4,7 +4,7 @@ import { kvPut } from '../../src/catalog/index.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import { propertyRuns } from '../support/property-runs.js'
-import { kv, openDatacenter, type Files } from './datacenter.js'
+import { kv, openDatacenter, type Datacenter, type Files } from './datacenter.js'
 
 async function threeServers(t: Parameters<typeof openDatacenter>[0], files: Files) {
   const dc = await openDatacenter(t)
@@ -68,7 +68,7 @@ t.test('while a server declares nothing or runs an earlier release, values chang
   const dc = await openDatacenter(t)
   const [s1, s2, old] = [await dc.start(kv({ a: '1', gone: '1' })), await dc.start(), dc.add()]
   s2.declarations.setLeader(true)
-  await old.join()
+  await old.join('0.2.0')
   s1.write(kv({ a: '2' }))
   await dc.run(12_000)
   t.strictSame(dc.keys, { a: '2', gone: '1' })
@@ -78,6 +78,82 @@ t.test('while a server declares nothing or runs an earlier release, values chang
   await old.start()
   await dc.run(2500)
   t.strictSame(dc.keys, { a: '2' })
+})
+
+t.test('a server that is downgraded holds back no update', async t => {
+  const { dc, s1, s2, s3 } = await threeServers(t, kv({ a: '1' }))
+  s3.stop()
+  await s3.join('0.2.0')
+  for (const server of [s1, s2]) server.write(kv({ a: '2' }))
+  await dc.run()
+  t.strictSame(dc.keys, { a: '2' })
+})
+
+t.test('servers with the same unreadable file agree, whether or not they have read it before', async t => {
+  const files = (a: string): Files => ({
+    'conf/kv.json': {
+      kv: [
+        { key: 'a', value: a },
+        { key: 'ca', file: 'ca.pem' },
+      ],
+    },
+  })
+  const { dc, s1 } = await threeServers(t, { ...files('1'), 'conf/ca.pem': 'PEM' })
+  s1.stop()
+  for (const server of dc.servers) server.write({ ...files('2'), 'conf/ca.pem': undefined })
+  await s1.start()
+  await dc.run(3000)
+  t.strictSame(dc.keys, { a: '2', ca: 'PEM' })
+})
+
+t.test('a config file that cannot be loaded at all deletes nothing, and that is reported', async t => {
+  const dc = await openDatacenter(t)
+  const server = await dc.start({ ...kv({ a: '1' }), 'conf/other.json': { kv: [{ key: 'b', value: '1' }] } })
+  server.write({ 'conf/other.json': undefined, 'conf/renamed.json': '{ kv: [{ key: "b", value: "1" }' })
+  await dc.run(12_000)
+  t.strictSame(dc.keys, { a: '1', b: '1' })
+  t.match(server.problems(), [/^declared-rejected .*"b": it is not deleted while a config file cannot be loaded$/])
+  server.write({ 'conf/renamed.json': {} })
+  await dc.run(2500)
+  t.strictSame([dc.keys, server.problems()], [{ a: '1' }, []])
+})
+
+const isWritable = (dc: Datacenter, key: string): Promise<boolean> =>
+  dc.catalog.execute(kvPut({ key, value: Buffer.from('api'), flags: 0n })).then(
+    () => true,
+    () => false,
+  )
+
+t.test('the last entries are deleted if all servers see them go, and a snapshot brings them back for good', async t => {
+  const { dc, s1 } = await threeServers(t, kv({ a: '1' }))
+  s1.declarations.setLeader(true)
+  const { entries } = await dc.catalog.save()
+  for (const server of dc.servers) server.write({ 'conf/kv.json': undefined })
+  await dc.run(3000)
+  t.strictSame(dc.keys, {})
+  await dc.catalog.restore(entries)
+  await dc.run(11_000)
+  t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, true])
+})
+
+t.test('a server that starts without any entry deletes nothing, and its keys become ordinary ones', async t => {
+  const dc = await openDatacenter(t)
+  const server = await dc.start(kv({ a: '1' }))
+  server.stop()
+  server.write({ 'conf/kv.json': undefined })
+  await server.start()
+  server.declarations.setLeader(true)
+  await dc.run(11_000)
+  t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, true])
+})
+
+t.test('keys that only one server declared become ordinary ones when it removes them', async t => {
+  const dc = await openDatacenter(t)
+  const [s1, s2] = [await dc.start(kv({ a: '1' })), await dc.start()]
+  s2.declarations.setLeader(true)
+  s1.write({ 'conf/kv.json': undefined })
+  await dc.run(11_000)
+  t.strictSame([dc.keys, await isWritable(dc, 'a'), s1.problems(), s2.problems()], [{ a: '1' }, true, [], []])
 })
 
 t.test('objects that no server declares become ordinary ones, as after a restore into another cluster', async t => {
@@ -121,7 +197,12 @@ t.test('a release that the store finds too large is written in several transacti
     return store
   })
   const values = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`k${i}`, 'v']))
-  const server = await dc.start(kv({ ...values, large: 'x'.repeat(3000) }))
+  const files = kv({ ...values, large: 'x'.repeat(3000) })
+  const [other, server] = [dc.add(files), dc.add(files)]
+  await Promise.all([other.start(), server.start()])
+  await dc.run(31_000)
+  t.equal(other.declarations.isPending, false)
+  t.match(other.problems(), [/"large": the server that should write it has not done so$/])
   t.strictSame(dc.keys, values)
   t.strictSame(server.problems(), ['declared-rejected conf/kv.json:1: the key "large": over the limit'])
 })

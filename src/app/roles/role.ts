@@ -12,7 +12,7 @@ import type {
 } from '../../cluster/index.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
-import type { Declared, Settings } from '../../config/index.js'
+import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { Forwarding } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
@@ -40,8 +40,8 @@ export interface RoleDeps {
   /** Masks the secrets that were substituted for references in the config files. */
   readonly secrets: SecretMask
   readonly views: RateLimitedViews
-  /** What the config files declare at the start. */
-  readonly declared: Declared
+  /** The config files at the start. */
+  readonly load: Pick<ConfigLoad, 'declared' | 'files'>
   /** ACL denials from all interfaces. */
   readonly denials: DenialTracker
   readonly log: Logger

@@ -5,10 +5,10 @@ import type { RoleDeps } from './role.js'
 
 /** Starts applying what this server's files declare for the datacenter. */
 export function openDeclarations(deps: RoleDeps, catalog: Catalog): Declarations {
-  const { settings, declared, nodeId: server, clock, log, problems, closers } = deps
+  const { settings, load, nodeId: server, clock, log, problems, closers } = deps
   const declarations = new Declarations(
     { catalog, server, clock, log: log.child('declared') },
-    { declared, settings, isExplicit: false },
+    { declared: load.declared, files: load.files, settings, isExplicit: false },
   )
   problems.add(caller => declarations.problems(caller))
   closers.add('declarations', () => {

@@ -75,7 +75,10 @@ function choiceToDemote(
 ): VersionChoice | undefined {
   if (diagnostic.severity === 'warning') return undefined
   const choice = choices.get(contribution.file)
-  const isRunning = choice?.content !== undefined && choice.content === choice.file.running
+  if (choice?.content === undefined) return choice
+  // New settings do not take a file's services away at a restart either.
+  const isRunning =
+    choice.content === choice.file.running || (kind === 'settings' && choice.file.isStored(choice.content.text))
   return isRunning && kind !== 'duplicate' ? undefined : choice
 }
 

@@ -13,13 +13,14 @@ import {
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
+import { hashOf } from '../digest.js'
 
 /** Entries that are read in one turn of the event loop. */
 const sliceSize = 100
 
 /** What was found under a name. `signature` changes with it, and is '' for an error, so that it is tried again. */
 export type Found = { readonly signature: string; readonly isLink?: boolean } & (
-  | { readonly type: 'file'; readonly value: Buffer; readonly changedAt: number }
+  | { readonly type: 'file'; readonly value: Buffer; readonly hash: bigint; readonly changedAt: number }
   | { readonly type: 'directory'; readonly path: string; readonly listedAt: number }
   | { readonly type: 'error'; readonly reason: string }
 )
@@ -83,7 +84,9 @@ export class FileIndex {
     if (entry.type === 'directory') return { type: 'directory', signature, isLink, path, listedAt: stats.ctimeMs }
     try {
       const value = readSmallFileBytes(path, this.#source.maxValueSize)
-      return value && { type: 'file', signature, isLink, value, changedAt: stats.ctimeMs }
+      return (
+        value && { type: 'file', signature, isLink, value, hash: hashOf(entry.name, value), changedAt: stats.ctimeMs }
+      )
     } catch (error) {
       return this.#load(unreadable(entry.name, path, error))
     }

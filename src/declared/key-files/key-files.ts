@@ -5,7 +5,6 @@ import { pause } from '../../lib/async/pause.js'
 import { errorMessage } from '../../lib/errors.js'
 import { FilePoller } from '../../lib/fs/file-poller.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { hashOf } from '../digest.js'
 import { quietMs } from '../kind.js'
 import { FileIndex } from './file-index.js'
 import { TreeWatcher } from './tree-watcher.js'
@@ -23,7 +22,10 @@ interface KeyFilesDeps {
   readonly onChange: (names: readonly string[]) => void
 }
 
-/** The values in a file or directory. What is missing as a whole or cannot be read keeps its last good content. */
+/**
+ * The values in a file or directory. They depend only on what is on disk, and not on what was there before, so that
+ * servers with the same files agree.
+ */
 export class KeyFiles {
   /** By name within the source. */
   readonly values = new Map<string, { readonly value: Buffer; readonly hash: bigint }>()
@@ -58,7 +60,7 @@ export class KeyFiles {
     this.#watcher = new TreeWatcher(
       name => {
         this.#changedAt = deps.clock.monotonic()
-        void this.#read([name, ...this.#index.links])
+        void this.#read([name])
       },
       (directory, error) => {
         log.log('warn', 'cannot watch a directory; falling back to polling', source.path, {
@@ -109,7 +111,9 @@ export class KeyFiles {
       await nextTurn()
       while (remainingMs() > 0) await pause(clock, remainingMs())
       // Reading a part of a source that has failed as a whole could not tell whether it has recovered.
-      const names = this.#index.errors.has('') ? [''] : [...this.#changed]
+      // The target of a link changes without an event for the link.
+      const { errors, links } = this.#index
+      const names = errors.has('') ? [''] : new Set([...this.#changed, ...links, ...errors.keys()])
       this.#changed.clear()
       let count = 0
       for (const name of names) {
@@ -124,24 +128,24 @@ export class KeyFiles {
   }
 
   #publish(): void {
+    const hasFailed = this.#index.errors.has('')
+    if (hasFailed !== this.errors.has('')) for (const name of this.#index.found.keys()) this.#unpublished.add(name)
     this.errors = new Map(this.#index.errors)
     this.isEmpty = this.#index.isEmpty
     const changed: string[] = []
     const truncated: string[] = []
-    for (const name of this.errors.has('') ? [] : this.#unpublished) {
+    for (const name of this.#unpublished) {
       const [found, before] = [this.#index.found.get(name), this.values.get(name)]
-      const file = found?.type === 'file' ? found : undefined
-      if (file === undefined && before !== undefined && this.isUnknown(name)) continue
+      const file = found?.type === 'file' && !hasFailed ? found : undefined
       if (file !== undefined && before !== undefined && this.#isBeingRewritten(file, before.value)) {
         truncated.push(name)
         continue
       }
       this.#unpublished.delete(name)
-      const after = file && { value: file.value, hash: hashOf(name, file.value) }
-      if (after === undefined) this.values.delete(name)
-      else this.values.set(name, after)
-      if (after?.hash === before?.hash) continue
-      this.hash ^= (before?.hash ?? 0n) ^ (after?.hash ?? 0n)
+      if (file === undefined) this.values.delete(name)
+      else this.values.set(name, file)
+      if (file?.hash === before?.hash) continue
+      this.hash ^= (before?.hash ?? 0n) ^ (file?.hash ?? 0n)
       changed.push(name)
     }
     this.#truncationTimer?.cancel()
