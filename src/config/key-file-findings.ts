@@ -1,10 +1,23 @@
+import path from 'node:path'
 import { keySourceOf, listKeyFiles } from './key-files.js'
 import { maxShown } from './read/diagnostic-limit.js'
 import { quote } from './read/key-diagnostic.js'
 import type { Settings } from './settings.js'
 import type { DeclaredEntries, Diagnostic, Origin } from './types.js'
 
-const skipped = 'its keys were not checked; a relative path starts at the directory of the configuration file'
+const notChecked = 'its keys were not checked; a relative path starts at the directory of the configuration file'
+
+/** Removes the warnings about skipped files that hold the value of a key. */
+export function withoutKeyFiles(
+  skipped: readonly Diagnostic[],
+  objects: DeclaredEntries['objects'],
+): readonly Diagnostic[] {
+  if (skipped.length === 0) return skipped
+  const files = new Set(
+    Array.from(objects.values(), ({ definition }) => definition.kind === 'key' && keySourceOf(definition, 0)?.path),
+  )
+  return skipped.filter(({ at }) => !files.has(path.resolve(at?.file ?? '')))
+}
 
 /**
  * Checks the files and directories that `kv` names. One that is absent or not readable is a warning, because `validate`
@@ -25,7 +38,7 @@ export function keyFileFindings(objects: DeclaredEntries['objects'], { limits }:
         const advice =
           code === 'bad-file'
             ? ({ severity: 'error', hint: 'correct or remove it' } as const)
-            : ({ severity: 'warning', hint: skipped } as const)
+            : ({ severity: 'warning', hint: notChecked } as const)
         found.push({ ...advice, code, at, message })
       }
       if (entry.type !== 'file' || !source.isDirectory) continue

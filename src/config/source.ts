@@ -7,6 +7,7 @@ import type { EnvVariables } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
 import { FileSet, type WatchTargets } from './fallback/file-set.js'
 import { flagSettings, type FlagSettings } from './read/flag-settings.js'
+import { withoutKeyFiles } from './key-file-findings.js'
 import { reportFiles, type LoadedFile } from './load-report.js'
 import type { Merged } from './combine/merge.js'
 import type { Combination } from './combine/recombine.js'
@@ -206,7 +207,7 @@ export class ConfigSource {
         ...this.#flags.diagnostics,
         ...pathErrors,
         ...this.#files.pathWarnings,
-        ...skipped,
+        ...withoutKeyFiles(skipped, combined.declared.objects),
         ...loadedSettings.diagnostics,
         ...conflicts,
         ...aliasCycleWarnings(combined.declared),

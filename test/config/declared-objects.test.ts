@@ -65,6 +65,12 @@ t.test('a file that ran before a restart still runs if the new settings reject o
   t.end()
 })
 
+t.test('a file beside the config files is not reported as skipped if it holds the value of a key', t => {
+  const conf = openConf(t, { 'kv.json': { kv: [{ key: 'ca', file: 'ca.pem' }] }, 'ca.pem': 'PEM', 'other.pem': 'PEM' })
+  t.strictSame(findings(conf.source.load()), ['other.pem:1:1 warning skipped-file'])
+  t.end()
+})
+
 t.test('validate checks the sizes and duplicates of files, and only warns about a missing one', t => {
   const kv = [
     { prefix: 'p', directory: 'values' },

@@ -12,7 +12,7 @@ import { writeFiles, type Files } from './datacenter.js'
 async function watch(
   t: Test,
   prepare: Files | ((home: string) => void),
-  { isPolled = false, isDirectory = true } = {},
+  { isPolled = false, isDirectory = true, now = Date.now } = {},
 ) {
   const home = temporaryDirectory(t)
   if (typeof prepare === 'function') prepare(home)
@@ -21,7 +21,11 @@ async function watch(
   const files = new KeyFiles(
     { path: path.join(home, 'values'), isDirectory, prefix: '', maxValueSize: 512 * 1024 },
     {
-      clock: { ...systemClock, after: (ms, run) => systemClock.after(ms === 1000 && !isPolled ? 3_600_000 : ms, run) },
+      clock: {
+        ...systemClock,
+        now,
+        after: (ms, run) => systemClock.after(ms === 1000 && !isPolled ? 3_600_000 : ms, run),
+      },
       ...{ log: new RecordingLog(), isWatched: true },
       onChange: names => {
         if (names.length > 0) published.push(text())
@@ -107,8 +111,12 @@ t.test('a single file is followed when an editor replaces it', async t => {
 })
 
 t.test('a file that has just been emptied retains its value for two seconds', async t => {
-  const { home, published, becomes } = await watch(t, { 'values/a': '1', 'values/b': '1' })
+  let time = 0
+  const { home, published, becomes } = await watch(t, { 'values/a': '1', 'values/b': '1' }, { now: () => time })
   writeFiles(home, { 'values/a': '', 'values/b': '2' })
+  time = fs.statSync(path.join(home, 'values/a')).ctimeMs + 1900
+  await becomes('a=1 b=2')
+  time += 200
   await becomes('a= b=2')
   t.strictSame(published, ['a=1 b=1', 'a=1 b=2', 'a= b=2'])
 })

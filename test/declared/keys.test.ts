@@ -40,7 +40,8 @@ const unguarded = (key: string, value?: string): CatalogCommand<void> =>
 async function openSession({ catalog }: Datacenter): Promise<string> {
   const zero = milliseconds(0)
   const request = { id: derivedUuid('session'), name: '', node: 's1', behavior: '', ttl: '', lockDelay: zero }
-  return (await catalog.execute(createSession({ ...request, checks: [], nodeChecks: [], serviceChecks: [] }, zero))).result
+  return (await catalog.execute(createSession({ ...request, checks: [], nodeChecks: [], serviceChecks: [] }, zero)))
+    .result
 }
 
 t.test('values, files and directories become keys, byte for byte', async t => {

@@ -17,8 +17,14 @@ export function openDeclarations(deps: RoleDeps, catalog: Catalog): Declarations
   return declarations
 }
 
-/** Delays readiness until the declared objects have been written once. */
-export const afterDeclarations = (source: ReadinessSource, declarations: Declarations): ReadinessSource => ({
+/**
+ * Delays readiness until the declared objects have been written once. A single server does not count as serving before
+ * that either, which is what the health check of the image tests.
+ */
+export const afterDeclarations = (
+  { readiness: source, store }: { readonly readiness: ReadinessSource; readonly store: string },
+  declarations: Declarations,
+): ReadinessSource => ({
   lostContact: () => source.lostContact(),
   readiness: async () => {
     const readiness = await source.readiness()
@@ -26,7 +32,7 @@ export const afterDeclarations = (source: ReadinessSource, declarations: Declara
     const reason = 'the keys, queries and nodes in the config files are being written'
     return {
       writable: false,
-      serving: true,
+      serving: store !== 'single-server',
       reason,
       hint: 'wait for it, or check the log for the cause',
       reachable: [],

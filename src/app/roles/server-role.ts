@@ -68,7 +68,7 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
   const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
   const declarations = openDeclarations(deps, catalog)
-  const readiness = afterDeclarations(backend.readiness, declarations)
+  const readiness = afterDeclarations(backend, declarations)
   const membership = openClusterMembership(deps, backend, { wan, mirror, declarations })
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {

@@ -2,7 +2,8 @@ import { commandClock } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { pause } from '../../lib/async/pause.js'
-import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
+import { tryParseJson, fieldsOf, objectsOf } from '../../lib/data/plain-data.js'
+import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -24,7 +25,7 @@ const levels: ReadonlyMap<string, { readonly yes: string; readonly no: string }>
 export const command: CliCommand = {
   usage: 'ready [options]',
   description:
-    'Checks whether the agent is ready, meaning that a registration made now would be served. If it is not, prints the reason and what to do.',
+    'Checks whether the agent is ready, meaning that a registration made now would be served, and that the keys, queries and nodes in the files of its server are written. If it is not, prints the reason and what to do.',
   exits: [
     [0, 'the agent is ready'],
     [1, 'the agent was not ready within the wait time'],
@@ -68,11 +69,22 @@ export const command: CliCommand = {
     if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : response })
     else if (!quiet && isReady) io.out(`The agent ${messages.yes}.\n`)
     else if (!quiet) io.err(`The agent ${messages.no}: ${response}\n`)
-    // A denial concerns single entries and does not change readiness.
-    const denials = isReady && !quiet && level === 'writable' ? await readDenials(client).catch(() => []) : []
-    if (denials.length > 0) io.err(denialWarnings(denials))
+    const warnings = isReady && !quiet && level === 'writable' ? await warningsOf(client) : ''
+    if (warnings !== '') io.err(warnings)
     return isReady ? 0 : 1
   },
+}
+
+/** Describes entries that are not in the catalog although the agent is ready, as far as the token may know. */
+async function warningsOf(client: ApiClient): Promise<string> {
+  const [denials, problems] = await Promise.all([
+    readDenials(client).catch(() => []),
+    client.get<unknown>('/v1/agent/problems').catch(() => []),
+  ])
+  const unwritten = objectsOf(problems)
+    .filter(({ Code }) => String(Code).startsWith('declared-'))
+    .map(({ Subject, Cause }) => `${printable(`Warning: ${String(Subject)}: ${String(Cause)}`)}\n`)
+  return (denials.length > 0 ? denialWarnings(denials) : '') + unwritten.join('')
 }
 
 /** Returns `ready`, or the reason why the agent is not. */
