@@ -17,7 +17,7 @@ const schemasFolder = path.join(root, 'schemas')
 const checkSchema = 'check.schema.json'
 const outFolder = path.join(root, 'src/generated')
 /** The schemas. Each references only those after it. */
-export const schemaNames = ['agent', 'service', 'check', 'watch', 'template', 'key', 'query']
+export const schemaNames = ['agent', 'node', 'service', 'check', 'watch', 'template', 'key', 'query']
 /** Maps each schema file to the name of what is generated from it, such as `validateConfig`. */
 const namesBy = nameOf =>
   Object.fromEntries(schemaNames.map(name => [`${name}.schema.json`, nameOf(name === 'agent' ? 'config' : name)]))

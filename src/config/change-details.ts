@@ -1,7 +1,8 @@
+import { isDeepStrictEqual } from 'node:util'
 import type { NamedPort } from '../model/catalog/ports.js'
 import { defaultPriority } from '../model/catalog/service-fields.js'
 import type { SecretValues } from '../lib/text/secret-values.js'
-import type { CheckDefinition, DeclaredChange, ServiceDefinition } from './types.js'
+import type { CheckDefinition, DeclaredChange, ObjectDefinition, ServiceDefinition } from './types.js'
 import { formatDuration, milliseconds } from '../lib/time/duration.js'
 import { allChecks } from './complete/index.js'
 
@@ -42,8 +43,27 @@ function valuesOf(change: DeclaredChange): readonly [before: Values, after: Valu
   return [serviceValues(change.before?.definition), serviceValues(change.declared.definition)]
 }
 
+/** The parts of an external node by label. */
+function nodeParts(definition: ObjectDefinition | undefined): ReadonlyMap<string, unknown> {
+  if (definition?.kind !== 'node') return new Map()
+  return new Map<string, unknown>([
+    ...definition.services.map(service => [`service ${service.id}`, service] as const),
+    ...definition.checks.map(check => [`check ${check.id}`, check] as const),
+  ])
+}
+
+/** Names the services and checks that change, without their values: `add service db`. */
+function nodeDetails(previous: ObjectDefinition | undefined, next: ObjectDefinition): readonly string[] {
+  const [before, after] = [nodeParts(previous), nodeParts(next)]
+  return [...new Set([...before.keys(), ...after.keys()])]
+    .filter(part => !isDeepStrictEqual(before.get(part), after.get(part)))
+    .map(part => `${!before.has(part) ? 'add' : after.has(part) ? 'change' : 'remove'} ${part}`)
+}
+
 /** Describes what a change does to those keys, for `plan` and `reload`: `priority: 1 -> 2`. */
 export function changeDetails(change: DeclaredChange, secrets: SecretValues): readonly string[] {
+  if (change.kind === 'node' && change.op !== 'remove')
+    return nodeDetails(change.before?.definition, change.declared.definition).map(line => secrets.mask(line))
   const [previous, next] = valuesOf(change)
   const [before, after] = [new Map(previous), new Map(next)]
   return [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {

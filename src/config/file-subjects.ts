@@ -14,24 +14,41 @@ export type FileSubject =
   | { readonly kind: 'acl' }
   /** An object that servers declare. A `prefix` stands for all keys below it. */
   | Pick<ObjectDefinition, 'kind' | 'name'>
+  /** An external node whose name cannot be read. */
+  | { readonly kind: 'any-node' }
   /** Text that could describe any service or check: it cannot be parsed, or a top-level key is wrong. */
   | { readonly kind: 'unknown' }
 
 const unknown: FileSubject = { kind: 'unknown' }
+const anyNode: readonly FileSubject[] = [{ kind: 'any-node' }, unknown]
 
 /** Returns the objects that a text may declare, if its structure is unknown. */
-export const possibleObjects = (text: string): readonly FileSubject[] =>
-  /\bkv\b|\bkey["']?\s*[:=][^]{0,4200}?\bvalue\b/i.test(text) ? [{ kind: 'prefix', name: '' }] : []
+export const possibleObjects = (text: string): readonly FileSubject[] => [
+  ...(/\bkv\b|\bkey["']?\s*[:=][^]{0,4200}?\bvalue\b/i.test(text) ? [{ kind: 'prefix', name: '' } as const] : []),
+  ...(/\bnodes["']?\s*[:={[]/i.test(text) ? anyNode : []),
+]
+
+/** An external node, and the services on it. */
+function subjectsOfNode(item: unknown): readonly FileSubject[] {
+  const { name, services = [] } = fieldsOf(item)
+  if (typeof name !== 'string' || !Array.isArray(services)) return anyNode
+  const contents = listedEntries(fieldsOf(item)).flatMap(({ kind, item: service }): FileSubject | [] => {
+    const { name: serviceName } = fieldsOf(service)
+    return kind !== 'service' ? [] : typeof serviceName === 'string' ? { kind, name: serviceName } : unknown
+  })
+  return [{ kind: 'node', name }, ...contents]
+}
 
 /** Returns what a file's content describes, whether or not it is valid. */
 export function subjectsOf(content: ConfigContent): readonly FileSubject[] {
   if (content instanceof RetainedContent) return [...subjectsOf(content.current), ...subjectsOf(content.before)]
   const { ok, written, diagnostics } = content
-  const entries = listedEntries(written).map(({ kind, item }): FileSubject | undefined => {
+  const entries = listedEntries(written).flatMap(({ kind, item }): FileSubject | readonly FileSubject[] | undefined => {
     const { name, service, service_id: serviceId = '', key, prefix } = fieldsOf(item)
     if (kind === 'kv')
       return typeof key === 'string' ? { kind: 'key', name: key } : { kind: 'prefix', name: text(prefix) }
     if (kind === 'prepared_queries') return { kind: 'query', name: text(name) }
+    if (kind === 'nodes') return subjectsOfNode(item)
     if (kind === 'service') return typeof name === 'string' ? { kind, name } : unknown
     if (kind === 'check') return typeof serviceId === 'string' ? { kind, serviceId } : unknown
     return typeof service === 'string' ? { kind: 'service', name: service } : undefined

@@ -1,5 +1,6 @@
 import type { DeclaredAclKind, DeclaredAclObject } from '../policy/index.js'
 import type { CheckDefinition } from '../checks/schema/index.js'
+import type { NodeData } from '../model/catalog/node-fields.js'
 import type { ServiceData } from '../model/catalog/service-fields.js'
 import type { QueryData } from '../model/queries/query.js'
 
@@ -141,8 +142,19 @@ export interface QueryDefinition {
   readonly query: QueryData
 }
 
+/** A machine without an agent. `checks` includes those of its services. */
+export interface NodeDefinition {
+  readonly kind: 'node'
+  readonly name: string
+  readonly node: NodeData
+  readonly services: readonly ServiceData[]
+  readonly checks: readonly CheckDefinition[]
+  /** The paths, within the declaration, of the checks that start a program. */
+  readonly scriptPaths: readonly (readonly (string | number)[])[]
+}
+
 /** Something that servers declare for the whole datacenter, other than an ACL object. */
-export type ObjectDefinition = KeyDefinition | PrefixDefinition | QueryDefinition
+export type ObjectDefinition = KeyDefinition | PrefixDefinition | QueryDefinition | NodeDefinition
 
 export interface DeclaredObject<Definition extends ObjectDefinition = ObjectDefinition> {
   readonly definition: Definition

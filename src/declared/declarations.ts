@@ -6,10 +6,16 @@ import type { KeyPlan } from '../model/catalog/declared.js'
 import type { DeclaredKind, DeclaredLoad, Failure, KindDeps } from './kind.js'
 import { DeclaredAcls } from './kinds/acl.js'
 import { DeclaredKeys } from './kinds/keys.js'
+import { DeclaredNodes } from './kinds/nodes.js'
 import { DeclaredQueries } from './kinds/queries.js'
 import { Reconciler } from './reconciler.js'
 
-const kinds: readonly (new (deps: KindDeps) => DeclaredKind)[] = [DeclaredAcls, DeclaredKeys, DeclaredQueries]
+const kinds: readonly (new (deps: KindDeps) => DeclaredKind)[] = [
+  DeclaredAcls,
+  DeclaredKeys,
+  DeclaredQueries,
+  DeclaredNodes,
+]
 
 /** Maximum failures that are reported for each kind. */
 const maxFailures = 100

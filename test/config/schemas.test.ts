@@ -41,6 +41,7 @@ t.strictSame(files, [
   'agent.schema.json',
   'check.schema.json',
   'key.schema.json',
+  'node.schema.json',
   'query.schema.json',
   'service.schema.json',
   'template.schema.json',

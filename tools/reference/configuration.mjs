@@ -86,6 +86,9 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     '## A prepared query',
     fenced('json5', json5({ prepared_queries: schemas.query.examples })),
     keyTable(schemas.query.properties),
+    '## An external node',
+    fenced('json5', json5({ nodes: schemas.node.examples })),
+    keyTable(schemas.node.properties),
   )
 }
 
@@ -128,6 +131,7 @@ const references = {
   'watch.schema.json': `[watch](declarations.md#a-watch)`,
   'template.schema.json': `[template](declarations.md#a-template)`,
   'key.schema.json': `[key](declarations.md#a-key)`,
+  'node.schema.json': `[external node](declarations.md#an-external-node)`,
   'query.schema.json': `[query definition](declarations.md#a-prepared-query)`,
 }
 

@@ -1,6 +1,7 @@
 import { MusterError } from '../../lib/errors.js'
 import type { CatalogCommand } from '../api.js'
 import { assertNodeNotMirrored } from '../mirrored.js'
+import { assertNodeNotDeclared } from './declared/origin.js'
 import { drafted } from './draft.js'
 
 /** Body of `PUT /v1/catalog/deregister`. */
@@ -22,6 +23,7 @@ export const deregister = ({
   drafted(draft => {
     if (node === '') throw new MusterError('DEREGISTER_INVALID', 'Must provide node')
     assertNodeNotMirrored(draft.state, node)
+    assertNodeNotDeclared(draft, node)
     if (serviceId !== '') {
       const service = draft.state.services.get(node, serviceId)
       if (service !== undefined) draft.deleteService(service)

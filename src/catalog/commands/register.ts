@@ -4,6 +4,7 @@ import { entryId } from '../entry-id.js'
 import { assertId } from '../keys.js'
 import { assertNodeNotMirrored } from '../mirrored.js'
 import type { CheckData, NodeAddresses, ServiceData, Weights } from '../types.js'
+import { assertNodeNotDeclared } from './declared/origin.js'
 import { drafted, type CatalogDraft } from './draft.js'
 import { nodeIdError } from './node-id.js'
 import { upsertNode } from './upsert-node.js'
@@ -84,6 +85,7 @@ export const register = (request: RegisterRequest): CatalogCommand<{ readonly wr
   drafted(draft => {
     assertNode(request)
     assertNodeNotMirrored(draft.state, request.node)
+    assertNodeNotDeclared(draft, request.node)
     const service = request.service === undefined ? undefined : completeService(request.service)
     assertWithinLimit(tagsProblem(service?.tags))
     const node = registerNode(draft, request)

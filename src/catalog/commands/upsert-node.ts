@@ -2,6 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { assertNodeName, checkKey } from '../keys.js'
 import type { Node, NodeData } from '../types.js'
+import { assertNodeNotDeclared, isDeclaredNode, putOrigin } from './declared/origin.js'
 import type { CatalogDraft } from './draft.js'
 import { localityError } from '../../model/catalog/locality.js'
 
@@ -19,15 +20,20 @@ export function upsertNode(draft: CatalogDraft, data: NodeData): string {
   const holder = draft.nodeNamed(data.node)
   const known = data.id === '' ? undefined : draft.nodeWithId(data.id)
   const renamed = known !== undefined && known.node.toLowerCase() !== data.node.toLowerCase()
-  if (holder !== undefined && data.id !== '' && holder.id.toLowerCase() !== data.id.toLowerCase()) {
-    assertNameIsFree(draft, data, holder, renamed)
+  const isTakeover = holder !== undefined && data.id !== '' && holder.id.toLowerCase() !== data.id.toLowerCase()
+  if (isTakeover) assertNameIsFree(draft, data, holder, renamed)
+  if (renamed) {
+    assertNodeNotDeclared(draft, known.node)
+    draft.deleteNode(known)
   }
-  if (renamed) draft.deleteNode(known)
   const node = holder !== undefined && data.id === '' ? holder.node : data.node
+  // An agent replaces a declared node, whose checks must not count against the agent's services.
+  const replacesDeclared = isTakeover && isDeclaredNode(draft.state, node)
+  if (replacesDeclared) putOrigin(draft, 'node', node.toLowerCase(), undefined)
   // These commands never leave services or checks without a node, so such leftovers come from another writer.
-  if (holder === undefined) draft.deleteContents(data.node)
+  if (holder === undefined || replacesDeclared) draft.deleteContents(data.node)
   draft.putNode({ ...data, node, id: data.id === '' ? (holder?.id ?? '') : data.id })
-  if (holder !== undefined && holder.node !== node) updateNameCase(draft, holder, node)
+  if (holder !== undefined && holder.node !== node && !replacesDeclared) updateNameCase(draft, holder, node)
   return node
 }
 

@@ -8,9 +8,11 @@ import { changedKey, type Table } from './table.js'
 
 /**
  * Where an object is declared: at a position such as `conf/kv.json:4`, or for a key from a directory, wherever that
- * directory's `prefix` is. Moving the declaration of a directory thus rewrites one record.
+ * directory's `prefix` is. Moving the declaration of a directory thus rewrites one record. A node's `checks` are
+ * hashes of the definitions of its checks.
  */
-export type OriginData = { readonly location: string } | { readonly prefix: string }
+export type OriginData =
+  { readonly location: string; readonly checks?: readonly string[] } | { readonly prefix: string }
 
 export type OriginRecord = OriginData & { readonly modified: Revision }
 
@@ -19,6 +21,7 @@ export interface OriginReads {
   get(type: DeclaredType, id: string): OriginRecord | undefined
   /** Returns the position that declares an object, or undefined if none does. */
   locationOf(type: DeclaredType, id: string): string | undefined
+  checksOf(node: string): readonly string[]
   /** Yields the IDs of declared objects in byte order. Consume them before the next write. */
   ids(type: DeclaredType, prefix?: string): Iterable<string>
   /** Called with the name of each key whose origin changes. */
@@ -50,6 +53,11 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     return 'location' in origin ? origin.location : (this.locationOf('prefix', origin.prefix) ?? 'kv')
   }
 
+  checksOf(node: string): readonly string[] {
+    const origin = this.get('node', node)
+    return (origin !== undefined && 'location' in origin ? origin.checks : undefined) ?? []
+  }
+
   *ids(type: DeclaredType, prefix = ''): Iterable<string> {
     const { length } = originKey(type, '')
     for (const key of this.#order.below(originKey(type, prefix))) yield key.slice(length)
@@ -62,9 +70,10 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     this.#rows.delete(key)
     this.#order.delete(key)
     if (change.kind === 'delete') return
-    const { prefix, location } = parse(change.entry)
+    const { prefix, location, checks } = parse(change.entry)
     const { modified } = change.entry
-    this.#rows.set(key, typeof prefix === 'string' ? { prefix, modified } : { location: text(location), modified })
+    const position = { location: text(location), ...(Array.isArray(checks) && { checks: checks.map(text) }) }
+    this.#rows.set(key, typeof prefix === 'string' ? { prefix, modified } : { ...position, modified })
     this.#order.add(key)
   }
 }

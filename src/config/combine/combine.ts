@@ -120,6 +120,9 @@ class Combiner {
       const found = { ...error, path: [...claim.path, ...error.path], pointsAt: 'value', severity: 'error' } as const
       this.#report(claim, 'settings', () => this.#downgradeIfPartial(diagnosticIn(claim.contribution.content, found)))
     }
+    if (declared.definition.kind === 'node')
+      for (const path of declared.definition.scriptPaths)
+        this.#checkScriptAllowed({ ...claim, path: [...claim.path, ...path] })
     if (this.#claim('object', this.#objectClaims, claim)) this.objects.set(claim.id, declared)
   }
 

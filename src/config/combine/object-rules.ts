@@ -1,3 +1,4 @@
+import { sameName } from '../../lib/text/same-name.js'
 import type { DeclarationProblem } from '../complete/index.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
@@ -6,7 +7,7 @@ import type { ObjectDefinition } from '../types.js'
 /** Returns why an agent with these settings may not declare an object. */
 export function objectError(
   definition: ObjectDefinition,
-  { server, limits, mirror }: Settings,
+  { server, limits, mirror, nodeName }: Settings,
 ): Omit<DeclarationProblem, 'severity'> | undefined {
   const { kind, name } = definition
   if (!server)
@@ -15,6 +16,13 @@ export function objectError(
       code: 'servers-only',
       message: `only servers may declare the ${kind} ${quote(name)}, and this agent is a client agent`,
       hint: 'move it to the files of the servers, or write "server": true if this agent is one',
+    }
+  if (kind === 'node' && sameName(name, nodeName))
+    return {
+      path: ['name'],
+      code: 'own-node',
+      message: `${quote(name)} is the name of this server, so it cannot be an external node`,
+      hint: 'choose another name, or move its services and checks to the top level of the file',
     }
   if (kind !== 'key' && kind !== 'prefix') return undefined
   if (mirror.address !== '' && mirror.kvPrefixes.some(prefix => name.startsWith(prefix)))

@@ -73,7 +73,7 @@ export function entriesOf(content: ConfigContent, limits: EntryLimits): FileEntr
       for (const problem of problems) findings.push(fromProblem(problem, path))
       if (definition !== undefined) checks.push({ declared: { definition, origin }, path })
     } else {
-      const { definition, problems } = completeObject(kind, item, content.file)
+      const { definition, problems } = completeObject(kind, item, content.file, limits)
       for (const problem of problems) findings.push(fromProblem(problem, path))
       if (definition !== undefined) objects.push({ declared: { definition, origin }, path })
     }

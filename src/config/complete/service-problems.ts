@@ -89,11 +89,14 @@ function validateTaggedAddresses(
 ): void {
   for (const [tag, { address, port = 0 }] of Object.entries(tagged)) {
     validatePort(port, ['tagged_addresses', tag, 'port'], problems)
-    const path = ['tagged_addresses', tag, 'address']
-    if (isWildcard(address))
-      problems.error(path, 'bad-address', wildcard(address), 'write the address that others can reach')
-    else validateDnsAddress(address, path, problems)
+    validateReachable(address, ['tagged_addresses', tag, 'address'], problems)
   }
+}
+
+export function validateReachable(address: string, path: readonly string[], problems: ProblemCollector): void {
+  if (isWildcard(address))
+    problems.error(path, 'bad-address', wildcard(address), 'write the address that others can reach')
+  else validateDnsAddress(address, path, problems)
 }
 
 function validatePort(port: number, path: readonly string[], problems: ProblemCollector): void {

@@ -5,7 +5,7 @@ import type { ListKeys } from './syntax/index.js'
 export type Path = readonly (string | number)[]
 
 /** The top-level lists of objects that servers declare for the whole datacenter. */
-export const objectLists = ['kv', 'prepared_queries'] as const
+export const objectLists = ['kv', 'prepared_queries', 'nodes'] as const
 
 export type ObjectList = (typeof objectLists)[number]
 

@@ -1,4 +1,3 @@
-import type { WrittenConfig } from '../../generated/types.js'
 import { objectLists, type ObjectList, type Path } from './keys.js'
 
 export interface ListedEntry {
@@ -12,10 +11,11 @@ const checkPath: Path = Object.freeze(['check'])
 
 /**
  * Lists a file's services, checks, watches, templates and objects, in that order. Entries of `services` and `checks`
- * come before `service` and `check`.
+ * come before `service` and `check`. Also lists what a node or a service contains.
  */
-export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
-  const { service, services, check, checks, watches, templates } = written as Readonly<Record<string, unknown>>
+export function listedEntries(written: object): readonly ListedEntry[] {
+  const lists = written as Readonly<Record<string, unknown>>
+  const { service, services, check, checks, watches, templates } = lists
   return [
     ...ofList('service', 'services', services),
     ...ofSingle('service', servicePath, service),
@@ -23,7 +23,7 @@ export function listedEntries(written: WrittenConfig): readonly ListedEntry[] {
     ...ofSingle('check', checkPath, check),
     ...ofList('watch', 'watches', watches),
     ...ofList('template', 'templates', templates),
-    ...objectLists.flatMap(list => ofList(list, list, written[list])),
+    ...objectLists.flatMap(list => ofList(list, list, lists[list])),
   ]
 }
 

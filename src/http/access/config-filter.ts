@@ -82,9 +82,12 @@ export class ConfigFilter {
         return authorizer.allows('acl', 'read')
       case 'key':
       case 'query':
+      case 'node':
         return authorizer.allows(subject.kind, 'read', subject.name)
       case 'prefix':
         return authorizer.allowsAll('key', 'read', subject.name)
+      case 'any-node':
+        return authorizer.allowsAll('node', 'read')
       case 'unknown':
         return this.#readsAllEntries
     }
@@ -98,6 +101,14 @@ function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
   if (change.kind === 'check')
     return versionsOf(change).map(({ definition: { serviceId } }) => ({ kind: 'check', serviceId }))
   if (change.kind === 'template') return []
+  if (change.kind === 'node')
+    return versionsOf(change).flatMap(({ definition }): readonly FileSubject[] => [
+      definition,
+      ...(definition.kind === 'node' ? definition.services : []).map(({ name }) => ({
+        kind: 'service' as const,
+        name,
+      })),
+    ])
   return [isObjectKind(change.kind) ? { kind: change.kind, name: change.id } : { kind: 'acl' }]
 }
 
@@ -110,5 +121,5 @@ const summaryOf = (removed: readonly Diagnostic[]): Diagnostic => ({
   severity: removed.some(({ severity }) => severity === 'error') ? 'error' : 'warning',
   code: 'hidden-by-acl',
   message: `${removed.length} ${removed.length === 1 ? 'diagnostic concerns' : 'diagnostics concern'} files that this token cannot read`,
-  hint: 'use a token with read permission on all services and on this node (and on the keys, queries and ACL objects that they declare), or run "muster validate" on the machine',
+  hint: 'use a token with read permission on all services and on this node (and on the keys, queries, nodes and ACL objects that they declare), or run "muster validate" on the machine',
 })

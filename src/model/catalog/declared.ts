@@ -1,3 +1,5 @@
+import { derivedUuid } from '../../lib/text/uuid.js'
+
 /** The config keys under which servers declare the contents of the catalog. Each is reconciled on its own. */
 export type DeclaredSection = 'acl.declared' | 'kv' | 'prepared_queries' | 'nodes'
 
@@ -10,6 +12,9 @@ export const sectionOfType = {
 } as const satisfies Record<string, DeclaredSection>
 
 export type DeclaredType = keyof typeof sectionOfType
+
+/** The ID of an external node, by which the files recognize it even after its origin has been released. */
+export const declaredNodeId = (name: string): string => derivedUuid(`declared node ${name.toLowerCase()}`)
 
 /** The keys that a reload would write or delete. */
 export interface KeyPlan {

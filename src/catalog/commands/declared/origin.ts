@@ -1,8 +1,11 @@
+import { sameData } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
-import { sectionOfType, type DeclaredType } from '../../../model/catalog/declared.js'
+import { sameName } from '../../../lib/text/same-name.js'
+import { declaredNodeId, sectionOfType, type DeclaredType } from '../../../model/catalog/declared.js'
 import type { CatalogCommand } from '../../api.js'
 import { bytes } from '../../fields.js'
 import { originKey, prefixRange } from '../../keys.js'
+import { nodeNamed } from '../../named-node.js'
 import type { OriginData } from '../../tables/origins.js'
 import { KeyDraft, type DraftReads } from '../kv/key-draft.js'
 
@@ -34,6 +37,19 @@ export function assertNoneDeclaredBelow(draft: KeyDraft, prefix: string): void {
   if (mayBeDeclared(draft.state, 'key')) draft.requireNoWrites(prefixRange(originKey('key', prefix)))
 }
 
+/** Whether config files own a node. A server of an earlier release leaves the origin when an agent takes it over. */
+export function isDeclaredNode(state: DraftReads, name: string): boolean {
+  if (state.origins.get('node', name.toLowerCase()) === undefined) return false
+  const node = nodeNamed(state, name)
+  return node === undefined || sameName(node.id, declaredNodeId(name))
+}
+
+/** Like {@link assertNotDeclared} for a node with its services and checks. */
+export function assertNodeNotDeclared(draft: KeyDraft, name: string): void {
+  if (isDeclaredNode(draft.state, name) || nodeNamed(draft.state, name) === undefined)
+    assertNotDeclared(draft, 'node', name.toLowerCase(), name)
+}
+
 /** Whether the stored origin of an object is `origin`. Undefined stands for none. */
 export function hasOrigin(
   { origins }: Pick<DraftReads, 'origins'>,
@@ -45,7 +61,7 @@ export function hasOrigin(
   if (stored === undefined || origin === undefined) return stored === origin
   return 'prefix' in origin
     ? 'prefix' in stored && stored.prefix === origin.prefix
-    : 'location' in stored && stored.location === origin.location
+    : 'location' in stored && stored.location === origin.location && sameData(stored.checks, origin.checks)
 }
 
 /** Records that config files own an object, or with undefined that they no longer do. */

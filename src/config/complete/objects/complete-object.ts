@@ -1,22 +1,34 @@
-import type { WrittenKey, WrittenQuery } from '../../../generated/types.js'
+import type { WrittenKey, WrittenNode, WrittenQuery } from '../../../generated/types.js'
 import type { ObjectList } from '../../read/keys.js'
 import type { ObjectDefinition } from '../../types.js'
 import type { Completed } from '../complete-definition.js'
-import { ProblemCollector } from '../problem.js'
+import { ProblemCollector, type DefinitionLimits } from '../problem.js'
 import { completeKey } from './key.js'
+import { completeNode } from './node.js'
 import { completeQuery } from './query.js'
 
-type Complete = (item: unknown, problems: ProblemCollector, file: string) => ObjectDefinition | undefined
+type Complete = (
+  item: unknown,
+  problems: ProblemCollector,
+  file: string,
+  limits: DefinitionLimits,
+) => ObjectDefinition | undefined
 
 const byList: Readonly<Record<ObjectList, Complete>> = {
   kv: (item, problems, file) => completeKey(item as WrittenKey, problems, file),
   prepared_queries: (item, problems) => completeQuery(item as WrittenQuery, problems),
+  nodes: (item, problems, _file, limits) => completeNode(item as WrittenNode, problems, limits),
 }
 
 /** Completes an element of a list of objects in `file`. It must have passed its schema. */
-export function completeObject(list: ObjectList, item: unknown, file: string): Completed<ObjectDefinition> {
+export function completeObject(
+  list: ObjectList,
+  item: unknown,
+  file: string,
+  limits: DefinitionLimits,
+): Completed<ObjectDefinition> {
   const problems = new ProblemCollector()
-  const definition = byList[list](item, problems, file)
+  const definition = byList[list](item, problems, file, limits)
   return { definition: problems.hasErrors ? undefined : definition, problems: problems.list }
 }
 
