@@ -128,7 +128,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     clusterKey: new ClusterKeyTable(),
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
-    origins: new OriginTable(topics),
+    origins: new OriginTable(topics, services),
     digests: new DigestTable(topics),
     tokens: new TokenTable(topics),
     ...aclTables(topics),

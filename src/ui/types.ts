@@ -60,6 +60,8 @@ export interface InstanceJson {
 
 /** An entry of `/v1/internal/ui/nodes`. */
 export interface NodeDetailsJson extends Node {
+  /** The file and line, if the servers declare the node. */
+  readonly DeclaredAt?: string
   readonly Services: readonly Service[]
   readonly Checks: readonly CheckJson[]
 }

@@ -31,7 +31,7 @@ t.test('keys that need an agent are warnings and have no effect', t => {
       key => `warning no-effect nodes[0].service.${key}`,
     ),
   )
-  t.match(load.declared.objects.get('node/rds')?.definition, {
+  t.hasStrict(load.declared.objects.get('node/rds')?.definition, {
     services: [{ enableTagOverride: false }],
     checks: [{ token: '', deregisterCriticalServiceAfter: undefined }],
   })

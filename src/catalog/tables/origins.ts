@@ -4,6 +4,7 @@ import type { Revision, StoreChange } from '../../store/index.js'
 import { parse, text } from '../fields.js'
 import { originKey } from '../keys.js'
 import type { Topic, Topics, TouchedTopics } from '../topics.js'
+import type { ServiceTable } from './services.js'
 import { changedKey, type Table } from './table.js'
 
 /**
@@ -36,10 +37,12 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
   readonly topics: OriginReads['topics'] = { all: () => this.#registry.table('origins') }
   readonly keyListeners = new Set<(key: string) => void>()
   readonly #registry: Topics
+  readonly #services: ServiceTable
   readonly #rows = new Map<string, OriginRecord>()
   readonly #order = new SortedKeys()
 
-  constructor(registry: Topics) {
+  constructor(registry: Topics, services: ServiceTable) {
+    this.#services = services
     this.#registry = registry
   }
 
@@ -67,6 +70,7 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
     const key = changedKey(change)
     touched.add(this.#registry.tables, 'origins')
     if (key.startsWith(ofKeys)) for (const listener of this.keyListeners) listener(key.slice(ofKeys.length))
+    if (key.startsWith(ofNodes)) touched.add(this.#services.byNodeTopics, key.slice(ofNodes.length))
     this.#rows.delete(key)
     this.#order.delete(key)
     if (change.kind === 'delete') return
@@ -79,3 +83,4 @@ export class OriginTable implements Table<OriginReads>, OriginReads {
 }
 
 const ofKeys = originKey('key', '')
+const ofNodes = originKey('node', '')

@@ -1,3 +1,4 @@
+import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -5,6 +6,7 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
 import { table } from '../output/table.js'
+import { declaredAt } from './declared-node.js'
 
 interface Node {
   readonly ID: string
@@ -66,7 +68,7 @@ export const command: CliCommand = {
         : distinct(await client.get<CatalogInstanceRow[]>(`/v1/catalog/service/${encodeURIComponent(service)}`, query))
     if (json) printJson(io, nodes)
     else if (nodes.length === 0) io.err('No nodes match the given query - try expanding your search.\n')
-    else io.out(table(flagIsSet(flags, 'detailed') ? detailed(nodes) : standard(nodes)))
+    else io.out(table(flagIsSet(flags, 'detailed') ? detailed(await withOrigins(client, nodes)) : standard(nodes)))
     return 0
   },
 }
@@ -81,11 +83,17 @@ const standard = (nodes: readonly Node[]): string[][] => [
   ...nodes.map(node => [node.Node, node.ID.slice(0, 8), node.Address, node.Datacenter]),
 ]
 
-/** The Origin column appears only if some nodes are mirrored from Consul. */
+const withOrigins = (client: ApiClient, nodes: readonly Node[]): Promise<readonly Node[]> =>
+  mapConcurrently(nodes, 16, async node => {
+    const Origin = await declaredAt(client, node)
+    return Origin === undefined ? node : { ...node, Origin }
+  })
+
+/** The Origin column appears only if some nodes are mirrored from Consul or declared in files. */
 function detailed(nodes: readonly Node[]): string[][] {
-  const isMirrored = nodes.some(({ Origin }) => Origin !== undefined)
+  const hasOrigins = nodes.some(({ Origin }) => Origin !== undefined)
   return [
-    ['Node', 'ID', 'Address', 'DC', 'TaggedAddresses', 'Meta', ...(isMirrored ? ['Origin'] : [])],
+    ['Node', 'ID', 'Address', 'DC', 'TaggedAddresses', 'Meta', ...(hasOrigins ? ['Origin'] : [])],
     ...nodes.map(node => [
       node.Node,
       node.ID,
@@ -93,7 +101,7 @@ function detailed(nodes: readonly Node[]): string[][] {
       node.Datacenter,
       joined(node.TaggedAddresses),
       joined(node.Meta),
-      ...(isMirrored ? [node.Origin ?? ''] : []),
+      ...(hasOrigins ? [node.Origin ?? ''] : []),
     ]),
   ]
 }

@@ -6,6 +6,7 @@ import { errorMessage, MusterError } from '../../lib/errors.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
+import { declaredAt } from '../catalog/declared-node.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { longerNames } from './longer-names.js'
@@ -81,7 +82,7 @@ export interface Facts {
 }
 
 interface HealthServiceRow {
-  readonly Node: { readonly Node: string; readonly Address: string }
+  readonly Node: { readonly Node: string; readonly ID: string; readonly Address: string }
   readonly Service: ServiceRow
   readonly Checks: readonly CheckRow[]
 }
@@ -265,8 +266,12 @@ async function declaredOn(
   client: ApiClient,
   { Node, Service, Checks }: HealthServiceRow,
 ): Promise<ServiceRow | string> {
-  if (!Checks.some(({ CheckID }) => CheckID === serfHealthCheckId))
-    return 'no agent declares it; it was written to the catalog directly'
+  if (!Checks.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
+    const Origin = await declaredAt(client, Node)
+    return Origin === undefined
+      ? 'no agent declares it; it was written to the catalog directly'
+      : { ...Service, Origin }
+  }
   const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
   const timeout = AbortSignal.timeout(remoteTimeoutMs)
   try {

@@ -1,6 +1,6 @@
 import type { AclFilter } from '../../policy/index.js'
 import { addTo } from '../../lib/data/grouped.js'
-import type { Check, Instance, Node, Service } from '../../catalog/index.js'
+import { isDeclaredNode, type Check, type Instance, type Node, type Service } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { agentRead } from '../access/agent-requirements.js'
 import { json, type ApiResponse } from '../response/api-response.js'
@@ -34,6 +34,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show a node with services and checks',
+      details: '`DeclaredAt` is the file and line of a node that the servers declare.',
       parameters: waiting,
       requires: 'nothing',
       filtersBy: ['node', 'service'],
@@ -245,12 +246,16 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
 
 interface NodeWithEntries {
   readonly node: Node
+  readonly declaredAt: string | undefined
   readonly services: readonly Service[]
   readonly checks: readonly Check[]
 }
 
 const nodeDetails = ({ catalog }: RouteDeps, node: Node, aclFilter: AclFilter): NodeWithEntries => ({
   node,
+  declaredAt: isDeclaredNode(catalog, node.node)
+    ? catalog.origins.locationOf('node', node.node.toLowerCase())
+    : undefined,
   services: aclFilter.of(catalog.services.ofNode(node.node), one => aclFilter.canRead('service', one.name)),
   checks: aclFilter.of(catalog.checks.ofNode(node.node), check => aclFilter.canReadCheck(check)),
 })
@@ -262,12 +267,12 @@ const nodeInfoJson = ({ node, services, checks }: NodeWithEntries) => ({
 })
 
 /** Serializes {@link nodeInfoJson} from cached fragments. */
-function nodeInfo(fragments: Fragments, { node, services, checks }: NodeWithEntries): string {
+function nodeInfo(fragments: Fragments, { node, declaredAt, services, checks }: NodeWithEntries): string {
   const [servicesJson, checksJson] = [
     services.map(one => fragments.service(one)),
     checks.map(one => fragments.check(one)),
   ]
-  return `${JSON.stringify(nodeHead(node)).slice(0, -1)},"Services":[${servicesJson.join(',')}],"Checks":[${checksJson.join(',')}]}`
+  return `${JSON.stringify({ ...nodeHead(node), DeclaredAt: declaredAt }).slice(0, -1)},"Services":[${servicesJson.join(',')}],"Checks":[${checksJson.join(',')}]}`
 }
 
 const nodeHead = (one: Node) => ({

@@ -6,7 +6,7 @@ import { OriginLink } from '../components/origin.js'
 import { StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, Service } from '../types.js'
+import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
 import { Checks, TagChecks } from './checks.js'
 import { useState } from 'preact/hooks'
 
@@ -58,7 +58,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
         {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}
         {!isRemoteDatacenter && (
           <dd>
-            {agent === 'none' && words.byCatalog}
+            {agent === 'none' && <ExternalOrigin node={Node.Node} />}
             {agent === 'lost' && words.byLost}
             {agentService.state === 'ready' && <Origin service={agentService.data} node={Node.Node} />}
           </dd>
@@ -94,6 +94,14 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
       {agentService.state === 'ready' && <Actions service={agentService.data} node={Node.Node} checks={checks} />}
     </>
   )
+}
+
+/** Not a link: the file is on a server, which may not be this agent. */
+function ExternalOrigin({ node }: { readonly node: string }) {
+  const details = useData<NodeDetailsJson>(`/v1/internal/ui/node/${encodeURIComponent(node)}`, node)
+  if (details.state !== 'ready') return null
+  const { DeclaredAt } = details.data
+  return DeclaredAt === undefined ? <>{words.byCatalog}</> : <code>{DeclaredAt}</code>
 }
 
 function Options({ service: { Ports, Priority, Locality } }: { readonly service: Service }) {

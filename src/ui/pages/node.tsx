@@ -27,12 +27,17 @@ export function NodePage({ name }: { readonly name: string }) {
     <>
       <h1>{name}</h1>
       <LoadedData of={live} notFound={gone}>
-        {({ Address, Origin, Services, Checks: checks }) => (
+        {({ Address, Origin, DeclaredAt, Services, Checks: checks }) => (
           <>
             <p>
               <Copyable text={Address} /> <Copyable text={`${name}.node.${domain}`} />
             </p>
             {Origin !== undefined && <p>{words.mirrored(Origin)}</p>}
+            {DeclaredAt !== undefined && (
+              <p>
+                {texts.service.declaredBy} <code>{DeclaredAt}</code>
+              </p>
+            )}
             <section aria-labelledby="checks">
               <h2 id="checks">{words.checks}</h2>
               <div class="card">

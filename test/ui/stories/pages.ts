@@ -70,6 +70,11 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
     await page.setViewportSize(wide)
   }
 
+  for (const hash of ['#/nodes/rds', '#/services/db']) {
+    await go(hash)
+    await page.getByRole('heading', { name: hash.split('/')[2] ?? '', level: 1 }).waitFor()
+    await page.getByText('conf/nodes.json5:1').waitFor()
+  }
   await go('#/services/batch')
   await page.getByText('This agent prefers its own node, and leaves 1 instance out').waitFor()
   await go('#/services/cart')
@@ -106,6 +111,7 @@ async function busyAgents(t: Test): Promise<{ readonly agent: AgentProcess; read
       'n1-key.pem': key,
       'agent.json5': `{\n  ports: { https: 0 },\n  tls: { https: { cert_file: "conf/n1.pem", key_file: "conf/n1-key.pem" } },\n}\n`,
       'dns.json': { dns_config: { prefer: { batch: 'node' }, serve_critical: { cart: true } } },
+      'nodes.json5': '{ nodes: [{ name: "rds", address: "db.example.com", service: { name: "db" } }] }',
       'templates.json': {
         templates: [
           { contents: '{{ key "shop/banner" }}', destination: 'banner.txt' },
