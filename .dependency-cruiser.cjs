@@ -35,6 +35,7 @@ const modules = {
       'cluster',
       'cluster/rpc',
       'checks',
+      'checks/schema',
     ],
     ...['config', 'acl/auth', 'acl/replication', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
   ],

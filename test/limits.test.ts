@@ -42,6 +42,9 @@ const sources: Readonly<Record<string, string>> = {
   'Declared objects in one transaction': 'declared/transactions maxChanges',
   'Size of a transaction of declared objects': 'declared/transactions maxBytes',
   'Problems for each kind of declared object': 'declared/declarations maxFailures',
+  'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
+    'app/external-nodes/check-sources maxCatalogChecks',
+  'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Ports of a service': 'model/catalog/ports maxPorts',
   'Name of a port': 'model/catalog/ports maxNameBytes',
   'Region or zone': 'model/catalog/locality maxBytes',

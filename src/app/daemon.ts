@@ -109,7 +109,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const problems = new ProblemList(metrics)
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
-    ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets },
+    ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },
     load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
@@ -174,6 +174,7 @@ function propagateSettings(
       files: agent.files,
       isExplicit: cause !== 'file',
     })
+    role.externalChecks?.update(agent.settings)
   })
 }
 

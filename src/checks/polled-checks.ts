@@ -84,8 +84,9 @@ export class PolledChecks {
   }
 
   /** The first run of a check with a restored status is not urgent. */
-  start(definition: CheckDefinition, options: PolledOptions, hasRestoredStatus: boolean): void {
+  start(definition: CheckDefinition, options: PolledOptions, hasRestoredStatus: boolean, counts = initialCounts): void {
     const check = new PolledCheck(definition, options)
+    check.counts = counts
     this.#checks.set(definition.id, check)
     this.#schedule.set(
       check,

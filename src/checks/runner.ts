@@ -8,6 +8,7 @@ import { AliasChecks } from './kinds/alias/runner.js'
 import { PolledChecks } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
+import { countsAt } from './thresholds.js'
 import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
 
 /** Creates an agent's check runner. Nothing runs before `start`. */
@@ -64,7 +65,12 @@ class Runner implements CheckRunner {
         break
       // A changed check (`before` is set) runs soon, so that its author sees the result.
       default:
-        this.#polled.start(definition, definition.kind, resume !== undefined && before === undefined)
+        this.#polled.start(
+          definition,
+          definition.kind,
+          resume !== undefined && before === undefined,
+          resume?.isConfirmed === true ? countsAt(resume.status) : undefined,
+        )
     }
   }
 

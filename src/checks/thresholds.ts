@@ -15,6 +15,10 @@ const saturated = 1e9
 /** Initial counts. They exceed every threshold, so the first result applies immediately. */
 export const initialCounts: ResultCounts = { successes: saturated, failures: saturated }
 
+/** The counts of a check that has had a status for a long time. */
+export const countsAt = (status: CheckStatus): ResultCounts =>
+  status === 'critical' ? { successes: 0, failures: saturated } : { successes: saturated, failures: 0 }
+
 /**
  * Applies one result to the counts. `report` is the new status, or undefined while a threshold is not reached, in which
  * case status and output stay unchanged. Passing and warning results count as successes. Without

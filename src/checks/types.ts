@@ -72,6 +72,8 @@ export interface ResumedState {
   readonly status: CheckStatus
   readonly ttlExpires?: number
   readonly output?: string
+  /** The status counts as established, so the first results must reach the thresholds to change it. */
+  readonly isConfirmed?: boolean
 }
 
 /** Runs checks, each on its own timer, with bounded concurrency. */

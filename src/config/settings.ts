@@ -174,6 +174,7 @@ export interface Settings {
   readonly checkUpdateInterval: Duration
   readonly checkOutputMaxSize: number
   readonly discardCheckOutput: boolean
+  readonly externalNodes: { readonly runCatalogChecks: boolean }
   readonly enableScriptChecks: boolean
   readonly enableLocalScriptChecks: boolean
   readonly enableDebug: boolean

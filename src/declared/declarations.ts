@@ -1,5 +1,5 @@
 import PQueue from 'p-queue'
-import type { Diagnostic, FileSubject } from '../config/index.js'
+import type { CheckDefinition, Diagnostic, FileSubject } from '../config/index.js'
 import { problemSeverities, type Problem } from '../lib/problem.js'
 import type { Caller } from '../model/acl/access.js'
 import type { KeyPlan } from '../model/catalog/declared.js'
@@ -60,6 +60,13 @@ export class Declarations {
   get #isComplete(): boolean {
     const isLocal = ({ kind }: FileSubject): boolean => kind === 'service' || kind === 'check'
     return this.#load.files.every(({ state, subjects }) => state !== 'refused' || subjects.every(isLocal))
+  }
+
+  /** The checks of external nodes in this server's files, by the version that the catalog stores. */
+  get checkDefinitions(): ReadonlyMap<string, CheckDefinition> {
+    return (
+      this.#reconcilers.map(({ kind }) => kind).find(kind => kind instanceof DeclaredNodes)?.definitions ?? new Map()
+    )
   }
 
   update(load: DeclaredLoad): void {

@@ -1,1 +1,2 @@
 export { Declarations } from './declarations.js'
+export { RoundLoop } from './round-loop.js'

@@ -12,6 +12,7 @@ import type {
   ReadinessSource,
 } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
+import type { CheckStatus } from '../model/catalog/health.js'
 import type { KeyPlan } from '../model/catalog/declared.js'
 import type { Declared, DeclaredTemplate, Diagnostic, Settings } from '../config/index.js'
 import type { TemplatePreview, TemplateStatus } from '../model/consumers/templates.js'
@@ -133,6 +134,9 @@ export interface RouteDeps {
   readonly templates?: TemplateReports | undefined
   /** Undefined on a client agent. */
   readonly declarations?: DeclarationReports | undefined
+  /** Undefined on a client agent. `reportTtl` rejects with 503 unless this server runs the check. */
+  readonly externalChecks?:
+    { reportTtl(node: string, id: string, status: CheckStatus, output: string): Promise<void> } | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** Undefined if the web UI is disabled. */
   readonly webUi: WebUi | undefined

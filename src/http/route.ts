@@ -109,6 +109,8 @@ export interface Endpoint {
   readonly whileNotReady?: true
   /** Endpoints that are not `forwarded` concern this agent and ignore `?dc=`. */
   readonly accepts: AcceptedRequests
+  /** With `own-node`: if no agent has the node, the request goes to the leader, which runs the checks of the others. */
+  readonly servesExternalNodes?: true
   /** Returns the datacenter named in a body, if any. Never throws; the handler reports invalid bodies. */
   readonly datacenterOf?: (body: Buffer) => string
   /** The handler streams the body itself, because it may be too large for memory. */

@@ -25,6 +25,7 @@ export const problemSeverities = {
   'declared-conflict': 'warning',
   'declared-rejected': 'error',
   'declared-unreadable': 'error',
+  'declared-unchecked': 'error',
   'acl-unapplied': 'warning',
   'acl-replication-failing': 'error',
   'catalog-unused': 'warning',

@@ -3,7 +3,7 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { initializeAcls } from '../../src/acl/store/index.js'
 import { Catalog, memberAlive, memberLeft, membersFailed } from '../../src/catalog/index.js'
-import { agentFlags, ConfigSource } from '../../src/config/index.js'
+import { agentFlags, ConfigSource, type Settings } from '../../src/config/index.js'
 import { Declarations } from '../../src/declared/index.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
@@ -50,6 +50,10 @@ export class TestServer {
   get declarations(): Declarations {
     if (this.#declarations === undefined) throw new Error(`${this.name} is not running`)
     return this.#declarations
+  }
+
+  get settings(): Settings {
+    return this.#load(false).settings
   }
 
   /** Joins without starting the reconcilers. */

@@ -1,6 +1,7 @@
 import type { DenialTracker } from '../../policy/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index.js'
+import type { CheckTls } from '../../checks/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'
 import type {
   EventFeed,
@@ -22,6 +23,7 @@ import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { Identities } from '../cluster/identity.js'
 import type { Declarations } from '../../declared/index.js'
+import type { ExternalChecks } from '../external-nodes/external-checks.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { PreviousStore } from './previous-store.js'
@@ -39,6 +41,7 @@ export interface RoleDeps {
   readonly tokens: AgentTokens
   /** Masks the secrets that were substituted for references in the config files. */
   readonly secrets: SecretMask
+  readonly checkTls: CheckTls
   readonly views: RateLimitedViews
   /** The config files at the start. */
   readonly load: Pick<ConfigLoad, 'declared' | 'files'>
@@ -68,6 +71,8 @@ export interface AgentRole {
   readonly keyrings?: KeyringOperator
   /** Absent on a client agent. */
   readonly declarations?: Declarations
+  /** Absent on a client agent. */
+  readonly externalChecks?: ExternalChecks
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

@@ -45,6 +45,7 @@ import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { replicationProblems } from '../problems/server-problems.js'
 import { afterDeclarations, openDeclarations } from './server-declarations.js'
+import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import type { Declarations } from '../../declared/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
@@ -69,7 +70,9 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
   const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
   const declarations = openDeclarations(deps, catalog)
   const readiness = afterDeclarations(backend, declarations)
-  const membership = openClusterMembership(deps, backend, { wan, mirror, declarations })
+  const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
+  const tasks = [mirror, () => externalChecks.start()]
+  const membership: ClusterMembership = openClusterMembership(deps, backend, { wan, tasks, declarations })
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
@@ -86,13 +89,11 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
     membership: withWan(membership, wan),
     readiness,
     declarations,
+    externalChecks,
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',
     isSingleServer: backend.store === 'single-server',
-    forward: {
-      datacenter: name => wan.route(name),
-      owner: node => nodeAgentUpstream(membership, deps.rpc.agentRpc, node),
-    },
+    forward: forwardingOf(deps, catalog, membership, wan),
     coordinates: {
       get local() {
         return coordinates.local
@@ -119,6 +120,20 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       coordinates.start()
     },
   }
+}
+
+function forwardingOf(
+  { rpc, nodeId }: RoleDeps,
+  catalog: Catalog,
+  membership: ClusterMembership,
+  wan: Wan,
+): AgentRole['forward'] {
+  const owner = (node: string) => nodeAgentUpstream(membership, rpc.agentRpc, node)
+  const leader = () => {
+    const name = otherLeader(catalog, membership, nodeId)?.name
+    return name === undefined ? undefined : owner(name)
+  }
+  return { datacenter: name => wan.route(name), owner, leader }
 }
 
 const freshnessOf = ({ store, catalog, lastContact: age = () => 0 }: ServerBackend) =>
@@ -210,9 +225,9 @@ function openClusterMembership(
   backend: ServerBackend,
   {
     wan,
-    mirror,
+    tasks,
     declarations,
-  }: { readonly wan: Wan; readonly mirror: LeaderTask; readonly declarations: Declarations },
+  }: { readonly wan: Wan; readonly tasks: readonly LeaderTask[]; readonly declarations: Declarations },
 ): ClusterMembership {
   const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
   const membership = new ClusterMembership({
@@ -235,7 +250,7 @@ function openClusterMembership(
     leaderTasks: [
       () => startAclLeaderTask({ settings, catalog: backend.catalog, clock, log: log.child('acl') }, declarations),
       () => startAclReplication({ settings, catalog: backend.catalog, wan, tokens, clock, log: log.child('acl') }),
-      mirror,
+      ...tasks,
       ...(backend.leaderTasks ?? []),
     ],
   })

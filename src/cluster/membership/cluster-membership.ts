@@ -116,6 +116,11 @@ export class ClusterMembership implements Membership {
     return this.#leaderTasks.active
   }
 
+  /** The cluster address of the server that runs the leader tasks, or '' if there is none. */
+  get taskLeaderAddress(): string {
+    return this.#election.leaderAddress()
+  }
+
   /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */
   connectionLost(node: string): void {
     this.#heartbeats.connectionLost(node)

@@ -120,7 +120,12 @@ function resolveChecks(
   reader: SettingsReader,
 ): Pick<
   Settings,
-  'checkUpdateInterval' | 'checkOutputMaxSize' | 'discardCheckOutput' | 'enableScriptChecks' | 'enableLocalScriptChecks'
+  | 'checkUpdateInterval'
+  | 'checkOutputMaxSize'
+  | 'discardCheckOutput'
+  | 'externalNodes'
+  | 'enableScriptChecks'
+  | 'enableLocalScriptChecks'
 > {
   const enableScriptChecks = reader.flag('enable_script_checks')
   const checkOutputMaxSize = reader.number('check_output_max_size')
@@ -142,6 +147,7 @@ function resolveChecks(
     checkUpdateInterval: reader.duration('check_update_interval'),
     checkOutputMaxSize,
     discardCheckOutput: reader.flag('discard_check_output'),
+    externalNodes: { runCatalogChecks: reader.flag('external_nodes.run_catalog_checks') },
     enableScriptChecks,
     enableLocalScriptChecks: enableScriptChecks || reader.flag('enable_local_script_checks'),
   }

@@ -44,6 +44,8 @@ export interface Forwarding {
   readonly datacenter?: (name: string) => RequestRoute | undefined
   /** Returns the agent that owns a node, or undefined if no live member has that name. */
   readonly owner?: (node: string) => RequestRoute | undefined
+  /** On a server, returns the leader unless it is this server or unknown. */
+  readonly leader?: () => RequestRoute | undefined
 }
 
 /** Names the agent that the client is connected to. Accepted only from other agents. */
@@ -86,8 +88,14 @@ export function destination(
   forwarding: Forwarding,
   settings: Settings,
 ): ForwardDestination | undefined {
-  if (endpoint.accepts === 'own-node')
-    return isForwarded ? undefined : ownerOf(query.first('node'), forwarding, settings)
+  if (endpoint.accepts === 'own-node') {
+    const node = query.first('node')
+    if (endpoint.servesExternalNodes && !isOwnNode(node, settings) && forwarding.owner?.(node) === undefined) {
+      const upstreams = isForwarded ? forwarding.leader?.() : (forwarding.servers ?? forwarding.leader?.())
+      return upstreams && { upstreams, unreachable: noServers }
+    }
+    return isForwarded ? undefined : ownerOf(node, forwarding, settings)
+  }
   if (endpoint.accepts === 'local') return undefined
   if (forwarding.servers !== undefined) {
     // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
@@ -118,8 +126,11 @@ function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Sett
   }
 }
 
+/** Whether the value of `?node=` refers to this agent. */
+export const isOwnNode = (node: string, { nodeName }: Settings): boolean => node === '' || sameName(node, nodeName)
+
 function ownerOf(node: string, forwarding: Forwarding, settings: Settings): ForwardDestination | undefined {
-  if (node === '' || sameName(node, settings.nodeName)) return undefined
+  if (isOwnNode(node, settings)) return undefined
   const upstreams = forwarding.owner?.(node)
   if (upstreams === undefined) {
     throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `no live agent found for node "${node}"`, {

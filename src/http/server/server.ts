@@ -101,7 +101,7 @@ class AgentHttpServer implements HttpServer {
       lookupDns: options.lookupDns,
       traceDns: options.traceDns,
       webUi: options.webUi,
-      ...{ templates: options.templates, declarations: options.declarations },
+      ...{ templates: options.templates, declarations: options.declarations, externalChecks: options.externalChecks },
       problems: options.problems,
     }
     this.#prepared = prepare(settings, this.#deps.log)

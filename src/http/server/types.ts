@@ -58,6 +58,7 @@ export interface HttpServerOptions {
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined
   readonly declarations?: RouteDeps['declarations']
+  readonly externalChecks?: RouteDeps['externalChecks']
   readonly problems?: RouteDeps['problems']
   /** Absent if the web UI is disabled. */
   readonly webUi?: WebUi | undefined

@@ -117,6 +117,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   checkUpdateInterval: minutes(5),
   checkOutputMaxSize: 4096,
   discardCheckOutput: false,
+  externalNodes: { runCatalogChecks: false },
   enableScriptChecks: false,
   enableLocalScriptChecks: false,
   enableDebug: false,

@@ -1,4 +1,7 @@
-import { requireCheckWrite } from '../../access/agent-entries.js'
+import { isDeclaredNode } from '../../../catalog/index.js'
+import { checkPermission } from '../../../policy/index.js'
+import { requireCheckWrite, requireServiceWrite } from '../../access/agent-entries.js'
+import { isOwnNode } from '../../middleware/forwarding.js'
 import type { RequestRequirements } from '../../access/requirements.js'
 import { MusterError } from '../../../lib/errors.js'
 import { isCheckStatus, type CheckStatus } from '../../../model/catalog/health.js'
@@ -16,6 +19,8 @@ const statusVerbs = [
   ['fail', 'critical'],
 ] as const
 
+const details = '`node` may also name a declared external node.'
+
 const checkWriteRequirement: RequestRequirements = {
   checkedByHandler: '`service:write` on the service of the check, or `node:write`',
 }
@@ -24,9 +29,11 @@ const checkWriteRequirement: RequestRequirements = {
 export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
   ...statusVerbs.map(([word, status]): Route => ({
     path: `/v1/agent/check/${word}/*`,
-    accepts: 'local',
+    accepts: 'own-node',
+    servesExternalNodes: true,
     PUT: {
       summary: `Report that a check is ${status}`,
+      details,
       parameters: { note: 'The output of the check.' },
       requires: checkWriteRequirement,
       filtersBy: 'nothing',
@@ -35,9 +42,11 @@ export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
   })),
   {
     path: '/v1/agent/check/update/*',
-    accepts: 'local',
+    accepts: 'own-node',
+    servesExternalNodes: true,
     PUT: {
       summary: 'Report the status of a check',
+      details,
       body: '`Status` (`passing`, `warning` or `critical`) and `Output`.',
       requires: checkWriteRequirement,
       filtersBy: 'nothing',
@@ -54,13 +63,34 @@ function update(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
 }
 
 async function reportStatus(
-  { agent, settings }: RouteDeps,
-  { rest: id, caller, consul }: ApiRequest,
+  deps: RouteDeps,
+  request: ApiRequest,
   status: CheckStatus,
   output: string,
 ): Promise<ApiResponse> {
+  const [{ agent, settings }, { rest: id, caller, consul, query }] = [deps, request]
+  if (!isOwnNode(query.first('node'), settings())) return reportExternal(deps, request, status, output)
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.reportTtl(id, status, output)
+  return empty()
+}
+
+async function reportExternal(
+  { catalog, externalChecks }: RouteDeps,
+  { rest: id, caller, query }: ApiRequest,
+  status: CheckStatus,
+  output: string,
+): Promise<ApiResponse> {
+  const node = query.first('node')
+  const check = isDeclaredNode(catalog, node) ? catalog.checks.get(node, id) : undefined
+  if (check !== undefined && check.serviceId !== '') requireServiceWrite(caller, { found: check.serviceName, by: id })
+  else checkPermission(caller, 'node', 'write', node)
+  if (check?.type !== 'ttl' || externalChecks === undefined)
+    throw new MusterError('AGENT_UNKNOWN_ENTRY', `no live agent or declared node "${node}" has the TTL check "${id}"`, {
+      status: 404,
+      hint: 'list the checks of the node with /v1/health/node/NAME',
+    })
+  await externalChecks.reportTtl(node, id, status, output)
   return empty()
 }

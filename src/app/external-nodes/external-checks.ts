@@ -1,0 +1,85 @@
+import type { AgentInfo } from '../../catalog/index.js'
+import type { CheckDefinition, Settings } from '../../config/index.js'
+import { MusterError } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
+import { count } from '../../lib/text/count.js'
+import type { CheckStatus } from '../../model/catalog/health.js'
+import { catalogChecks, declaredChecks, declaredNodes } from './check-sources.js'
+import { LeaderChecks, type LeaderChecksDeps } from './leader-checks.js'
+import { isNotChecked } from './outputs.js'
+
+export interface ExternalChecksDeps extends Omit<LeaderChecksDeps, 'settings'> {
+  /** The checks in this server's files, by version. */
+  readonly definitions: () => ReadonlyMap<string, CheckDefinition>
+  /** Returns the leader if it is another server. */
+  readonly otherLeader: () => Pick<AgentInfo, 'id' | 'name'> | undefined
+}
+
+/** The checks of nodes without an agent, which a server runs while it is the leader. */
+export class ExternalChecks {
+  readonly #deps: ExternalChecksDeps
+  #settings: Settings
+  /** Separate, so that checks from the API cannot delay declared ones. */
+  #running: readonly [declared: LeaderChecks, registered: LeaderChecks] | readonly [] = []
+  #stopped: Promise<unknown> = Promise.resolve()
+
+  constructor(deps: ExternalChecksDeps, settings: Settings) {
+    this.#deps = deps
+    this.#settings = settings
+  }
+
+  /** The leader task. */
+  start(): { close(): void } {
+    const { catalog, definitions } = this.#deps
+    const deps = { ...this.#deps, settings: () => this.#settings }
+    this.#running = [
+      new LeaderChecks(deps, declaredChecks(catalog, definitions)),
+      new LeaderChecks(deps, catalogChecks(catalog, deps.settings)),
+    ]
+    return { close: () => void this.stop() }
+  }
+
+  /** Resolves once no script runs any more. */
+  async stop(): Promise<void> {
+    this.#stopped = Promise.all([this.#stopped, ...this.#running.map(checks => checks.close())])
+    this.#running = []
+    await this.#stopped
+  }
+
+  /** Call after every reload, once the declarations have been updated. */
+  update(settings: Settings): void {
+    this.#settings = settings
+    for (const { loop } of this.#running) loop.request()
+  }
+
+  /** @throws MusterError CHECK_NOT_RUNNING (503) */
+  async reportTtl(node: string, id: string, status: CheckStatus, output: string): Promise<void> {
+    if (await this.#running[0]?.heartbeat(node, id, status, output)) return
+    throw new MusterError('CHECK_NOT_RUNNING', `no leader runs the check "${id}" of node "${node}" now`, {
+      status: 503,
+      hint: 'retry; if it keeps failing, run "muster doctor" on the servers',
+    })
+  }
+
+  /** Reports declared checks that the leader does not run, if this server declares any. */
+  problems(): readonly Problem[] {
+    const { catalog, definitions, otherLeader } = this.#deps
+    if (definitions().size === 0) return []
+    const leader = otherLeader()
+    // A leader of an earlier release publishes no digest, and does not mark the checks either.
+    const runsNone = leader !== undefined && catalog.digests.get('nodes', leader.id) === undefined
+    const unchecked = declaredNodes(catalog)
+      .flatMap(name => catalog.checks.ofNode(name))
+      .filter(({ output }) => runsNone || isNotChecked(output))
+    if (unchecked.length === 0) return []
+    const name = leader?.name ?? this.#settings.nodeName
+    return [
+      {
+        code: 'declared-unchecked',
+        subject: 'nodes',
+        cause: `the leader ${name} does not run ${count(unchecked.length, 'declared check')}, whose status is frozen`,
+        remedy: 'give all servers the same files, after upgrading those that run 0.2.0 or earlier',
+      },
+    ]
+  }
+}
