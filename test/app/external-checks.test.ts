@@ -17,7 +17,7 @@ const rds = (...checks: readonly object[]): Files => ({
 const optIn = (isOn = true): Files => ({ 'conf/esm.json': { external_nodes: { run_catalog_checks: isOn } } })
 
 /** The external checks of a server, which follow `leader` if that is another one. */
-function checksOf(t: Test, server: TestServer, leader = server) {
+function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0') {
   const { catalog, clock: shared } = server.datacenter
   const state = { isLeader: leader === server, stalledMs: 0 }
   const clock: Clock = {
@@ -30,7 +30,7 @@ function checksOf(t: Test, server: TestServer, leader = server) {
       ...{ catalog, clock, random: () => 0.5, log: server.log, isLeader: () => state.isLeader },
       tls: { context: () => createSecureContext(), serverName: () => '' },
       definitions: () => server.declarations.checkDefinitions,
-      otherLeader: () => (leader === server ? undefined : leader),
+      otherLeader: () => (leader === server ? undefined : { id: leader.id, name: leader.name, build }),
     },
     server.settings,
   )
@@ -124,6 +124,7 @@ t.test('a check that the leader does not run is a problem on the servers that de
   leader.write({ 'conf/other.json': undefined, ...rds({ id: 'a', ttl: '1h', status: 'passing' }) })
   await dc.run()
   t.strictSame(problems(), [])
+  t.match(checksOf(t, s2, s1, '0.2.0').checks.problems(), expected, 'after a downgrade')
 })
 
 t.test('TTL, alias and script checks run on the leader', async t => {

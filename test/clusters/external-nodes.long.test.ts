@@ -119,7 +119,9 @@ t.test('a leader of release 0.2.0 serves declared nodes and retains them, and th
   t.ok(await until('no check is left out', async () => !(await problems()).includes('declared-unchecked')))
 
   await lead(old)
-  await until('the problem is reported', async () => /leader old does not run 1 declared check/.test(await problems()))
+  await until('the problem is reported', async () =>
+    (await problems()).includes('leader old does not run 1 declared check'),
+  )
   // Its member reconciliation removes this node, and so shows that it has run.
   await old.put('/v1/catalog/register', { Node: 'stray', Address: '192.0.2.2', Check: { Name: 'serfHealth' } })
   await until('the stray node is removed', async () => (await old.get('/v1/catalog/node/stray')) === null)

@@ -12,7 +12,7 @@ export interface ExternalChecksDeps extends Omit<LeaderChecksDeps, 'settings'> {
   /** The checks in this server's files, by version. */
   readonly definitions: () => ReadonlyMap<string, CheckDefinition>
   /** Returns the leader if it is another server. */
-  readonly otherLeader: () => Pick<AgentInfo, 'id' | 'name'> | undefined
+  readonly otherLeader: () => Pick<AgentInfo, 'id' | 'name' | 'build'> | undefined
 }
 
 /** The checks of nodes without an agent, which a server runs while it is the leader. */
@@ -66,8 +66,10 @@ export class ExternalChecks {
     const { catalog, definitions, otherLeader } = this.#deps
     if (definitions().size === 0) return []
     const leader = otherLeader()
-    // A leader of an earlier release publishes no digest, and does not mark the checks either.
-    const runsNone = leader !== undefined && catalog.digests.get('nodes', leader.id) === undefined
+    // A leader of an earlier release does not mark the checks. It has no digest, unless a downgrade left one behind.
+    const runsNone =
+      leader !== undefined
+      && (/^0\.[012]\./.test(leader.build) || catalog.digests.get('nodes', leader.id) === undefined)
     const unchecked = declaredNodes(catalog)
       .flatMap(name => catalog.checks.ofNode(name))
       .filter(({ output }) => runsNone || isNotChecked(output))
