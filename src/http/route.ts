@@ -109,7 +109,7 @@ export interface Endpoint {
   readonly whileNotReady?: true
   /** Endpoints that are not `forwarded` concern this agent and ignore `?dc=`. */
   readonly accepts: AcceptedRequests
-  /** With `own-node`: if no agent has the node, the request goes to the leader, which runs the checks of the others. */
+  /** With `own-node`: `?node=` names an external node instead, and only such requests are forwarded, to the leader. */
   readonly servesExternalNodes?: true
   /** Returns the datacenter named in a body, if any. Never throws; the handler reports invalid bodies. */
   readonly datacenterOf?: (body: Buffer) => string

@@ -156,7 +156,9 @@ function section({ methods, path, endpoint, operation }, { waiting, freshness, c
       ...sharedLine(parameters, waiting, 'Blocking queries', 'blocking-queries', freshness),
       ...sharedLine(parameters, { ...freshness, ...cached }, 'Consistency modes', 'consistency-modes', {}),
       ...(endpoint.accepts === 'forwarded' ? ['- Use `dc` to query another datacenter.'] : []),
-      ...(endpoint.accepts === 'own-node' ? ['- Use `node` to forward the request to another agent.'] : []),
+      ...(endpoint.accepts === 'own-node' && !endpoint.servesExternalNodes
+        ? ['- Use `node` to forward the request to another agent.']
+        : []),
       ...(body === undefined ? [] : [`- Body: ${body}`]),
     ].join('\n'),
     Object.keys(own).length > 0 && parameterTable(own),

@@ -88,14 +88,9 @@ export function destination(
   forwarding: Forwarding,
   settings: Settings,
 ): ForwardDestination | undefined {
-  if (endpoint.accepts === 'own-node') {
-    const node = query.first('node')
-    if (endpoint.servesExternalNodes && !isOwnNode(node, settings) && forwarding.owner?.(node) === undefined) {
-      const upstreams = isForwarded ? forwarding.leader?.() : (forwarding.servers ?? forwarding.leader?.())
-      return upstreams && { upstreams, unreachable: noServers }
-    }
-    return isForwarded ? undefined : ownerOf(node, forwarding, settings)
-  }
+  if (endpoint.servesExternalNodes) return leaderFor(query.first('node'), isForwarded, forwarding, settings)
+  if (endpoint.accepts === 'own-node')
+    return isForwarded ? undefined : ownerOf(query.first('node'), forwarding, settings)
   if (endpoint.accepts === 'local') return undefined
   if (forwarding.servers !== undefined) {
     // A client agent has no catalog. Reject an already forwarded request, since forwarding it again could loop.
@@ -128,6 +123,18 @@ function inDatacenter(datacenter: string, forwarding: Forwarding, settings: Sett
 
 /** Whether the value of `?node=` refers to this agent. */
 export const isOwnNode = (node: string, { nodeName }: Settings): boolean => node === '' || sameName(node, nodeName)
+
+/** A request about an external node goes to the leader. */
+function leaderFor(
+  node: string,
+  isForwarded: boolean,
+  { servers, leader }: Forwarding,
+  settings: Settings,
+): ForwardDestination | undefined {
+  if (isOwnNode(node, settings)) return undefined
+  const upstreams = (isForwarded ? undefined : servers) ?? leader?.()
+  return upstreams && { upstreams, unreachable: noServers }
+}
 
 function ownerOf(node: string, forwarding: Forwarding, settings: Settings): ForwardDestination | undefined {
   if (isOwnNode(node, settings)) return undefined

@@ -27,6 +27,7 @@ import {
   homeDestination,
   destination,
   isBatchable,
+  isOwnNode,
   notForwardableError,
   forwardedTarget,
   type ForwardDestination,
@@ -224,6 +225,8 @@ export class Endpoints {
     if (clusterPort === undefined) guards.browsers.check(method, exchange.header)
     const { endpoint, rest } = route === undefined ? noEndpoint : endpointAt(route, path)
     if (clusterPort !== undefined && (endpoint === undefined || !isAcceptedOn(endpoint.accepts, clusterPort)))
+      throw notForwardableError(clusterPort)
+    if (clusterPort !== undefined && endpoint?.servesExternalNodes && isOwnNode(query.first('node'), settings))
       throw notForwardableError(clusterPort)
     if (endpoint === undefined) return unknownPath(parsed)
     if (method === 'OPTIONS') return empty(200, allowHeader(endpoint))

@@ -19,7 +19,7 @@ const statusVerbs = [
   ['fail', 'critical'],
 ] as const
 
-const details = '`node` may also name a declared external node.'
+const details = 'With `node`, reports a check of that [external node](../../declared-data.md#external-nodes).'
 
 const checkWriteRequirement: RequestRequirements = {
   checkedByHandler: '`service:write` on the service of the check, or `node:write`',
@@ -87,9 +87,9 @@ async function reportExternal(
   if (check !== undefined && check.serviceId !== '') requireServiceWrite(caller, { found: check.serviceName, by: id })
   else checkPermission(caller, 'node', 'write', node)
   if (check?.type !== 'ttl' || externalChecks === undefined)
-    throw new MusterError('AGENT_UNKNOWN_ENTRY', `no live agent or declared node "${node}" has the TTL check "${id}"`, {
+    throw new MusterError('AGENT_UNKNOWN_ENTRY', `no declared node "${node}" has the TTL check "${id}"`, {
       status: 404,
-      hint: 'list the checks of the node with /v1/health/node/NAME',
+      hint: 'for the check of an agent, report to that agent without ?node=',
     })
   await externalChecks.reportTtl(node, id, status, output)
   return empty()
