@@ -1,4 +1,5 @@
 import type { CatalogReads } from '../catalog/index.js'
+import { predatesDeclarations } from '../compat/declaring-releases.js'
 import { sameName } from '../lib/text/same-name.js'
 import type { DeclaredSection } from '../model/catalog/declared.js'
 import type { Change, DeclaredKind } from './kind.js'
@@ -37,7 +38,7 @@ export function serverFiles(
 ): readonly ServerFiles[] {
   const filesOf = (id: string, build = ''): Pick<ServerFiles, 'digest' | 'published'> => {
     // A downgrade leaves a digest behind.
-    const record = /^0\.[012]\./.test(build) ? undefined : digests.get(section, id)
+    const record = predatesDeclarations(build) ? undefined : digests.get(section, id)
     return { digest: record?.digest, published: record?.modified ?? 0 }
   }
   const others = members

@@ -61,6 +61,13 @@ export class ReconcilerLog {
     })
   }
 
+  releasing(count: number): void {
+    this.#repeats.log('warn', 'no server declares these objects any more; they stay, and become ordinary ones', '', {
+      ...{ section: this.#kind.section, count },
+      hint: 'restore the config files, or delete the objects through the API; the checks of such nodes no longer run',
+    })
+  }
+
   retrying(error: string): void {
     this.#repeats.log('warn', 'failed to apply the config files to the catalog; retrying', error, {
       section: this.#kind.section,

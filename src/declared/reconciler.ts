@@ -159,7 +159,9 @@ export class Reconciler {
       })),
     )
     this.#undeclaredSince = changes.length === 0 ? undefined : (this.#undeclaredSince ?? clock.monotonic())
-    return this.#undeclaredSince !== undefined && this.#hasPassed(this.#undeclaredSince + releaseAfterMs) ? changes : []
+    if (this.#undeclaredSince === undefined) return []
+    this.#log.releasing(changes.length)
+    return this.#hasPassed(this.#undeclaredSince + releaseAfterMs) ? changes : []
   }
 
   async #apply(work: Work): Promise<boolean> {

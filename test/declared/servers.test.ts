@@ -144,6 +144,7 @@ t.test('a server that starts without any entry deletes nothing, and its keys bec
   await server.start()
   server.declarations.setLeader(true)
   await dc.run(11_000)
+  t.match(server.log.messages('warn'), [/^no server declares these objects/])
   t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, true])
 })
 

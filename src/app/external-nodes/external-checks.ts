@@ -1,4 +1,5 @@
 import type { AgentInfo } from '../../catalog/index.js'
+import { predatesDeclarations } from '../../compat/declaring-releases.js'
 import type { CheckDefinition, Settings } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
@@ -69,7 +70,7 @@ export class ExternalChecks {
     // A leader of an earlier release does not mark the checks. It has no digest, unless a downgrade left one behind.
     const runsNone =
       leader !== undefined
-      && (/^0\.[012]\./.test(leader.build) || catalog.digests.get('nodes', leader.id) === undefined)
+      && (predatesDeclarations(leader.build) || catalog.digests.get('nodes', leader.id) === undefined)
     const unchecked = declaredNodes(catalog)
       .flatMap(name => catalog.checks.ofNode(name))
       .filter(({ output }) => runsNone || isNotChecked(output))
