@@ -100,12 +100,6 @@ function Names({
   )
 }
 
-const selectionTexts = {
-  lastResort: 'No instance is healthy, so this agent answers with failing ones (dns_config.serve_critical).',
-  nearer: (group: string, leftOut: number) =>
-    `This agent prefers its own ${group}, and leaves ${texts.count(leftOut, 'instance')} out of address answers (dns_config.prefer).`,
-}
-
 interface DnsVerdictJson {
   readonly Instances: readonly { readonly LastResort?: true; readonly Nearer?: string }[]
 }
@@ -114,9 +108,9 @@ interface DnsVerdictJson {
 function Selection({ name, version }: { readonly name: string; readonly version: string }) {
   const verdict = useData<DnsVerdictJson>(withQuery('/v1/agent/dns/verdict', { name }), version)
   const instances = verdict.state === 'ready' ? verdict.data.Instances : []
-  if (instances.some(one => one.LastResort)) return <p class="faint">{selectionTexts.lastResort}</p>
+  if (instances.some(one => one.LastResort)) return <p class="faint">{texts.service.lastResort}</p>
   const farther = instances.flatMap(({ Nearer }) => Nearer ?? [])
-  return farther[0] === undefined ? null : <p class="faint">{selectionTexts.nearer(farther[0], farther.length)}</p>
+  return farther[0] === undefined ? null : <p class="faint">{texts.service.nearer(farther[0], farther.length)}</p>
 }
 
 interface DnsLookupJson {
