@@ -45,6 +45,7 @@ const sources: Readonly<Record<string, string>> = {
   'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
     'app/external-nodes/check-sources maxCatalogChecks',
   'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
+  'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',
   'Name of a port': 'model/catalog/ports maxNameBytes',
   'Region or zone': 'model/catalog/locality maxBytes',

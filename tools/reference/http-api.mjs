@@ -7,7 +7,7 @@ const areas = [
   ['http/agent.md', 'Agent', ['/v1/agent/']],
   ['http/catalog.md', 'Catalog', ['/v1/catalog/', '/v1/coordinate/']],
   ['http/health.md', 'Health', ['/v1/health/']],
-  ['http/keys.md', 'KV store, sessions and transactions', ['/v1/kv/', '/v1/session/', '/v1/txn']],
+  ['http/keys.md', 'KV store, sessions and transactions', ['/v1/kv/', '/v1/session/', '/v1/txn', '/v1/declared/']],
   ['http/queries-and-events.md', 'Prepared queries and events', ['/v1/query', '/v1/event/']],
   ['http/access-control.md', 'ACLs', ['/v1/acl/', '/v1/internal/acl/']],
   ['http/servers.md', 'Servers and snapshots', ['/v1/operator/', '/v1/status/', '/v1/snapshot']],

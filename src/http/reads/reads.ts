@@ -297,11 +297,14 @@ const resolveCallerAgain = ({ caller, reauthorize }: ApiRequest): Caller | Promi
 
 /** The part of each parameter that matters: its presence, its first value, or the set of all values. */
 const varyModes = {
+  'after': 'first',
   'filter': 'first',
+  'id': 'first',
   'keys': 'presence',
   'near': 'first',
   'node-meta': 'all',
   'passing': 'first',
+  'prefix': 'first',
   'raw': 'presence',
   'recurse': 'presence',
   'segment': 'first',

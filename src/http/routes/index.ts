@@ -19,6 +19,7 @@ import { agentTemplateRoutes } from './agent/templates.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
 import { coordinateRoutes } from './coordinate.js'
+import { declaredRoutes } from './declared.js'
 import { eventRoutes } from './event.js'
 import { healthRoutes } from './health.js'
 import { internalUiRoutes } from './internal-ui.js'
@@ -61,6 +62,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   sessionRoutes,
   txnRoutes,
   queryRoutes,
+  declaredRoutes,
   statusRoutes,
   snapshotRoutes,
   operatorRaftRoutes,

@@ -321,6 +321,10 @@ const ofKeys: Readonly<Record<string, readonly Expected[]>> = {
     },
     { target: '/v1/kv/app/?keys', requires: { 'key:read app/key': filteredTo('[]') }, whenAllowed: shows(/app\/key/) },
   ],
+  'GET /v1/declared/*': [
+    { target: '/v1/declared/key?id=declared/key', requires: may('key:read declared/key'), whenAllowed: shows(/conf/) },
+    { target: '/v1/declared/key', requires: { 'key:read declared/key': without(/conf/) }, whenAllowed: shows(/conf/) },
+  ],
   'PUT /v1/kv/*': [
     { target: '/v1/kv/app/key', body: 'x', requires: may('key:write app/key') },
     { target: `/v1/kv/app/key?acquire=${ids.session}`, body: 'x', requires: may('key:write app/key') },

@@ -37,6 +37,9 @@ const deniedSyncs = '/v1/agent/sync'
 /** Requires a name as a parameter; test/cli/explain-verdicts.test.ts checks what it shows to whom. */
 const dnsVerdict = '/v1/agent/dns/verdict'
 
+/** Empty here, since tenants write through the API; test/http/declared.test.ts checks what it shows to whom. */
+const declared = '/v1/declared/*'
+
 /** Shows the rules of the caller's own token, which may name what they deny. */
 const ownRules = '/v1/internal/acl/rights'
 
@@ -121,7 +124,12 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
   for (const tenant of tenants) for (const request of permanentEntries(tenant)) await send(tenant, request)
   for (const { path, isFiltered } of readable) {
     // Counts hold no names to recognise.
-    if (!isFiltered || [deniedSyncs, dnsVerdict].includes(path) || ofOthers.includes(path) || path.endsWith('/counts'))
+    if (
+      !isFiltered
+      || [deniedSyncs, dnsVerdict, declared].includes(path)
+      || ofOthers.includes(path)
+      || path.endsWith('/counts')
+    )
       continue
     const shows = async (name: string): Promise<boolean> => {
       const request = { path: `${path.replace('*', name)}?recurse`, named: [name] }

@@ -15,6 +15,7 @@ import {
   kvAcquire,
   kvPut,
   register,
+  setOrigin,
   updateCoordinates,
   type CatalogCommand,
 } from '../../../src/catalog/index.js'
@@ -82,6 +83,8 @@ const commands: readonly CatalogCommand<unknown>[] = [
   }),
   updateCoordinates([{ node: 'box', coordinate: startCoordinate }]),
   kvPut({ key: 'app/key', value: Buffer.from('value'), flags: 0n }),
+  kvPut({ key: 'declared/key', value: Buffer.from('value'), flags: 0n }),
+  setOrigin('key', 'declared/key', { location: 'conf/kv.json:2' }),
   createSession(
     {
       id: ids.session,

@@ -1,0 +1,31 @@
+import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
+import { unexpected, type ApiClient, type ApiQuery } from './client.js'
+
+interface DeclaredList {
+  readonly Objects: readonly { readonly ID: string; readonly Origin: string }[]
+  readonly More: boolean
+}
+
+/**
+ * Returns the positions at which the servers' files declare objects, by ID. Consul and earlier releases declare none.
+ * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
+ */
+export async function readOrigins(
+  client: ApiClient,
+  type: 'key' | 'query',
+  query: ApiQuery,
+): Promise<ReadonlyMap<string, string>> {
+  const origins = new Map<string, string>()
+  for (let after: string | undefined; ;) {
+    const response = await client.request('GET', `/v1/declared/${type}`, { ...query, after })
+    if (response.status === 404 || isUnknownToOlderServer(response)) return origins
+    if (response.status !== 200) throw unexpected(response)
+    const { Objects, More } = JSON.parse(response.body) as DeclaredList
+    for (const { ID, Origin } of Objects) origins.set(ID, Origin)
+    after = Objects.at(-1)?.ID
+    if (!More) return origins
+  }
+}
+
+/** Like {@link readOrigins}, for a command that is useful without them: a failed request finds none. */
+export const tryReadOrigins: typeof readOrigins = (...args) => readOrigins(...args).catch(() => new Map())
