@@ -5,7 +5,7 @@ import { consulToMigrate } from './support/consul-to-migrate.js'
 import { documents, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
-for (const tutorial of [tutorials.firstService, tutorials.acls, tutorials.declaredData])
+for (const tutorial of [tutorials.firstService, tutorials.acls, tutorials.declaredData, tutorials.kvSync])
   t.test(`the commands of the tutorial "${tutorial[1]}" print the output shown`, t => runTutorial(t, tutorial))
 
 /** A `consul` command that runs muster, except that `snapshot save` copies a snapshot of Consul 1.10. */

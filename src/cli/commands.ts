@@ -101,6 +101,7 @@ const keys: readonly CommandEntry[] = [
     summary: 'Import exported keys into the KV store',
     load: () => import('./kv/import.js'),
   },
+  { name: 'kv sync', summary: 'Make the keys under a prefix match a directory', load: () => import('./kv/sync.js') },
 ]
 
 const automation: readonly CommandEntry[] = [

@@ -42,6 +42,7 @@ t.test('every CLI command that shows data supports -format=json and then prints 
     'check-config': [agent.conf],
     'keyring': ['-list'],
     'kv get': ['-recurse'],
+    'kv sync': [agent.conf, 'conf', '-plan'],
     'event': ['-name=deploy'],
     'import': [`-from=http://127.0.0.1:${agent.http}`, '-plan'],
   }

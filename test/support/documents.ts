@@ -16,6 +16,7 @@ export const tutorials = {
   loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
   cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
   declaredData: ['docs/declared-data.md', 'Try it'],
+  kvSync: ['docs/declared-data.md', 'Sync a directory through the API'],
   acls: ['docs/security.md', 'ACLs'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const

@@ -7,6 +7,7 @@ import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import { declaredAt } from '../catalog/declared-node.js'
+import { tryReadOrigins } from '../api/origins.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { longerNames } from './longer-names.js'
@@ -125,9 +126,21 @@ async function readLongerVerdicts(
 async function serviceOf(client: ApiClient, { Kind, Subject, Instances }: DnsVerdict): Promise<string> {
   if (Kind !== 'query') return Kind === 'service' ? Subject : ''
   if (Instances[0] !== undefined) return Instances[0].Service
-  const path = `/v1/query/${encodeURIComponent(Subject.replace(/^_(.+)\._[^.]+$/, '$1'))}/explain`
-  const found = await optional<{ Query: { Service: { Service: string } } }>(client, path, { stale: '' })
-  return found?.Query.Service.Service ?? ''
+  return (await readQuery(client, Subject))?.Service.Service ?? ''
+}
+
+async function readQuery(client: ApiClient, subject: string, query: ApiQuery = {}) {
+  const path = `/v1/query/${encodeURIComponent(subject.replace(/^_(.+)\._[^.]+$/, '$1'))}/explain`
+  type Body = { Query: { ID: string; Service: { Service: string } } }
+  return (await optional<Body>(client, path, { stale: '', ...query }))?.Query
+}
+
+async function queryOriginNotes(client: ApiClient, { Kind, Subject, Datacenter }: DnsVerdict): Promise<string[]> {
+  const query = { stale: '', ...(Datacenter !== '' && { dc: Datacenter }) }
+  const found = Kind === 'query' ? await readQuery(client, Subject, query) : undefined
+  const origins =
+    found === undefined ? [] : (await tryReadOrigins(client, 'query', { ...query, id: found.ID })).values()
+  return Array.from(origins, origin => `the prepared query is declared at ${origin}`)
 }
 
 interface HealthListing {
@@ -166,6 +179,7 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const isPartial = listing.isPartial || verdict.Cause === 'permission'
   const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
   const notes = [
+    ...(await queryOriginNotes(client, verdict)),
     ...silentNotes(health),
     ...(listing.error === undefined ? [] : [`the catalog could not be read: ${listing.error}`]),
     ...(dns === undefined && instances.length > 0 && verdict.Cause !== 'older-agent'

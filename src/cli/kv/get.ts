@@ -2,6 +2,7 @@ import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { tryReadOrigins } from '../api/origins.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { keyArgument, kvPairs, kvPath, type KvPair } from './keys.js'
@@ -11,7 +12,7 @@ export const command: CliCommand = {
   description: 'Prints the raw value of a key followed by a newline, or all keys with a prefix.',
   examples: [
     ['muster kv get app/color', 'the value'],
-    ['muster kv get -detailed app/color', 'with indexes, flags and the lock session'],
+    ['muster kv get -detailed app/color', 'with indexes, flags, the lock session and the file that declares it'],
     ['muster kv get -recurse app/', 'all keys with a prefix, as key:value'],
     ['muster kv get -keys app/', 'names only, up to the next slash'],
   ],
@@ -65,10 +66,12 @@ export const command: CliCommand = {
       flagIsSet(flags, 'base64') ? Buffer.from(pair.value.toString('base64')) : pair.value
     // Piped output is not escaped.
     const label = ({ key }: KvPair): string => `${io.width === undefined ? key : printable(key)}:`
+    const origins = flagIsSet(flags, 'detailed')
+      ? await tryReadOrigins(client, 'key', recurse ? { prefix: key } : { id: key })
+      : undefined
     pairs.forEach((pair, i) => {
-      if (flagIsSet(flags, 'detailed'))
-        io.out(Buffer.concat([Buffer.from(`${i === 0 ? '' : '\n'}${details(pair)}`), value(pair), newline]))
-      else io.out(Buffer.concat([Buffer.from(recurse ? label(pair) : ''), value(pair), newline]))
+      const head = origins && `${i === 0 ? '' : '\n'}${details(pair, origins.get(pair.key))}`
+      io.out(Buffer.concat([Buffer.from(head ?? (recurse ? label(pair) : '')), value(pair), newline]))
     })
     return 0
   },
@@ -95,13 +98,14 @@ async function namesBelow(client: ApiClient, prefix: string, separator: string):
 }
 
 /** Formats the metadata lines, ending with the `Value` label. */
-function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: KvPair): string {
+function details({ key, flags, lockIndex, session, createIndex, modifyIndex }: KvPair, origin?: string): string {
   const lines = [
     ['CreateIndex', createIndex],
     ['Flags', flags],
     ['Key', printable(key)],
     ['LockIndex', lockIndex],
     ['ModifyIndex', modifyIndex],
+    ...(origin === undefined ? [] : [['Origin', printable(origin)] as const]),
     ['Session', session === '' ? '-' : session],
   ] as const
   return `${lines.map(([name, text]) => `${name.padEnd(width)}${text}\n`).join('')}${'Value'.padEnd(width)}`

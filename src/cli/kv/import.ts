@@ -5,10 +5,11 @@ import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { tryReadOrigins } from '../api/origins.js'
 import type { CliCommand } from '../command.js'
 import { unwrapBase64, readDataText } from '../input/data-argument.js'
 import type { Io } from '../output/io.js'
-import { keyArgument, kvWrite } from './keys.js'
+import { keyArgument, kvPairs, kvWrite } from './keys.js'
 import { parseUserJson } from '../input/parse-json.js'
 
 interface ExportedKey {
@@ -20,7 +21,7 @@ interface ExportedKey {
 export const command: CliCommand = {
   usage: 'kv import [options] DATA',
   description:
-    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written.',
+    'Imports the output of "muster kv export". DATA is @FILE, - for stdin, or the JSON itself. All input is parsed before the first key is written. Keys that the servers declare are skipped, which is an error if they differ.',
   examples: [
     ['muster kv import @backup.json', 'from a file'],
     ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
@@ -48,12 +49,24 @@ export const command: CliCommand = {
     const entries = readEntries(await readDataText(argument, io), io)
     const prefix = keyArgument(flagValue(flags, 'prefix')).replace(/\/$/, '')
     const client = await ApiClient.connect(flags, io)
-    for (const { key, flags: number, value } of entries) {
-      const target = prefix === '' ? key : `${prefix}/${keyArgument(key)}`
-      await write(client, target, number, value)
-      io.out(`Imported: ${printable(target)}\n`)
+    const origins = await tryReadOrigins(client, 'key', { prefix })
+    let code = 0
+    for (const entry of entries) {
+      const key = prefix === '' ? entry.key : `${prefix}/${keyArgument(entry.key)}`
+      const origin = origins.get(key)
+      if (origin === undefined) {
+        await write(client, key, entry.flags, entry.value)
+        io.out(`Imported: ${printable(key)}\n`)
+      } else if (
+        (await kvPairs(client, key, {})).some(one => one.flags === entry.flags && one.value.equals(entry.value))
+      )
+        io.out(`Unchanged: ${printable(key)}\n`)
+      else {
+        io.err(`Error! Did not import ${printable(`${key}: it is declared at ${origin}`)}, and differs\n`)
+        code = 1
+      }
     }
-    return 0
+    return code
   },
 }
 

@@ -36,7 +36,8 @@ export async function kvPairs(client: ApiClient, key: string, query: ApiQuery): 
 }
 
 /**
- * Like {@link kvPairs}, but also returns the index for a blocking query. `signal` aborts the request.
+ * Like {@link kvPairs}, but also returns the index for a blocking query, and whether the agent reports that ACLs
+ * hide entries. `signal` aborts the request.
  * @throws as {@link kvPairs}
  */
 export async function kvQuery(
@@ -44,14 +45,16 @@ export async function kvQuery(
   key: string,
   query: ApiQuery,
   signal?: AbortSignal,
-): Promise<{ readonly pairs: readonly KvPair[]; readonly index: string }> {
+): Promise<{ readonly pairs: readonly KvPair[]; readonly index: string; readonly isFiltered: boolean }> {
   const response = await client.request('GET', kvPath(key), query, undefined, signal)
   const { status, body, headers } = response
   const index = String(headers['x-consul-index'] ?? '')
-  if (status === 404) return { pairs: [], index }
+  const isFiltered = 'x-consul-results-filtered-by-acls' in headers
+  if (status === 404) return { pairs: [], index, isFiltered }
   if (status !== 200) throw unexpected(response)
   return {
     index,
+    isFiltered,
     pairs: (parseExactly(body) as readonly KvPairJson[]).map(row => ({
       key: row.Key,
       value: Buffer.from(row.Value ?? '', 'base64'),

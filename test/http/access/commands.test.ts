@@ -1,3 +1,4 @@
+import path from 'node:path'
 import t from 'tap'
 import { register } from '../../../src/catalog/index.js'
 import { commands } from '../../../src/cli/commands.js'
@@ -80,6 +81,7 @@ const ofServers: Readonly<Record<string, Expected>> = {
   'kv delete': [['app/key'], ['key:write app/key']],
   'kv export': [['app/'], ['key:read app/key'], /app\/key/],
   'kv import': [['[{"key":"app/new","flags":0,"value":""}]'], ['key:write app/new']],
+  'kv sync': [[path.resolve('conf.example'), 'app/new'], ['key:write app/new/*']],
   'operator raft list-peers': [[], ['operator:read']],
   'operator raft remove-peer': [[`-id=${operatorIds[0]}`], ['operator:write']],
   'operator raft transfer-leader': [[], ['operator:write']],
