@@ -22,7 +22,7 @@ export function ServicePage({ name }: { readonly name: string }) {
       <LoadedList of={live} emptyTitle={words.gone(name)} emptyDetail={words.goneDetail}>
         {instances => (
           <div class="with-names">
-            <Instances instances={instances} members={members} />
+            {members.state === 'loading' ? <section /> : <Instances instances={instances} members={members} />}
             <Names name={name} instances={instances} version={live.state === 'ready' ? live.index : ''} />
           </div>
         )}
