@@ -2,7 +2,7 @@ import t from 'tap'
 import { access } from './stories/access.js'
 import { containers } from './stories/containers.js'
 import { filesAndAgent } from './stories/files.js'
-import { keyConflict } from './stories/keys.js'
+import { declaredData, keyConflict } from './stories/keys.js'
 import { manyServices } from './stories/many.js'
 import { allPages } from './stories/pages.js'
 import { belowPath } from './stories/proxy.js'
@@ -16,6 +16,9 @@ void t.test('the web UI updates as files change, a service fails and the agent r
 )
 void t.test('the web UI shows Docker services, invalid labels and a Docker outage', t => containers(t, browser))
 void t.test("the web UI's KV editor reports a concurrent change to the edited key", t => keyConflict(t, browser))
+void t.test('the web UI shows declared keys as read-only, and the origins of keys and queries', t =>
+  declaredData(t, browser),
+)
 void t.test('the web UI shows only what the token may read, and can create policies and tokens', t =>
   access(t, browser),
 )

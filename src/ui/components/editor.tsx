@@ -37,7 +37,8 @@ interface EditorProps {
   readonly value: string
   readonly language: Language
   readonly rows?: number
-  readonly onInput: (value: string) => void
+  /** Without it, the value is read-only. */
+  readonly onInput?: (value: string) => void
 }
 
 /** A textarea with syntax highlighting, which is drawn in an aligned layer behind it. */
@@ -58,10 +59,11 @@ export function Editor({ label, value, language, rows = 14, onInput }: EditorPro
         aria-label={label}
         rows={rows}
         spellcheck={false}
+        readOnly={onInput === undefined}
         wrap="off"
         value={normalized}
         onInput={event => {
-          onInput(applyEdit(value, event.currentTarget.value))
+          onInput?.(applyEdit(value, event.currentTarget.value))
         }}
         onScroll={event => {
           highlightLayer.current?.scrollTo(event.currentTarget.scrollLeft, event.currentTarget.scrollTop)

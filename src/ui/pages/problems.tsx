@@ -138,7 +138,9 @@ function agentProblem(problem: AgentProblem): ProblemItem {
 }
 
 function detailsOf({ Code, Subject, File: file, Line: line }: AgentProblem): string {
-  if (Code.startsWith('config-')) return linkTo(['files'], { file, line: line?.toString() })
+  if (Code === 'dns-serving-critical')
+    return linkTo(Subject.includes('.service.') ? ['services'] : ['services', Subject])
+  if (/^(config|declared)-/.test(Code)) return linkTo(['files'], { file, line: line?.toString() })
   if (Code.startsWith('template-')) return linkTo(['templates'])
   if (Code.startsWith('certificate-')) return linkTo(['files', 'settings'], { q: Subject })
   if (Code === 'restart-required') return linkTo(['files', 'settings'], { q: Subject })

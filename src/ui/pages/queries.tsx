@@ -2,8 +2,10 @@ import { useState } from 'preact/hooks'
 import { read, withQuery } from '../api.js'
 import { datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
+import { useOrigins } from '../live/origins.js'
 import { useAction } from '../components/action.js'
 import { LoadedList } from '../components/loaded-data.js'
+import { OriginLink } from '../components/origin.js'
 import { texts } from '../texts.js'
 import type { InstanceJson } from '../types.js'
 
@@ -32,6 +34,7 @@ interface Result {
 /** Lists prepared queries and runs them on request. */
 export function Queries() {
   const live = useLive<readonly Query[]>(withQuery('/v1/query', { dc: datacenter.value }))
+  const origins = useOrigins('query')
   return (
     <>
       <h1>{words.title}</h1>
@@ -40,7 +43,7 @@ export function Queries() {
           <ul class="plain">
             {all.map(query => (
               <li key={query.ID}>
-                <QueryItem query={query} />
+                <QueryItem query={query} origin={origins?.get(query.ID)} />
               </li>
             ))}
           </ul>
@@ -50,7 +53,8 @@ export function Queries() {
   )
 }
 
-function QueryItem({ query: { ID, Name, Template, Service } }: { readonly query: Query }) {
+function QueryItem({ query, origin }: { readonly query: Query; readonly origin: string | undefined }) {
+  const { ID, Name, Template, Service } = query
   const { isBusy, failure, run } = useAction()
   const [result, setResult] = useState<Result>()
   const failoverTargets =
@@ -66,6 +70,11 @@ function QueryItem({ query: { ID, Name, Template, Service } }: { readonly query:
         {Template.Type !== '' && <span class="tag">{words.template}</span>}
         {Service.OnlyPassing && <span class="faint">{words.onlyPassing}</span>}
         {failoverTargets.length > 0 && <span class="faint">{words.failoverTargets(failoverTargets.join(', '))}</span>}
+        {origin !== undefined && (
+          <span class="faint">
+            {words.declared} <OriginLink origin={origin} />
+          </span>
+        )}
         <button type="button" class="since" disabled={isBusy} onClick={() => void run(execute)}>
           {words.run}
         </button>

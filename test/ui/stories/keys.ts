@@ -39,3 +39,31 @@ export async function keyConflict(t: Test, browser: Browser): Promise<void> {
   await page.getByText('No key begins with app/').waitFor()
   t.strictSame(errors, [])
 }
+
+/** A user finds out where a key and a query are declared, and cannot edit the key. */
+export async function declaredData(t: Test, browser: Browser): Promise<void> {
+  const data = `{
+    kv: [{ key: "app/flag", value: "on" }, { key: "app/counter", value: "0", initial: true }],
+    prepared_queries: [{ name: "db", service: { service: "db" } }],
+  }`
+  const missing = { kv: [{ prefix: 'gone/', directory: 'gone' }] }
+  const agent = await startAgent(t, { dev: true, shortPaths: true, conf: { 'data.json5': data, 'gone.json': missing } })
+  const { page, errors, go } = await visit(browser, agent)
+  await go('#/kv?at=app/')
+  const row = page.getByRole('link', { name: 'flag read-only, from conf/data.json5:2' })
+  await row.waitFor()
+  t.equal(await page.getByRole('button', { name: 'Delete all below' }).count(), 0)
+  await row.click()
+  await page.getByRole('link', { name: 'conf/data.json5:2', exact: true }).waitFor()
+  const field = page.getByRole('textbox', { name: 'Value' })
+  t.strictSame([await field.inputValue(), await field.isEditable()], ['on', false])
+  t.equal(await page.getByRole('button', { name: /Save|Delete/ }).count(), 0)
+  await go('#/kv?key=app/counter')
+  await page.getByRole('button', { name: 'Save' }).waitFor()
+  await go('#/queries')
+  await page.getByRole('link', { name: 'conf/data.json5:3' }).waitFor()
+  await go('#/')
+  await page.getByRole('link', { name: 'The files for a declaration in conf/gone.json:3 cannot be read' }).click()
+  t.match(page.url(), /#\/files\?file=conf%2Fgone.json&line=3$/)
+  t.strictSame(errors, [])
+}

@@ -2,6 +2,7 @@ import { useState } from 'preact/hooks'
 import { withQuery } from '../../api.js'
 import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
+import { useOrigins } from '../../live/origins.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
 import { texts } from '../../texts.js'
@@ -93,6 +94,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
   const keys = useLive<readonly string[]>(
     withQuery(`/v1/kv/${pathOf(prefix)}?keys`, { separator: '/', dc: datacenter.value }),
   )
+  const origins = useOrigins('key', { prefix, separator: '/' })
   const names = keys.state === 'ready' ? keys.data.filter(name => name !== prefix) : []
   const nothing =
     prefix === '' ? <Empty title={words.none}>{words.noneDetail}</Empty> : <Empty title={words.nothingHere(prefix)} />
@@ -114,7 +116,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
         <a class="button main" href={linkTo(['kv'], { at: prefix, new: '1' })}>
           {words.newKey}
         </a>
-        {prefix !== '' && names.length > 0 && <RemoveBelow prefix={prefix} />}
+        {prefix !== '' && names.length > 0 && origins?.size === 0 && <RemoveBelow prefix={prefix} />}
       </div>
       <LoadedData of={keys} notFound={nothing}>
         {() =>
@@ -122,7 +124,7 @@ function Folder({ prefix }: { readonly prefix: string }) {
             nothing
           ) : (
             <Rows items={names} label={words.title} idOf={name => name} heights={[38, 44]}>
-              {name => <Name name={name} prefix={prefix} />}
+              {name => <Name name={name} prefix={prefix} origin={origins?.get(name)} />}
             </Rows>
           )
         }
@@ -131,7 +133,13 @@ function Folder({ prefix }: { readonly prefix: string }) {
   )
 }
 
-function Name({ name, prefix }: { readonly name: string; readonly prefix: string }) {
+interface NameProps {
+  readonly name: string
+  readonly prefix: string
+  readonly origin: string | undefined
+}
+
+function Name({ name, prefix, origin }: NameProps) {
   const isFolder = name.endsWith('/')
   const start = folderOf(prefix).length
   return (
@@ -140,6 +148,7 @@ function Name({ name, prefix }: { readonly name: string; readonly prefix: string
       <span class={isFolder ? 'strong' : ''}>
         {name.slice(prefix.endsWith('/') ? prefix.length : start)}
         {isFolder && <span class="unseen"> {words.folder}</span>}
+        {origin !== undefined && <span class="faint"> {words.readOnly(origin)}</span>}
       </span>
     </a>
   )

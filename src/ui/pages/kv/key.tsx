@@ -1,9 +1,13 @@
 import { useState } from 'preact/hooks'
 import { ApiError, request, withQuery } from '../../api.js'
 import { datacenter, goTo, linkTo } from '../../route.js'
-import { useLive } from '../../live/live.js'
+import { useLive, type Live } from '../../live/live.js'
+import { useOrigins } from '../../live/origins.js'
 import { Action } from '../../components/action.js'
+import { Editor } from '../../components/editor.js'
+import { languageOf } from '../../components/highlight.js'
 import { LoadedData, Empty } from '../../components/loaded-data.js'
+import { OriginLink } from '../../components/origin.js'
 import { texts } from '../../texts.js'
 import { pathOf } from './path.js'
 import { ValueForm } from './value.js'
@@ -26,6 +30,31 @@ interface Draft {
 
 export function KeyPage({ name }: { readonly name: string }) {
   const live = useLive<readonly Entry[]>(withQuery(`/v1/kv/${pathOf(name)}`, { dc: datacenter.value }))
+  const origins = useOrigins('key', { id: name })
+  const origin = origins?.get(name)
+  const entry = live.state === 'ready' ? live.data[0] : undefined
+  if (origin !== undefined && entry !== undefined) return <DeclaredKey entry={entry} origin={origin} />
+  return <WritableKey name={name} live={origins === undefined ? { state: 'loading' } : live} />
+}
+
+function DeclaredKey({ entry, origin }: { readonly entry: Entry; readonly origin: string }) {
+  const text = textOf(entry.Value)
+  return (
+    <>
+      <p>
+        {words.declared} <OriginLink origin={origin} />. {words.declaredDetail}
+      </p>
+      {text === undefined ? (
+        <Empty title={words.binary(bytesOf(entry.Value))} />
+      ) : (
+        <Editor label={words.value} value={text} language={languageOf(text)} />
+      )}
+      <Facts entry={entry} />
+    </>
+  )
+}
+
+function WritableKey({ name, live }: { readonly name: string; readonly live: Live<readonly Entry[]> }) {
   const [storedDraft, setStoredDraft] = useState<Draft>()
   // Keep showing a draft even if the key was deleted.
   const isShown =
