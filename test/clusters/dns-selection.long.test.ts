@@ -3,7 +3,9 @@ import { buildRelease, releases } from '../compat/releases.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
 import { digAt } from '../support/dig.js'
+import { blocksOf } from '../support/shell-document.js'
 import { until } from '../support/until.js'
+import { transferLeader } from './transfer-leader.js'
 
 const root = '10000000-0000-4000-8000-000000000001'
 const reader = '10000000-0000-4000-8000-000000000002'
@@ -91,3 +93,63 @@ for (const release of [undefined, releases[2]])
       t.strictSame(answers, ['12', '2', '1'], 'from the persisted views')
     },
   )
+
+t.test(
+  "the manual's examples of prefer and serve_critical hold through leader changes on a secured cluster",
+  async t => {
+    const example = (key: string): string =>
+      blocksOf('docs/finding-services.md', 'json5').find(({ text }) => text.includes(key))?.text ?? ''
+    const acl = {
+      enabled: true,
+      default_policy: 'deny',
+      tokens: { initial_management: root, agent: root, dns: reader },
+    }
+    const cluster = newCluster(t)
+    const conf = {
+      'secure.json': { acl, encrypt: Buffer.alloc(32, 7).toString('base64'), retry_interval: '1s' },
+      'near.json5': example('prefer:'),
+      'critical.json5': example('serve_critical:'),
+    }
+    for (const name of ['s1', 's2', 's3']) await cluster.add({ name, role: 'server', expect: 3, conf })
+    const cache = { service: { name: 'cache', address: '10.0.0.1', token: root } }
+    const client = await cluster.add({ name: 'c1', role: 'client', conf: { ...conf, 'cache.json': cache } })
+    for (const agent of cluster.agents) agent.flags = cluster.servers.map(({ address }) => `-retry-join=${address}`)
+    await Promise.all(cluster.agents.map(agent => agent.start()))
+    const write = (path: string, body: object) => until(path, () => client.put(`/v1/${path}?token=${root}`, body))
+    await write('acl/policy', { Name: 'reader', Rules })
+    await write('acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] })
+    const register = (Service: string, n: 2 | 3, Status: string) =>
+      write('catalog/register', {
+        ...{ Node: `n${n}`, Address: `10.0.0.${n}`, Service: { Service } },
+        Locality: { Region: 'eu-west', Zone: n === 2 ? 'eu-west-1a' : 'eu-west-1b' },
+        Check: { Name: Service, ServiceID: Service, Status },
+      })
+    const answers = { cache: '1', shop: '2', web: '23', billing: '23', mail: '23', db: 'NXDOMAIN' }
+    for (const name of Object.keys(answers))
+      for (const n of [2, 3] as const) await register(name, n, ['mail', 'db'].includes(name) ? 'critical' : 'passing')
+    for (const [name, answer] of Object.entries(answers)) await expect(client, `${name}.service`, answer)
+
+    const wrong = new Set<string>()
+    const done = new AbortController()
+    const lookups = (async () => {
+      while (!done.signal.aborted)
+        for (const [name, answer] of Object.entries(answers)) {
+          const found = await resolved(client, `${name}.service`)
+          if (found !== answer) wrong.add(`${name}: ${found}`)
+        }
+    })()
+    try {
+      for (const server of cluster.servers) await transferLeader(server, server, root)
+      await (await cluster.leader()).crash()
+      await until('a write succeeds again', () => client.put(`/v1/kv/a?token=${root}`, '1'))
+    } finally {
+      done.abort()
+      await lookups
+    }
+    t.strictSame([...wrong], [])
+    await register('shop', 2, 'critical')
+    await register('mail', 3, 'passing')
+    for (const agent of cluster.agents.filter(({ running }) => running))
+      for (const name of ['shop', 'mail']) await expect(agent, `${name}.service`, '3')
+  },
+)
