@@ -7,6 +7,7 @@ import { Cluster } from '../support/cluster.js'
 import type { ClusterAgentOptions, ClusterAgent } from '../support/cluster-agent.js'
 import { Network, type Host } from '../support/net.js'
 import { until } from '../support/until.js'
+import { declaredConfig, declaredFiles, dnsConfig, servicesOf } from './declared.js'
 import { clients, remote, servers } from './expectations.js'
 
 export const tokens = {
@@ -44,6 +45,11 @@ export class Deployment {
   private constructor(network: Network, product: Product) {
     this.network = network
     this.product = product
+  }
+
+  /** Whether the agents have what declared.ts describes. Consul and earlier releases reject those config keys. */
+  get hasDeclarations(): boolean {
+    return this.product.command === undefined
   }
 
   /** Runs `use` on a deployment, and removes it afterward. */
@@ -119,6 +125,7 @@ export class Deployment {
         throw new Error(`cannot mount a disk on ${dataDir}`)
     }
     for (const name of names) this.agent(name).write('agent.json', this.#settings(name))
+    if (this.hasDeclarations) this.#declare()
     await Promise.all(servers.map(name => this.start(name)))
     await this.#bootstrapAcls()
     await Promise.all([...clients, remote].map(name => this.start(name)))
@@ -126,6 +133,16 @@ export class Deployment {
       for (const name of names.slice(1)) await this.#command(name, 'acl', 'agent-tokens', `-token=${tokens.root}`)
     await this.leader()
     await this.request('s1', 'POST', '/v1/query', { Name: 'web', Service: { Service: 'web' } })
+  }
+
+  #declare(): void {
+    for (const name of clients) this.agent(name).write('dns.json', { ...dnsConfig, services: servicesOf(name) })
+    for (const name of servers) {
+      const directory = path.join(this.agent(name).conf, '..', 'keys')
+      fs.mkdirSync(directory)
+      for (const [file, value] of Object.entries(declaredFiles)) fs.writeFileSync(path.join(directory, file), value)
+      this.agent(name).write('declared.json', declaredConfig(directory))
+    }
   }
 
   async #bootstrapAcls(): Promise<void> {

@@ -91,7 +91,7 @@ export class Drill {
     // A lookup that hangs is recorded only when it times out, which then shows in the number of samples.
     const sources = (since: number): number =>
       new Set(this.#observers.samples.flatMap(one => (one.start > since ? one.agent + one.source : []))).size
-    const all = servers.length + clients.length * (this.deployment.product.isConsul === true ? 8 : 9)
+    const all = this.#observers.sources
     while (performance.now() - from < maxRecoveryMs) {
       const now = performance.now()
       if (!(await this.#areAllAlive())) lastUnhealthyAt = now

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeQuestion, exchangeUdp, readReply } from '../dns/support/dns-client.js'
+import { declaredKeys, declaredNames, declaredPrefix } from './declared.js'
 import { tokens, type Deployment } from './deployment.js'
 import { clients, remote, servers } from './expectations.js'
 
@@ -20,13 +21,17 @@ export interface Sample {
   readonly nodes?: readonly string[]
   /** Since when a newer value of this counter has been acknowledged; undefined if there is none. */
   readonly behind?: { readonly counter: Counter; readonly since: number | undefined }
+  /** How the response differs from what the files declare. */
+  readonly mismatch?: string
   /** The age that the response states, in ms. */
   readonly age?: number
 }
 
-type Reading = Pick<Sample, 'nodes' | 'age'> & { readonly count?: readonly [Counter, number] }
+type Reading = Pick<Sample, 'nodes' | 'age' | 'mismatch'> & { readonly count?: readonly [Counter, number] }
 
 const intervalMs = 500
+/** For what never changes. Shorter than the time for which the drill needs healthy samples of every source. */
+const declaredIntervalMs = 1500
 /** As long as a resolver waits. */
 const timeoutMs = 5000
 
@@ -40,6 +45,8 @@ const countOf = (address = '0.0.0.0'): number =>
 /** Simulates applications: writes the counters, and reads from every agent through each interface. */
 export class Observers {
   readonly samples: Sample[] = []
+  /** The number of pairs of agent and source. */
+  sources = 0
   readonly #deployment: Deployment
   readonly #stopped = new AbortController()
   readonly #loops: Promise<void>[] = []
@@ -53,6 +60,7 @@ export class Observers {
     this.#write('remote address', [remote], count => ['/v1/catalog/register', register(count)])
     for (const name of servers) this.#observe(name, 'server DNS', false, () => this.#nodesInDns(name, 'web.service'))
     for (const name of clients) this.#observeClient(name)
+    if (deployment.hasDeclarations) for (const name of clients) this.#observeDeclared(name)
   }
 
   async stop(): Promise<void> {
@@ -88,6 +96,25 @@ export class Observers {
     })
   }
 
+  #observeDeclared(agent: string): void {
+    for (const [name, isExpected] of Object.entries(declaredNames)) {
+      const read = async (): Promise<Reading> => {
+        const addresses = await this.#dns(agent, name)
+        return isExpected(addresses, agent) ? {} : { mismatch: `answers with [${addresses.join()}]` }
+      }
+      this.#observe(agent, name.endsWith('.query') ? 'declared query' : name, true, read, declaredIntervalMs)
+    }
+    // Any write changes the ModifyIndex, so a flip shows even if it is undone before the query returns.
+    let first: string | undefined
+    this.#watch(agent, 'declared keys', `/v1/kv/${declaredPrefix}?recurse`, body => {
+      const entries = (body ?? []) as readonly { Key: string; Value: string; ModifyIndex: number }[]
+      const values = JSON.stringify(Object.fromEntries(entries.map(({ Key, Value }) => [Key, atob(Value)])))
+      if (values !== JSON.stringify(declaredKeys)) return { mismatch: `has ${values}` }
+      const indexes = entries.map(({ ModifyIndex }) => ModifyIndex).join()
+      return indexes === (first ??= indexes) ? {} : { mismatch: 'has been written again' }
+    })
+  }
+
   #loop(step: () => Promise<void>, ms = intervalMs): void {
     const run = async (): Promise<void> => {
       while (!this.#stopped.signal.aborted) await Promise.all([step(), sleep(ms)])
@@ -112,6 +139,7 @@ export class Observers {
   /** Returns a function that records a reading, unless the agent was stopped or frozen at some point during it. */
   #recorder(agent: string, source: string, isLocal: boolean): (start: number, outcome: Reading | Error) => void {
     let highest = 0
+    this.sources++
     return (start, outcome) => {
       if (start < (this.#deployment.upSince.get(agent) ?? 0)) return
       const sample = { agent, source, isLocal, start, end: performance.now() }
@@ -127,7 +155,7 @@ export class Observers {
     }
   }
 
-  #observe(agent: string, source: string, isLocal: boolean, read: () => Promise<Reading>): void {
+  #observe(agent: string, source: string, isLocal: boolean, read: () => Promise<Reading>, ms = intervalMs): void {
     const record = this.#recorder(agent, source, isLocal)
     // Not awaited, so that every lookup counts, however long an earlier one takes.
     this.#loop(() => {
@@ -138,7 +166,7 @@ export class Observers {
           record(start, outcome)
         })
       return Promise.resolve()
-    })
+    }, ms)
   }
 
   /** Records each result of a blocking query, and periodically the latest one, which its application is still using. */
@@ -171,7 +199,9 @@ export class Observers {
       const init = { method, headers: { 'x-consul-token': tokens.app }, signal: aborted.signal }
       const response = await this.#deployment.agent(name).api(target, init)
       const text = await response.text()
-      if (response.status !== 200) throw new Error(`${response.status} ${text}`)
+      // A list of keys that has become empty is a result.
+      const isEmptyList = response.status === 404 && target.includes('?recurse')
+      if (response.status !== 200 && !isEmptyList) throw new Error(`${response.status} ${text}`)
       return { body: JSON.parse(text || 'null') as unknown, headers: response.headers }
     } finally {
       clearTimeout(timer)

@@ -44,6 +44,7 @@ const mustBeCurrent = ({ agent, behind }: Sample, { upToDate, upToDateRemote }: 
 /** Whether a sample shows a deployment without any trace of a fault. */
 export const isHealthy = (sample: Sample): boolean =>
   sample.error === undefined
+  && sample.mismatch === undefined
   && missing(sample, localAgents).length === 0
   && lagOf(sample, new Map()) < 2000
   && (sample.age ?? 0) === 0
@@ -51,8 +52,12 @@ export const isHealthy = (sample: Sample): boolean =>
 /** After a restart without a server, an agent has only what it persists. */
 const mayFail = ({ agent, source }: Sample, { upSince, startedAt, expected }: Round): boolean =>
   (upSince.get(agent) ?? 0) > startedAt
-  && (source === 'cached read' || source === 'prepared query' || source === 'TTL update')
+  && ['cached read', 'prepared query', 'declared query', 'TTL update'].includes(source)
   && !expected.upToDate.includes(agent)
+
+/** The names resolve to the agent's own instances, which go with its node. */
+const mayMismatch = ({ agent, isLocal }: Sample, { expected }: Round): boolean =>
+  isLocal && !expected.staying.includes(agent)
 
 /**
  * Returns the violations of the five rules, each with its first example.
@@ -73,6 +78,7 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
     }
     const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, expected.staying), end < endedAt]
     if (missingNodes.length > 0) report('R1', `lacks ${missingNodes.join()}`)
+    if (sample.mismatch !== undefined && !mayMismatch(sample, round)) report('R1', sample.mismatch)
     const leaveBy = startedAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
     const dead = expected.leaving.filter(name => nodes?.includes(name))
     if (isDuring && start > leaveBy && expected.upToDate.includes(agent) && dead.length > 0)
