@@ -105,13 +105,15 @@ export class Observers {
       this.#observe(agent, name.endsWith('.query') ? 'declared query' : name, true, read, declaredIntervalMs)
     }
     // Any write changes the ModifyIndex, so a flip shows even if it is undone before the query returns.
-    let first: string | undefined
+    let previous: string | undefined
     this.#watch(agent, 'declared keys', `/v1/kv/${declaredPrefix}?recurse`, body => {
       const entries = (body ?? []) as readonly { Key: string; Value: string; ModifyIndex: number }[]
       const values = JSON.stringify(Object.fromEntries(entries.map(({ Key, Value }) => [Key, atob(Value)])))
       if (values !== JSON.stringify(declaredKeys)) return { mismatch: `has ${values}` }
       const indexes = entries.map(({ ModifyIndex }) => ModifyIndex).join()
-      return indexes === (first ??= indexes) ? {} : { mismatch: 'has been written again' }
+      const isRewritten = indexes !== (previous ?? indexes)
+      previous = indexes
+      return isRewritten ? { mismatch: 'has been written again' } : {}
     })
   }
 
@@ -178,6 +180,8 @@ export class Observers {
         const { body, headers } = await this.#http(agent, `${target}&index=${index}&wait=5m`, 'GET', 400_000)
         ;[index, last] = [headers.get('x-consul-index') ?? '0', read(body)]
         record(performance.now(), last)
+        // Read again at once, so that one rewrite does not fail all later rounds.
+        if (last.mismatch !== undefined) index = '0'
       } catch {
         await sleep(intervalMs)
       }
