@@ -65,7 +65,7 @@ export default tseslint.config(
     extends: [...tseslint.configs.recommended, ...tseslint.configs.stylistic],
     rules: {
       'max-lines': ['error', { max: 400 }],
-      // Prettier limits the length of code. Long texts stay in one piece, so that they can be searched for.
+      // The formatter limits the length of code. Long texts stay in one piece, so that they can be searched for.
       'max-len': [
         'error',
         { code: 120, ignoreStrings: true, ignoreTemplateLiterals: true, ignoreRegExpLiterals: true, ignoreUrls: true },

@@ -27,11 +27,7 @@ const results = await Promise.all([
     [process.execPath, nativeCompiler, '--noEmit'],
     [process.execPath, nativeCompiler, '--noEmit', '-p', 'src/ui'],
   ]),
-  runSequentially([
-    ['prettier', '--check', '--log-level', 'warn', '.'],
-    ['depcruise', '--config', '.dependency-cruiser.cjs', 'src'],
-    ['knip'],
-  ]),
+  runSequentially([['oxfmt', '--check'], ['depcruise', '--config', '.dependency-cruiser.cjs', 'src'], ['knip']]),
 ])
 process.exitCode = results.flat().every(Boolean) ? 0 : 1
 

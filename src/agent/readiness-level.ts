@@ -25,7 +25,8 @@ export interface ReadinessFacts {
 
 /** Ready, or a one-sentence reason and a hint. */
 export type LevelResult =
-  { readonly ready: true } | { readonly ready: false; readonly reason: string; readonly hint: string }
+  | { readonly ready: true }
+  | { readonly ready: false; readonly reason: string; readonly hint: string }
 
 export function readyAt(level: ReadinessLevel, { agent, singleServer, loaded, cluster }: ReadinessFacts): LevelResult {
   const restored = agent.ready || agent.restored === true

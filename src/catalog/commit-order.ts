@@ -40,7 +40,8 @@ interface TrackedRange {
 interface PlanKeys {
   readonly when: readonly Condition[]
   readonly then: readonly (
-    Pick<Extract<StoreWrite, { key: string }>, 'kind' | 'key'> | Extract<StoreWrite, { kind: 'delete-range' }>
+    | Pick<Extract<StoreWrite, { key: string }>, 'kind' | 'key'>
+    | Extract<StoreWrite, { kind: 'delete-range' }>
   )[]
 }
 

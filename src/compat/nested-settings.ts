@@ -2,7 +2,7 @@ import { picked } from '../lib/data/picked.js'
 import type { Fields } from '../lib/data/plain-data.js'
 import type { Settings } from '../config/settings.js'
 
-// prettier-ignore
+// oxfmt-ignore
 const unchanged = [
   'datacenter', 'primaryDatacenter', 'nodeName', 'nodeId', 'disableHostNodeId', 'nodeMeta', 'taggedAddresses',
   'dataDir', 'dev', 'server', 'engine', 'bootstrap', 'bootstrapExpect', 'domain', 'altDomain', 'bindAddr',

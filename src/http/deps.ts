@@ -136,7 +136,8 @@ export interface RouteDeps {
   readonly declarations?: DeclarationReports | undefined
   /** Undefined on a client agent. `reportTtl` rejects with 503 unless this server runs the check. */
   readonly externalChecks?:
-    { reportTtl(node: string, id: string, status: CheckStatus, output: string): Promise<void> } | undefined
+    | { reportTtl(node: string, id: string, status: CheckStatus, output: string): Promise<void> }
+    | undefined
   readonly problems?: { of(caller: Caller): readonly Problem[] } | undefined
   /** Undefined if the web UI is disabled. */
   readonly webUi: WebUi | undefined

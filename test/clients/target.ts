@@ -91,7 +91,8 @@ async function empty(target: Target): Promise<void> {
   }
   const each = async (path: string, id: string, method: string, remove: string): Promise<void> => {
     const found = (await request(path, 'GET')) as
-      Readonly<Record<string, Readonly<Record<string, string>>>> | readonly Readonly<Record<string, string>>[]
+      | Readonly<Record<string, Readonly<Record<string, string>>>>
+      | readonly Readonly<Record<string, string>>[]
     for (const item of Object.values(found)) await request(`${remove}/${encodeURIComponent(item[id] ?? '')}`, method)
   }
   await each('/v1/agent/services', 'ID', 'PUT', '/v1/agent/service/deregister')

@@ -13,7 +13,8 @@ import { changedKey, type Table } from './table.js'
  * hashes of the definitions of its checks.
  */
 export type OriginData =
-  { readonly location: string; readonly checks?: readonly string[] } | { readonly prefix: string }
+  | { readonly location: string; readonly checks?: readonly string[] }
+  | { readonly prefix: string }
 
 export type OriginRecord = OriginData & { readonly modified: Revision }
 

@@ -3,7 +3,16 @@
  * `object` has {@link CheckKey.fields}.
  */
 export type CheckKeyType =
-  'text' | 'flag' | 'count' | 'duration' | 'texts' | 'textMap' | 'textsMap' | 'list' | 'free' | 'object'
+  | 'text'
+  | 'flag'
+  | 'count'
+  | 'duration'
+  | 'texts'
+  | 'textMap'
+  | 'textsMap'
+  | 'list'
+  | 'free'
+  | 'object'
 
 /**
  * Describes one key of a check in files and HTTP bodies. The JSON Schema, the request parsing tables and the response

@@ -57,7 +57,8 @@ export class HeartbeatSender {
 
   /** Why the last heartbeat failed; undefined if it did not. */
   get failure():
-    { readonly reason: string; readonly hint: string | undefined; readonly isDenied: boolean } | undefined {
+    | { readonly reason: string; readonly hint: string | undefined; readonly isDenied: boolean }
+    | undefined {
     return this.#consecutiveFailures === 0 ? undefined : this.#lastFailure
   }
 

@@ -26,13 +26,15 @@ export const keyringRequirements = {
 
 /** A keyring operation. `id` is an EncryptionKey ID, and `key` is in the format of `encrypt`. */
 export type KeyChange =
-  { readonly change: 'install'; readonly key: string } | { readonly change: 'use' | 'remove'; readonly id: string }
+  | { readonly change: 'install'; readonly key: string }
+  | { readonly change: 'use' | 'remove'; readonly id: string }
 
 /** An agent's keys, with the primary key first. `text` is the key itself, in the format of `encrypt`. */
 export type AgentKeys = readonly { readonly id: string; readonly text: string }[]
 
 export type AgentKeyringResponse = { readonly name: string; readonly server: boolean } & (
-  { readonly keys: AgentKeys } | { readonly error: string }
+  | { readonly keys: AgentKeys }
+  | { readonly error: string }
 )
 
 export interface DatacenterKeyringResponse {

@@ -62,7 +62,8 @@ export interface ViewSubscriptionRequest extends ViewId {
  * output, which changes often and does not affect health. HTTP views have all fields and the entry's revisions.
  */
 export type ViewRow =
-  readonly [key: string, value: string] | readonly [key: string, value: string, created: number, modified: number]
+  | readonly [key: string, value: string]
+  | readonly [key: string, value: string, created: number, modified: number]
 
 /**
  * One line of the stream. Without `from` it is a full snapshot at `index`. With `from` it holds the changes since that

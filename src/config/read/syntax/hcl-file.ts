@@ -12,7 +12,8 @@ export interface HclFile {
 }
 
 export type HclResult =
-  { readonly ok: true; readonly file: HclFile } | { readonly ok: false; readonly diagnostics: readonly Diagnostic[] }
+  | { readonly ok: true; readonly file: HclFile }
+  | { readonly ok: false; readonly diagnostics: readonly Diagnostic[] }
 
 /** Parses an HCL 1 file. Never throws; errors are returned as diagnostics. */
 export function parseHcl(file: string, text: string): HclResult {

@@ -9,7 +9,9 @@ import type { EtcdStatus, Revision } from '../../../index.js'
  * NOSPACE alarm.
  */
 export type CompactionStep =
-  { readonly do: 'compact'; readonly revision: Revision } | { readonly do: 'defragment' } | { readonly do: 'disarm' }
+  | { readonly do: 'compact'; readonly revision: Revision }
+  | { readonly do: 'defragment' }
+  | { readonly do: 'disarm' }
 
 /** One sample of etcd's status. `at` is monotonic milliseconds. */
 export interface StatusSample extends Pick<EtcdStatus, 'revision' | 'size' | 'inUse' | 'alarms'> {

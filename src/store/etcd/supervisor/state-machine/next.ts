@@ -29,7 +29,8 @@ const handlersByPhase: { readonly [Kind in SupervisorPhase['kind']]: PhaseHandle
 export function next(state: SupervisorState, event: SupervisorEvent): SupervisorTransition {
   // The compiler cannot tell that the handler matches both this phase and this event.
   const handler = handlersByPhase[state.phase.kind][event.on] as
-    ((current: SupervisorState, event: SupervisorEvent) => SupervisorTransition) | undefined
+    | ((current: SupervisorState, event: SupervisorEvent) => SupervisorTransition)
+    | undefined
   return handler?.(state, event) ?? { state, actions: [] }
 }
 
