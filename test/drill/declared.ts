@@ -6,13 +6,18 @@ export const declaredFiles = { a: '1', b: '2' }
 /** In key order. */
 export const declaredKeys = { 'declared/files/a': '1', 'declared/files/b': '2', 'declared/inline': 'on' }
 
-/** A config file of each server. `directory` holds {@link declaredFiles}. */
-export const declaredConfig = (directory: string): object => ({
+const externalAddress = '172.17.1.1'
+
+/** A config file of each server. `directory` holds {@link declaredFiles}, and `url` is always healthy. */
+export const declaredConfig = (directory: string, url: string): object => ({
   kv: [
     { key: 'declared/inline', value: 'on' },
     { prefix: 'declared/files/', directory },
   ],
   prepared_queries: [{ name: 'declared', service: { service: 'near' } }],
+  nodes: [
+    { name: 'rds', address: externalAddress, service: { name: 'external', check: { http: url, interval: '2s' } } },
+  ],
 })
 
 /** Of each client agent. */
@@ -30,5 +35,6 @@ export const servicesOf = (agent: string): readonly object[] => [
 export const declaredNames: Readonly<Record<string, (addresses: readonly string[], agent: string) => boolean>> = {
   'near.service': (addresses, agent) => addresses.join() === addressOf(agent),
   'broken.service': (addresses, agent) => addresses.includes(addressOf(agent)),
+  'external.service': addresses => addresses.join() === externalAddress,
   'declared.query': (addresses, agent) => addresses.includes(addressOf(agent)),
 }

@@ -135,13 +135,17 @@ export class Deployment {
     await this.request('s1', 'POST', '/v1/query', { Name: 'web', Service: { Service: 'web' } })
   }
 
+  get #appUrl(): string {
+    return `http://${this.network.testAddress}:${(this.#app.address() as AddressInfo).port}/`
+  }
+
   #declare(): void {
     for (const name of clients) this.agent(name).write('dns.json', { ...dnsConfig, services: servicesOf(name) })
     for (const name of servers) {
       const directory = path.join(this.agent(name).conf, '..', 'keys')
       fs.mkdirSync(directory)
       for (const [file, value] of Object.entries(declaredFiles)) fs.writeFileSync(path.join(directory, file), value)
-      this.agent(name).write('declared.json', declaredConfig(directory))
+      this.agent(name).write('declared.json', declaredConfig(directory, this.#appUrl))
     }
   }
 
@@ -181,9 +185,8 @@ export class Deployment {
         acl: { ...acl, enable_token_replication: true, tokens: { ...consulTokens, replication } },
       }
     }
-    const { port } = this.#app.address() as AddressInfo
     const checks = [
-      { id: 'http', name: 'http', http: `http://${this.network.testAddress}:${port}/`, interval: '2s' },
+      { id: 'http', name: 'http', http: this.#appUrl, interval: '2s' },
       { id: 'ttl', name: 'ttl', ttl: '1h', status: 'passing' },
     ]
     const contents = '{{ keyOrDefault "clock" "0" }}{{ range service "web" }} {{ .Node }}{{ end }}'
