@@ -93,15 +93,15 @@ export interface Conflict {
 /** Describes how the files of the servers differ, and what follows from it. */
 export function conflictOf(
   { conflicting, abstaining, isUndeclared }: Agreement,
-  { section, followsLeader }: Pick<DeclaredKind, 'section' | 'followsLeader'>,
+  { section, followsLeader, effectOfConflict }: Pick<DeclaredKind, 'section' | 'followsLeader' | 'effectOfConflict'>,
 ): Conflict | undefined {
   const remedy = 'give all servers the same files'
   if (conflicting.length > 0) {
-    const effect = followsLeader === true ? "the leader's files apply" : 'nothing is changed or deleted'
+    const effect = effectOfConflict ?? 'nothing is changed or deleted'
     return { cause: `"${section}" differs from that of ${conflicting.join(', ')}, so ${effect}`, remedy }
   }
   // An earlier release applies its ACL files without publishing a digest.
   if (abstaining.length === 0 || isUndeclared || followsLeader === true) return undefined
-  const cause = `"${section}" is not declared on ${abstaining.join(', ')}, so nothing is deleted`
+  const cause = `"${section}" is not declared on ${abstaining.join(', ')}, so ${effectOfConflict ?? 'nothing is deleted'}`
   return { cause, remedy: `${remedy}, after upgrading those that run 0.2.0 or earlier` }
 }

@@ -5,6 +5,7 @@ import type { Caller } from '../model/acl/access.js'
 import type { KeyPlan } from '../model/catalog/declared.js'
 import type { DeclaredKind, DeclaredLoad, Failure, KindDeps } from './kind.js'
 import { DeclaredAcls } from './kinds/acl.js'
+import { CatalogChecksSetting } from './kinds/catalog-checks.js'
 import { DeclaredKeys } from './kinds/keys.js'
 import { DeclaredNodes } from './kinds/nodes.js'
 import { DeclaredQueries } from './kinds/queries.js'
@@ -15,6 +16,7 @@ const kinds: readonly (new (deps: KindDeps) => DeclaredKind)[] = [
   DeclaredKeys,
   DeclaredQueries,
   DeclaredNodes,
+  CatalogChecksSetting,
 ]
 
 /** Maximum failures that are reported for each kind. */

@@ -42,6 +42,8 @@ export interface DeclaredKind {
   readonly resource: 'acl' | 'key' | 'query' | 'node'
   /** The leader applies its own files at once, whatever the other servers declare. */
   readonly followsLeader?: true
+  /** What follows if the servers' files differ, unless it is that changes wait. */
+  readonly effectOfConflict?: string
   /** Accepts the declarations of a load, and resolves once the files that they name have been read. Never rejects. */
   update(load: DeclaredLoad): Promise<void> | void
   /** Equal on servers that declare the same, wherever their files are. '' if nothing is declared. */

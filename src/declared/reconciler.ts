@@ -127,7 +127,10 @@ export class Reconciler {
     const { isLeader, isComplete } = this.#deps
     // A server that has never declared anything may just lack its files.
     if (agreement.isUndeclared && (!this.#hasDeclared || agreement.abstaining.length > 0))
-      return { stages: [this.#releases()], isWriter: ({ isUndeclared }) => isUndeclared && isLeader() }
+      return {
+        stages: isComplete() ? [this.#releases()] : [],
+        isWriter: ({ isUndeclared }) => isUndeclared && isLeader(),
+      }
     this.#undeclaredSince = undefined
     const stages = agreement.isNewest ? this.kind.difference() : []
     if (agreement.isUndeclared && stages.every(stage => stage.length === 0)) this.#hasDeclared = false

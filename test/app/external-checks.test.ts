@@ -127,6 +127,31 @@ t.test('a check that the leader does not run is a problem on the servers that de
   t.match(checksOf(t, s2, s1, '0.2.0').checks.problems(), expected, 'after a downgrade')
 })
 
+t.test('a node stays declared while its file cannot be loaded, and the leader reports its frozen checks', async t => {
+  const dc = await openDatacenter(t)
+  const server = await dc.start(rds({ id: 'a', ttl: '1h', status: 'passing' }))
+  server.stop()
+  server.write({ 'conf/nodes.json': '{ nodes: [' })
+  await server.start()
+  server.declarations.setLeader(true)
+  const { checks } = checksOf(t, server)
+  await dc.run(11_000)
+  t.ok(dc.catalog.origins.get('node', 'rds'))
+  t.match(checks.problems(), [{ code: 'declared-unchecked' }])
+})
+
+t.test('servers that differ in run_catalog_checks report it', async t => {
+  const dc = await openDatacenter(t)
+  const [s1, s2] = [await dc.start(optIn()), await dc.start()]
+  await dc.run(4000)
+  t.strictSame(s1.problems(), [
+    'declared-conflict external_nodes: "external_nodes" is not declared on s2, so the checks from the catalog run only under some leaders',
+  ])
+  s2.write(optIn())
+  await dc.run()
+  t.strictSame([s1.problems(), s2.problems()], [[], []])
+})
+
 t.test('TTL, alias and script checks run on the leader', async t => {
   const dc = await openDatacenter(t)
   const nodes = [
@@ -200,6 +225,32 @@ t.test('the setting runs definitions from the catalog, survives a registration, 
   await dc.clock.advance(60_000)
   await dc.run()
   t.strictSame([dc.catalog.services.ofNode('rds'), dc.catalog.checks.ofNode('rds')], [[], []])
+})
+
+t.test('large definitions from the catalog are updated in transactions that fit', async t => {
+  const dc = await openDatacenter(t, store => {
+    const commit = store.commit.bind(store)
+    store.commit = txn =>
+      txn.then.reduce((sum, write) => sum + (write.kind === 'put' ? write.value.length : 0), 0) > 1.5 * 2 ** 20
+        ? Promise.reject(new Error('too large'))
+        : commit(txn)
+    return store
+  })
+  for (const id of 'abcde')
+    await dc.catalog.execute(registration([{ id, definition: { UDP: '127.0.0.1:1', Body: 'x'.repeat(400_000) } }]))
+  checksOf(t, await dc.start(optIn()))
+  await dc.run(2000)
+  t.match(resultOf(dc, 'e'), /not checked by/)
+})
+
+t.test('a result that arrives right after a stall is discarded, even before the stall is noticed', async t => {
+  const dc = await openDatacenter(t)
+  const { checks, state } = checksOf(t, await dc.start(rds({ id: 'a', ttl: '10100ms' })))
+  await checks.reportTtl('rds', 'a', 'passing', '')
+  await dc.clock.advance(10_050)
+  state.stalledMs = 3000
+  await dc.run(3000)
+  t.equal(resultOf(dc), 'passing checked by s1')
 })
 
 t.test('a definition from the catalog that cannot run reports why, and retains its status', async t => {

@@ -65,3 +65,22 @@ t.test("the checks of an external node use the agent's TLS settings, and mask it
   t.match(health, /"passing".*hello/)
   t.notMatch(health, /hunter2/)
 })
+
+t.test('a TTL report needs node:write on the name as it is declared, however the request spells it', async t => {
+  const root = '11111111-1111-4111-8111-111111111111'
+  const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: root, agent: root } }
+  const nodes = [{ name: 'rds', address: '127.0.0.1', check: { name: 'up', ttl: '1h' } }]
+  const agent = await startAgent(t, { conf: { 'agent.json': { acl, nodes } } })
+  await until('the agent is ready', async () => (await agent.api('/v1/agent/ready')).ok)
+  const put = (target: string, token: string, body = {}) =>
+    agent.api(`/v1/${target}`, { method: 'PUT', headers: { 'X-Consul-Token': token }, body: JSON.stringify(body) })
+  const Rules = 'node_prefix "" { policy = "write" } node "rds" { policy = "deny" }'
+  await put('acl/policy', root, { Name: 'others', Rules })
+  const created = await put('acl/token', root, { Policies: [{ Name: 'others' }] })
+  const { SecretID } = (await created.json()) as { SecretID: string }
+  for (const [token, status] of [
+    [SecretID, 403],
+    [root, 200],
+  ] as const)
+    t.equal((await put('agent/check/pass/up?node=RDS', token)).status, status)
+})

@@ -10,6 +10,7 @@ import {
   releaseNode,
   runTransaction,
   setOrigin,
+  syncNode,
   type TxnOp,
 } from '../../src/catalog/index.js'
 import { reconcile } from '../../src/cluster/membership/reconcile-task.js'
@@ -82,6 +83,10 @@ t.test('the API cannot change a declared node, and a change behind the guard is 
     deregister({ node: 'rds', checkId: 'service:db' }),
   ])
     await t.rejects(dc.catalog.execute(command), { status: 409, message })
+  for (const id of [idOfRds, nodeData.id]) {
+    const changes = { put: { services: [], checks: [] }, remove: { services: ['db'], checks: [] } }
+    await t.rejects(dc.catalog.execute(syncNode({ node: { ...nodeData, id }, ...changes })), { status: 409, message })
+  }
   const ops = ['set', 'delete'].flatMap((verb): TxnOp[] => [
     { kind: 'node', verb, index: 0, node: nodeData },
     { kind: 'service', verb, index: 0, node: 'rds', service: { name: 'db' } },

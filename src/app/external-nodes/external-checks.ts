@@ -62,10 +62,10 @@ export class ExternalChecks {
     })
   }
 
-  /** Reports declared checks that the leader does not run, if this server declares any. */
+  /** Reports declared checks that the leader does not run, if this server declares any or is the leader. */
   problems(): readonly Problem[] {
     const { catalog, definitions, otherLeader } = this.#deps
-    if (definitions().size === 0) return []
+    if (definitions().size === 0 && this.#running.length === 0) return []
     const leader = otherLeader()
     // A leader of an earlier release does not mark the checks. It has no digest, unless a downgrade left one behind.
     const runsNone =

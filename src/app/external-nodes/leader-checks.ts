@@ -19,6 +19,8 @@ import { checkedBy, isNotChecked, isResult, notCheckedBy, withoutServer } from '
 
 const concurrency = 128
 const resultsPerTransaction = 100
+/** Characters of definitions and outputs at which a transaction is full. A result rewrites its whole check. */
+const transactionSize = 256 * 1024
 /** If this process or the quorum is unresponsive for longer, results may reflect that instead of their targets. */
 const maxDelayMs = 2000
 const stallPollMs = 500
@@ -59,6 +61,8 @@ export class LeaderChecks {
   readonly #aliasListeners = new Set<() => void>()
   readonly #closed = new AbortController()
   #stallTimer: Timer | undefined
+  /** When that timer is due, on the monotonic clock. */
+  #stallDue = Infinity
 
   constructor(deps: LeaderChecksDeps, source: CheckSource) {
     this.#deps = deps
@@ -149,7 +153,8 @@ export class LeaderChecks {
   #report(key: string, status: CheckStatus, output: string): void {
     const { nodeName, discardCheckOutput } = this.#deps.settings()
     const check = this.#running.get(key)
-    if (check === undefined) return
+    // After a stall, a timeout can fire before the timer that detects the stall.
+    if (check === undefined || this.#isStalled()) return
     check.latest = { status, output: storedOutput(checkedBy(nodeName, discardCheckOutput ? '' : output)) }
     if (this.#isDue(check)) this.loop.request()
   }
@@ -173,10 +178,8 @@ export class LeaderChecks {
     // A leader that is cut off sees every target fail. The quorum must respond after the results were obtained.
     await catalog.barrier({ requireQuorum: true })
     if (clock.monotonic() - started > maxDelayMs) throw new Error('the other servers were slow to respond')
-    for (let at = 0; at < results.length; at += resultsPerTransaction) {
-      const { result } = await catalog.execute(
-        putCheckResults(results.slice(at, at + resultsPerTransaction), clock.now()),
-      )
+    for (const batch of batchesOf(results, catalog)) {
+      const { result } = await catalog.execute(putCheckResults(batch, clock.now()))
       for (const { node, id, status = '' } of result)
         log[status === 'passing' ? 'info' : 'warn'](`check is now ${status}`, { node, check: id })
     }
@@ -206,13 +209,20 @@ export class LeaderChecks {
   /** After a stall of this process, probes time out and TTLs expire although their services are healthy. */
   #detectStalls(): void {
     const { clock } = this.#deps
-    if (this.#running.size === 0) return
-    const due = clock.monotonic() + stallPollMs
+    if (this.#running.size === 0) {
+      this.#stallDue = Infinity
+      return
+    }
+    if (this.#stallTimer === undefined) this.#stallDue = clock.monotonic() + stallPollMs
     this.#stallTimer ??= clock.after(stallPollMs, () => {
       this.#stallTimer = undefined
-      if (clock.monotonic() - due > maxDelayMs) this.#discard('this process was stalled')
+      if (this.#isStalled()) this.#discard('this process was stalled')
       else this.#detectStalls()
     })
+  }
+
+  #isStalled(): boolean {
+    return this.#deps.clock.monotonic() - this.#stallDue > maxDelayMs
   }
 
   /** Drops all results. The next round continues from the catalog, as a new leader would. */
@@ -226,6 +236,7 @@ export class LeaderChecks {
   #stopAll(): void {
     this.#stallTimer?.cancel()
     this.#stallTimer = undefined
+    this.#stallDue = Infinity
     for (const key of this.#running.keys()) this.#stop(key)
   }
 
@@ -251,4 +262,16 @@ export class LeaderChecks {
       },
     }
   }
+}
+
+function* batchesOf(results: readonly ExternalResult[], { checks }: Catalog): Generator<readonly ExternalResult[]> {
+  let [batch, size]: [ExternalResult[], number] = [[], 0]
+  for (const result of results) {
+    const { definition, notes } = checks.get(result.node, result.id) ?? {}
+    size += JSON.stringify([definition, notes, result.output]).length
+    if (batch.push(result) < resultsPerTransaction && size < transactionSize) continue
+    yield batch
+    ;[batch, size] = [[], 0]
+  }
+  if (batch.length > 0) yield batch
 }

@@ -6,6 +6,7 @@ import type { Revision } from '../../store/index.js'
 import type { CatalogWrites, CatalogCommand } from '../api.js'
 import { assertId } from '../keys.js'
 import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../types.js'
+import { assertNodeNotDeclared } from './declared/origin.js'
 import { drafted, type CatalogDraft } from './draft.js'
 import { upsertNode } from './upsert-node.js'
 import { SyncAuthorizer, type DeniedSyncEntry } from './sync-authorizer.js'
@@ -108,6 +109,8 @@ export async function pushNode(
  */
 function syncNodeEntry(draft: CatalogDraft, request: SyncRequest, authorizer: SyncAuthorizer): string | undefined {
   const { node, skipNodeUpdate = false } = request
+  // An agent takes over a declared node when it becomes a member, and not by a sync.
+  assertNodeNotDeclared(draft, node.node)
   const existing = draft.nodeNamed(node.node)
   const isOwn = existing !== undefined && sameName(existing.id, node.id)
   if (!(skipNodeUpdate && isOwn) && authorizer.node(node)) return upsertNode(draft, node)

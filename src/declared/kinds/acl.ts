@@ -16,6 +16,7 @@ export class DeclaredAcls implements DeclaredKind {
   readonly noun = 'an ACL object'
   readonly resource = 'acl'
   readonly followsLeader = true
+  readonly effectOfConflict = "the leader's files apply"
   readonly #deps: KindDeps
   #declared: Declared['access'] | undefined
   #entries: readonly DeclaredAccessEntry[] = []

@@ -1,7 +1,7 @@
 import { derivedUuid } from '../../lib/text/uuid.js'
 
 /** The config keys under which servers declare the contents of the catalog. Each is reconciled on its own. */
-export type DeclaredSection = 'acl.declared' | 'kv' | 'prepared_queries' | 'nodes'
+export type DeclaredSection = 'acl.declared' | 'kv' | 'prepared_queries' | 'nodes' | 'external_nodes'
 
 /** The types of declared objects other than ACL objects, and their sections. A `prefix` is a directory of keys. */
 export const sectionOfType = {

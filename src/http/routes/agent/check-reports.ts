@@ -85,7 +85,7 @@ async function reportExternal(
   const node = query.first('node')
   const check = isDeclaredNode(catalog, node) ? catalog.checks.get(node, id) : undefined
   if (check !== undefined && check.serviceId !== '') requireServiceWrite(caller, { found: check.serviceName, by: id })
-  else checkPermission(caller, 'node', 'write', node)
+  else checkPermission(caller, 'node', 'write', check?.node ?? node)
   if (check?.type !== 'ttl' || externalChecks === undefined)
     throw new MusterError('AGENT_UNKNOWN_ENTRY', `no declared node "${node}" has the TTL check "${id}"`, {
       status: 404,

@@ -1,0 +1,34 @@
+import type { DeclaredKind, DeclaredLoad, KindDeps } from '../kind.js'
+
+/** `external_nodes`. It declares no objects, but a leader without it would silently stop running checks. */
+export class CatalogChecksSetting implements DeclaredKind {
+  readonly section = 'external_nodes'
+  readonly noun = 'a check'
+  readonly resource = 'node'
+  readonly effectOfConflict = 'the checks from the catalog run only under some leaders'
+  readonly #onChange: () => void
+  #digest = ''
+
+  constructor({ onChange }: KindDeps) {
+    this.#onChange = onChange
+  }
+
+  update({ settings }: DeclaredLoad): void {
+    const digest = settings.externalNodes.runCatalogChecks ? 'on' : ''
+    if (digest === this.#digest) return
+    this.#digest = digest
+    this.#onChange()
+  }
+
+  digest(): string {
+    return this.#digest
+  }
+
+  difference(): readonly [] {
+    return []
+  }
+
+  topics(): readonly [] {
+    return []
+  }
+}
