@@ -7,15 +7,19 @@ import type { DeclaredEntries, Diagnostic, Origin } from './types.js'
 
 const notChecked = 'its keys were not checked; a relative path starts at the directory of the configuration file'
 
+/** The files and directories that `kv` names. */
+export const keySourcePaths = (objects: DeclaredEntries['objects']): readonly string[] =>
+  [...objects.values()].flatMap(({ definition }) =>
+    definition.kind === 'key' || definition.kind === 'prefix' ? (keySourceOf(definition, 0)?.path ?? []) : [],
+  )
+
 /** Removes the warnings about skipped files that hold the value of a key. */
 export function withoutKeyFiles(
   skipped: readonly Diagnostic[],
   objects: DeclaredEntries['objects'],
 ): readonly Diagnostic[] {
   if (skipped.length === 0) return skipped
-  const files = new Set(
-    Array.from(objects.values(), ({ definition }) => definition.kind === 'key' && keySourceOf(definition, 0)?.path),
-  )
+  const files = new Set(keySourcePaths(objects))
   return skipped.filter(({ at }) => !files.has(path.resolve(at?.file ?? '')))
 }
 

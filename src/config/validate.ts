@@ -7,7 +7,7 @@ import { readContent } from './read/content.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
-import { keyFileFindings } from './key-file-findings.js'
+import { keyFileFindings, keySourcePaths } from './key-file-findings.js'
 import { merge } from './combine/merge.js'
 import { resolve } from './resolve/index.js'
 import type { Settings } from './settings.js'
@@ -26,6 +26,8 @@ export interface Validation {
   readonly checks: number
   /** Their text is not validated here. */
   readonly templates: readonly DeclaredTemplate[]
+  /** The files and directories that `kv` names. */
+  readonly keySources?: readonly string[]
   readonly settings?: Settings | undefined
 }
 
@@ -73,6 +75,7 @@ export function validatePaths(paths: readonly string[], options: ConfigLoadOptio
     services: sum(files.map(file => file.services)),
     checks: sum(files.map(file => file.checks)),
     templates: [...declared.templates.values()],
+    keySources: keySourcePaths(declared.objects),
     settings,
   }
 }

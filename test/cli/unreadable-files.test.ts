@@ -14,10 +14,11 @@ void t.test("the commands validate and doctor report files that the agent's syst
   for (const name of ['conf', 'data']) fs.mkdirSync(at(name), 0o755)
   fs.chownSync(at('data'), nobody, nobody)
   const template = { source: at('lb.ctmpl'), destination: at('lb.cfg') }
-  fs.writeFileSync(at('conf/agent.json'), JSON.stringify({ data_dir: at('data'), template }), { mode: 0o644 })
-  for (const name of ['conf/security.json', 'lb.ctmpl']) fs.writeFileSync(at(name), '{}', { mode: 0o640 })
+  const kv = [{ key: 'ca', file: at('ca.pem') }]
+  fs.writeFileSync(at('conf/agent.json'), JSON.stringify({ data_dir: at('data'), template, kv }), { mode: 0o644 })
+  for (const name of ['conf/security.json', 'lb.ctmpl', 'ca.pem']) fs.writeFileSync(at(name), '{}', { mode: 0o640 })
   const denied = (text: string) => [...text.matchAll(/user "nobody" cannot read (\S+\w)/g)].map(([, file]) => file)
-  const files = [at('conf/security.json'), at('lb.ctmpl')]
+  const files = [at('conf/security.json'), at('lb.ctmpl'), at('ca.pem')]
 
   const named = await musterProcess(['validate', '-user=nobody', at('conf')])
   t.strictSame([named.code, denied(named.err)], [1, files])

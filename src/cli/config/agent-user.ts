@@ -15,7 +15,7 @@ export const userFlag: FlagSpec = {
   help: `report files that this user cannot read; needs root (default: ${packaged.user} for ${packaged.configDir}, otherwise the owner of data_dir)`,
 }
 
-interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'settings'> {
+interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'keySources' | 'settings'> {
   /** The paths on the command line. */
   readonly paths: readonly string[]
 }
@@ -26,13 +26,13 @@ interface AgentFiles extends Pick<Validation, 'files' | 'templates' | 'settings'
  * @throws MusterError USAGE if files cannot be checked as `requestedUser`
  */
 export function unreadableByAgent(
-  { paths, files, templates, settings }: AgentFiles,
+  { paths, files, templates, keySources = [], settings }: AgentFiles,
   requestedUser: string | undefined,
 ): Diagnostic[] {
   const isPackaged = paths.some(one => `${path.resolve(one)}/`.startsWith(`${packaged.configDir}/`))
   const knownUser = requestedUser ?? (isPackaged ? packaged.user : undefined)
   const user = knownUser ?? ownerOf(settings?.dataDir ?? '')
-  const sources = templates.map(({ definition }) => definition.source)
+  const sources = [...templates.map(({ definition }) => definition.source), ...keySources]
   const all = [...new Set([...paths, ...files, ...sources, ...(settings === undefined ? [] : tlsFilesOf(settings))])]
   const checked = user === undefined ? undefined : asUser(user, () => all.filter(isDenied))
   if (checked === undefined && requestedUser !== undefined)

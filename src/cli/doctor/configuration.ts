@@ -1,5 +1,5 @@
 import { hostname } from 'node:os'
-import { ConfigSource, machineInterfaces, type Settings, type SourceInput } from '../../config/index.js'
+import { ConfigSource, keySourcePaths, machineInterfaces, type Settings, type SourceInput } from '../../config/index.js'
 import { unreadableByAgent } from '../config/agent-user.js'
 import type { DoctorResult } from './types.js'
 
@@ -33,11 +33,13 @@ export function examineConfiguration(
     }),
   }
   const read = { paths, settings, files: files.map(({ path }) => path), templates: [...declared.templates.values()] }
-  const unreadable = unreadableByAgent(read, user).map(({ severity, message, hint = '' }): DoctorResult => ({
-    topic: 'configuration',
-    state: severity === 'error' ? 'bad' : 'warning',
-    message,
-    remedy: hint,
-  }))
+  const unreadable = unreadableByAgent({ ...read, keySources: keySourcePaths(declared.objects) }, user).map(
+    ({ severity, message, hint = '' }): DoctorResult => ({
+      topic: 'configuration',
+      state: severity === 'error' ? 'bad' : 'warning',
+      message,
+      remedy: hint,
+    }),
+  )
   return { settings, findings: [finding, ...unreadable] }
 }
