@@ -82,7 +82,8 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
 
   await page.setViewportSize(narrow)
   await go('#/')
-  await page.getByRole('link', { name: /Node mail has failed/ }).click()
+  // The list is still loading, and a click is lost if a problem is inserted above the link between press and release.
+  await page.getByRole('link', { name: /Node mail has failed/ }).press('Enter')
   await page.getByText('Agent not live or unreachable').waitFor()
   await page.setViewportSize(wide)
 
