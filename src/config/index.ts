@@ -28,5 +28,6 @@ export { loadOnce, validatePaths, validateText, type Validation } from './valida
 export { possibleObjects, type FileSubject } from './file-subjects.js'
 export * from './key-files.js'
 export { keySourcePaths } from './key-file-findings.js'
+export { fileAndLine } from './file-and-line.js'
 export { changeDetails } from './change-details.js'
 export { allChecks } from './complete/index.js'

@@ -9,9 +9,7 @@ const notChecked = 'its keys were not checked; a relative path starts at the dir
 
 /** The files and directories that `kv` names. */
 export const keySourcePaths = (objects: DeclaredEntries['objects']): readonly string[] =>
-  [...objects.values()].flatMap(({ definition }) =>
-    definition.kind === 'key' || definition.kind === 'prefix' ? (keySourceOf(definition, 0)?.path ?? []) : [],
-  )
+  [...objects.values()].flatMap(({ definition }) => keySourceOf(definition, 0)?.path ?? [])
 
 /** Removes the warnings about skipped files that hold the value of a key. */
 export function withoutKeyFiles(
@@ -32,9 +30,8 @@ export function keyFileFindings(objects: DeclaredEntries['objects'], { limits }:
   for (const { definition, origin } of objects.values())
     if (definition.kind === 'key') declaredAt.set(definition.name, origin)
   return [...objects.values()].flatMap(({ definition, origin: at }) => {
-    const source =
-      (definition.kind === 'key' || definition.kind === 'prefix') && keySourceOf(definition, limits.kvMaxValueSize)
-    if (source === false || source === undefined) return []
+    const source = keySourceOf(definition, limits.kvMaxValueSize)
+    if (source === undefined) return []
     const found: Diagnostic[] = []
     for (const entry of listKeyFiles(source)) {
       if (entry.type === 'error') {

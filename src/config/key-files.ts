@@ -3,7 +3,7 @@ import path from 'node:path'
 import { errorCode, errorMessage } from '../lib/errors.js'
 import { kindOf } from '../lib/fs/small-files.js'
 import { lengthError, maxKvKeyBytes } from '../model/catalog/name-limits.js'
-import type { KeyDefinition, PrefixDefinition } from './types.js'
+import type { ObjectDefinition } from './types.js'
 
 /** Maximum files and subdirectories in a directory of keys. */
 const maxKeyFiles = 50_000
@@ -24,6 +24,9 @@ export type KeyFileEntry = { readonly name: string } & (
   | { readonly type: 'file' | 'directory'; readonly path: string; readonly stats: fs.Stats; readonly isLink: boolean }
   | { readonly type: 'error'; readonly reason: string; readonly code: 'missing-file' | 'unreadable' | 'bad-file' }
 )
+
+/** Adds the slash that separates a non-empty prefix from the names of files. */
+export const directoryPrefix = (written: string): string => written.replace(/[^/]$/, '$&/')
 
 export const childName = (parent: string, name: string): string => (parent === '' ? name : `${parent}/${name}`)
 
@@ -139,9 +142,11 @@ export function* listKeyFiles(source: KeySource): Generator<KeyFileEntry> {
   }
 }
 
-/** Returns the source that an entry of `kv` reads from, or undefined if it has its value inline. */
-export function keySourceOf(definition: KeyDefinition | PrefixDefinition, maxValueSize: number): KeySource | undefined {
+/** Returns the source that an object reads its keys from, if it has one. */
+export function keySourceOf(definition: ObjectDefinition, maxValueSize: number): KeySource | undefined {
   const common = { prefix: definition.name, maxValueSize }
   if (definition.kind === 'prefix') return { ...common, path: definition.directory, isDirectory: true }
-  return 'file' in definition.content ? { ...common, path: definition.content.file, isDirectory: false } : undefined
+  return definition.kind === 'key' && 'file' in definition.content
+    ? { ...common, path: definition.content.file, isDirectory: false }
+    : undefined
 }

@@ -1,5 +1,5 @@
 import type { Catalog, CatalogCommand, Topic } from '../catalog/index.js'
-import type { Declared, DeclaredObject, LoadedFile, ObjectDefinition, Origin, Settings } from '../config/index.js'
+import type { Declared, DeclaredObject, LoadedFile, ObjectDefinition, Settings } from '../config/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { DeclaredSection } from '../model/catalog/declared.js'
@@ -76,8 +76,6 @@ export interface KindDeps {
   /** To be called when the declarations have changed. */
   readonly onChange: () => void
 }
-
-export const locationOf = ({ file, line }: Origin): string => `${file}:${line}`
 
 type ObjectOf<Kind> = DeclaredObject<Extract<ObjectDefinition, { kind: Kind }>>
 

@@ -73,7 +73,7 @@ export class RoundLoop {
     this.#due = Math.min(this.#due, this.#deps.clock.monotonic() + ms)
   }
 
-  /** Called by a round that kept the process busy for `ms`, to limit the share of time that rounds take. */
+  /** Called by a round that blocked the event loop for `ms`, to limit the share of time that rounds take. */
   charge(ms: number): void {
     this.#pauseMs = Math.max(minPauseMs, 20 * ms)
   }

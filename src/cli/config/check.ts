@@ -1,6 +1,7 @@
 import path from 'node:path'
 import { runOnce } from '../../checks/index.js'
 import {
+  fileAndLine,
   expandEnvFlag,
   loadOnce,
   report,
@@ -80,7 +81,7 @@ export const command: CliCommand = {
           ServiceID: secrets.mask(check.serviceId),
           ...(tag !== undefined && { Tag: tag }),
           Type: check.kind.type,
-          Origin: `${origin.file}:${origin.line}`,
+          Origin: fileAndLine(origin),
           Status: result?.status ?? 'skipped',
           Took: Math.round(performance.now() - startedAt),
           Output: secrets.mask(result?.output ?? `${check.kind.type} checks need an agent`),

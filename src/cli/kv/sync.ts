@@ -1,4 +1,6 @@
 import path from 'node:path'
+import { directoryPrefix } from '../../config/index.js'
+import { chunks } from '../../lib/data/chunks.js'
 import { fieldsOf, objectsOf, tryParseJson, tryParseObject } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
@@ -66,7 +68,7 @@ async function compare(client: ApiClient, flags: ParsedFlags, cwd: string) {
   // An empty argument is more likely an unset shell variable than the whole KV store.
   if (directory === '' || given === '' || more.length > 0)
     throw new MusterError('USAGE', 'a directory and a prefix are required', { hint: 'the prefix of all keys is /' })
-  const prefix = keyArgument(given).replace(/[^/]$/, '$&/')
+  const prefix = directoryPrefix(keyArgument(given))
   const maxValueSize = await valueLimit(client)
   const files = readKeyFiles({ path: path.resolve(cwd, directory), isDirectory: true, prefix, maxValueSize })
   const deletes = flagIsSet(flags, 'delete')
@@ -96,9 +98,8 @@ async function assertReadable(client: ApiClient, changes: readonly KeyChange[]):
   const checks = changes.flatMap(({ op, key }) =>
     op === 'add' ? { Resource: 'key', Segment: key, Access: 'read' } : [],
   )
-  for (let at = 0; at < checks.length; at += checksPerRequest) {
-    const batch = JSON.stringify(checks.slice(at, at + checksPerRequest))
-    const { status, body } = await client.request('POST', '/v1/internal/acl/authorize', {}, batch)
+  for (const batch of chunks(checks, checksPerRequest)) {
+    const { status, body } = await client.request('POST', '/v1/internal/acl/authorize', {}, JSON.stringify(batch))
     // ACLs are disabled, or Consul is older than 1.7.
     if (status !== 200) return
     const denied = objectsOf(tryParseJson(body)).find(({ Allow }) => Allow === false)

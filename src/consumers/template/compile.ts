@@ -1,4 +1,4 @@
-import type { DeclaredTemplate, Diagnostic, TemplateDefinition } from '../../config/index.js'
+import { fileAndLine, type DeclaredTemplate, type Diagnostic, type TemplateDefinition } from '../../config/index.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import {
   createCompiler,
@@ -20,7 +20,7 @@ export interface Compiled {
 
 const compile = createCompiler(templateFunctions)
 
-export const originOf = ({ origin }: DeclaredTemplate): string => `${origin.file}:${origin.line}`
+export const originOf = ({ origin }: DeclaredTemplate): string => fileAndLine(origin)
 
 const matchesGlob = (name: string, glob: string): boolean =>
   new RegExp(`^${glob.replace(/[^\w*]/g, '\\W').replace(/\*+/g, '.*')}$`).test(name)

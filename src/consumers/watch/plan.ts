@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { inapplicableKeys } from '../../model/consumers/watch-types.js'
-import type { DeclaredWatch, Origin } from '../../config/index.js'
+import { fileAndLine, type DeclaredWatch } from '../../config/index.js'
 import type { WatchHandler, WatchPlan, WatchQuery } from './types.js'
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { fieldsOf, isObject } from '../../lib/data/plain-data.js'
@@ -81,7 +81,7 @@ interface WatchConfig {
 export function watchPlan(declared: DeclaredWatch): WatchPlan {
   const written = declared.written as WatchConfig
   const invalid = (text: string): MusterError =>
-    new MusterError('WATCH_INVALID', `${formatPosition(declared.origin)}: ${text}`)
+    new MusterError('WATCH_INVALID', `${fileAndLine(declared.origin)}: ${text}`)
   const type = written.type ?? ''
   if (type === '') throw invalid('Watch type must be specified')
   const make = Object.hasOwn(queries, type) ? queries[type] : undefined
@@ -94,13 +94,11 @@ export function watchPlan(declared: DeclaredWatch): WatchPlan {
     identity: JSON.stringify(sorted(declared.written)),
     label:
       `${type} ${written.key ?? written.prefix ?? written.service ?? written.name ?? written.service_id ?? ''}`.trim()
-      + ` (${formatPosition(declared.origin)})`,
+      + ` (${fileAndLine(declared.origin)})`,
     query,
     handler,
   }
 }
-
-const formatPosition = ({ file, line }: Origin): string => `${file}:${line}`
 
 type ErrorFactory = (text: string) => MusterError
 type MakeQuery = (written: WatchConfig, invalid: ErrorFactory) => WatchQuery

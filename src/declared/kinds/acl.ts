@@ -1,10 +1,10 @@
 import { assertSelector } from '../../acl/auth/index.js'
 import { declaredId, putDeclaredObject, removeDeclaredObject } from '../../acl/store/index.js'
 import { declaredLocation, type AclOrigin, type Topic } from '../../catalog/index.js'
-import type { Declared, DeclaredAccessEntry } from '../../config/index.js'
+import { fileAndLine, type Declared, type DeclaredAccessEntry } from '../../config/index.js'
 import { declaredAclKinds, type DeclaredAclKind, type DeclaredAclObject } from '../../policy/index.js'
 import { digestOf, hashOf } from '../digest.js'
-import { locationOf, type Change, type DeclaredKind, type DeclaredLoad, type Failure, type KindDeps } from '../kind.js'
+import { type Change, type DeclaredKind, type DeclaredLoad, type Failure, type KindDeps } from '../kind.js'
 import { readSecretFile } from './secret-file.js'
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
@@ -51,7 +51,7 @@ export class DeclaredAcls implements DeclaredKind {
     const writes = (kind: DeclaredAclKind): readonly Change[] =>
       this.#entries.flatMap(({ definition, origin }): Change | [] => {
         if (definition.kind !== kind) return []
-        const location = locationOf(origin)
+        const location = fileAndLine(origin)
         const command = putDeclaredObject(definition, {
           ...{ location, server, assertSelector, now: clock.now() },
           secretOf: ({ secretFile }) => readSecretFile(secretFile),
@@ -76,7 +76,7 @@ export class DeclaredAcls implements DeclaredKind {
     return this.#entries
       .filter(({ definition }) => declaredLocation(catalog, definition.kind, declaredId(definition)) === undefined)
       .map(({ definition: { kind, name }, origin }) => ({
-        ...{ code: 'acl-unapplied', kind, name, location: locationOf(origin), cause: 'it is not in the catalog' },
+        ...{ code: 'acl-unapplied', kind, name, location: fileAndLine(origin), cause: 'it is not in the catalog' },
         remedy:
           "the leader applies only its own files: give all servers the same ACL files; the leader's problems say if it rejects the object",
       }))

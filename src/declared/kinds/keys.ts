@@ -8,11 +8,16 @@ import {
   type OriginData,
   type Topic,
 } from '../../catalog/index.js'
-import { keySourceOf, type DeclaredObject, type KeyDefinition, type PrefixDefinition } from '../../config/index.js'
+import {
+  fileAndLine,
+  keySourceOf,
+  type DeclaredObject,
+  type KeyDefinition,
+  type PrefixDefinition,
+} from '../../config/index.js'
 import { digestOf, hashOf } from '../digest.js'
 import { KeyFiles } from '../key-files/key-files.js'
 import {
-  locationOf,
   objectsOf,
   sameItems,
   type Change,
@@ -145,7 +150,7 @@ export class DeclaredKeys implements DeclaredKind {
 
   async #open(declared: Entry['declared'], { settings }: DeclaredLoad): Promise<Entry> {
     const { definition, origin } = declared
-    const location = locationOf(origin)
+    const location = fileAndLine(origin)
     const source = keySourceOf(definition, settings.limits.kvMaxValueSize)
     if (source === undefined) return { declared, location, value: Buffer.from(inlineValue(definition) ?? '') }
     const id = JSON.stringify(source)

@@ -6,20 +6,12 @@ import {
   type CheckData,
   type Topic,
 } from '../../catalog/index.js'
-import type { CheckDefinition, DeclaredObject, NodeDefinition } from '../../config/index.js'
+import { fileAndLine, type CheckDefinition, type DeclaredObject, type NodeDefinition } from '../../config/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { checkFields } from '../../model/catalog/check-fields.js'
 import { digestOf, hashOf } from '../digest.js'
-import {
-  locationOf,
-  objectsOf,
-  sameItems,
-  type Change,
-  type DeclaredKind,
-  type DeclaredLoad,
-  type KindDeps,
-} from '../kind.js'
+import { objectsOf, sameItems, type Change, type DeclaredKind, type DeclaredLoad, type KindDeps } from '../kind.js'
 
 /** Identifies how a check runs. It is stored in place of the definition, which may contain secrets. */
 const versionOf = (node: string, { id, serviceId, written }: CheckDefinition): string =>
@@ -35,7 +27,7 @@ const checkData = (node: string, { id, name, notes, status, serviceId, kind, wri
 function prepare({ definition: { name, node, services, checks }, origin }: DeclaredObject<NodeDefinition>) {
   const definitions = new Map(checks.map(check => [versionOf(name, check), check]))
   const data = { node, services, checks: checks.map(check => checkData(name, check)) }
-  return { name, data, definitions, origin: { location: locationOf(origin), checks: [...definitions.keys()].sort() } }
+  return { name, data, definitions, origin: { location: fileAndLine(origin), checks: [...definitions.keys()].sort() } }
 }
 
 type PreparedNode = ReturnType<typeof prepare>

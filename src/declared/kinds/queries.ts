@@ -1,15 +1,7 @@
 import { deleteDeclaredQuery, hasOrigin, putDeclaredQuery, sameQuery, type Topic } from '../../catalog/index.js'
-import type { DeclaredObject, QueryDefinition } from '../../config/index.js'
+import { fileAndLine, type DeclaredObject, type QueryDefinition } from '../../config/index.js'
 import { digestOf, hashOf } from '../digest.js'
-import {
-  locationOf,
-  objectsOf,
-  sameItems,
-  type Change,
-  type DeclaredKind,
-  type DeclaredLoad,
-  type KindDeps,
-} from '../kind.js'
+import { objectsOf, sameItems, type Change, type DeclaredKind, type DeclaredLoad, type KindDeps } from '../kind.js'
 
 /** `prepared_queries`. */
 export class DeclaredQueries implements DeclaredKind {
@@ -41,7 +33,7 @@ export class DeclaredQueries implements DeclaredKind {
     const undeclared = new Set(catalog.origins.ids('query'))
     const writes = this.#entries.flatMap(({ definition: { kind, name, query }, origin }): Change | [] => {
       undeclared.delete(query.id)
-      const [existing, location] = [catalog.queries.get(query.id), locationOf(origin)]
+      const [existing, location] = [catalog.queries.get(query.id), fileAndLine(origin)]
       const op = existing === undefined ? 'create' : sameQuery(existing, query) ? 'record' : 'update'
       if (op === 'record' && hasOrigin(catalog, kind, query.id, { location })) return []
       return { op, kind, name, location, command: putDeclaredQuery(query, { location }) }

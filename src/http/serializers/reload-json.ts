@@ -2,6 +2,7 @@ import type { SecretValues } from '../../lib/text/secret-values.js'
 import type { KeyPlan } from '../../model/catalog/declared.js'
 import type { AgentApi, PlanReport, ReloadReport, ReloadSummary } from '../../agent/index.js'
 import {
+  fileAndLine,
   changeDetails,
   diagnosticFields,
   type DeclaredChange,
@@ -40,7 +41,7 @@ const changeJson = (change: DeclaredChange, secrets: SecretValues) => {
     Op: change.op,
     Kind: change.kind,
     ID: secrets.mask(change.id),
-    Origin: `${origin.file}:${origin.line}`,
+    Origin: fileAndLine(origin),
     ...(details.length > 0 && { Details: details }),
   }
 }

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import type { WrittenKey } from '../../../generated/types.js'
 import { lengthError, maxKvKeyBytes } from '../../../model/catalog/name-limits.js'
+import { directoryPrefix } from '../../key-files.js'
 import { quote } from '../../read/key-diagnostic.js'
 import type { KeyDefinition, PrefixDefinition } from '../../types.js'
 import type { ProblemCollector } from '../problem.js'
@@ -31,7 +32,7 @@ export function completeKey(
     const content = value === undefined ? { file: absolute(written.file) } : { value }
     return { kind: 'key', name: key, content, flags, isInitial }
   }
-  return { kind: 'prefix', name: prefix.replace(/[^/]$/, '$&/'), directory: absolute(directory), flags, isInitial }
+  return { kind: 'prefix', name: directoryPrefix(prefix), directory: absolute(directory), flags, isInitial }
 }
 
 function validateName(name: string, field: 'key' | 'prefix', problems: ProblemCollector): void {
