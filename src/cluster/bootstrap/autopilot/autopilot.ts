@@ -28,16 +28,18 @@ export interface AutopilotOptions {
 }
 
 /**
- * In milliseconds: the health check interval, the cleanup interval, and how long a server may be silent before it
- * counts as failed.
+ * In milliseconds: the health check interval, the cleanup interval, how long a server may be silent before it counts
+ * as failed, and how long a new one may take to become healthy.
  */
-const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: 15_000 }
+const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: 15_000, start: 5000 }
 
 /** The result of a server's last health check. Times are in monotonic milliseconds. */
 interface HealthRecord {
   readonly health: ServerHealth
-  /** When `health.healthy` last changed; -Infinity if the server has been healthy since its first check. */
+  /** When `health.healthy` last changed; -Infinity if the server has been healthy since its start. */
   readonly healthChangedAt: number
+  /** The time of the first check; -Infinity once the server has been healthy. */
+  readonly startingSince: number
   /** The last status that the server reported, possibly in an earlier check. */
   readonly raftStatus: ServerRaftStatus | undefined
   readonly lastContactAt: number | undefined
@@ -109,7 +111,7 @@ export class Autopilot {
 
   /**
    * Whether a learner may be promoted to voter: immediately while the leader is new, otherwise as soon as it is
-   * healthy. A learner that an earlier check found unhealthy must first stay healthy for the stabilization time.
+   * healthy. A learner that was unhealthy beyond its start must first stay healthy for the stabilization time.
    */
   canPromote(id: string): boolean {
     const now = this.#options.clock.monotonic()
@@ -186,9 +188,12 @@ export class Autopilot {
       healthy,
       stableSince: changed ? clock.now() : previous.health.stableSince,
     }
+    const startingSince = previous?.startingSince ?? now
+    const hasStarted = healthy && now - startingSince < intervals.start
     this.#healthById.set(server.id, {
       health,
-      healthChangedAt: previous === undefined && healthy ? -Infinity : changed ? now : previous.healthChangedAt,
+      healthChangedAt: hasStarted ? -Infinity : changed ? now : previous.healthChangedAt,
+      startingSince: healthy ? -Infinity : startingSince,
       raftStatus: latestStatus,
       lastContactAt,
       responded: raftStatus !== undefined,

@@ -11,16 +11,15 @@ interface ThirdServer {
   readonly agent: boolean
   readonly etcd: boolean
   readonly voter: boolean
+  /** Its agent responds only from this second on. */
+  readonly upAt?: number
 }
 
-/** Returns the servers that autopilot removes within a minute, and whether the third can then be promoted. */
-async function runForOneMinute({
-  status,
-  agent,
-  etcd,
-  voter,
-}: ThirdServer): Promise<{ readonly removed: readonly string[]; readonly mayVote: boolean }> {
+/** Returns the servers that autopilot removes within a minute, and from which second the third can be promoted. */
+async function runForOneMinute({ status, agent, etcd, voter, upAt = 0 }: ThirdServer) {
   const clock = new FakeClock()
+  let second = 0
+  let mayVoteAt: number | undefined
   const removed: string[] = []
   const servers = ['one', 'two', 'three'].map((id, i): RaftServer => ({
     id,
@@ -40,7 +39,7 @@ async function runForOneMinute({
       write: () => Promise.resolve(true),
     },
     raftStatus: ({ id }) =>
-      id === 'three' && !agent
+      id === 'three' && (!agent || second < upAt)
         ? Promise.reject(new Error('no answer'))
         : Promise.resolve({
             id,
@@ -60,11 +59,14 @@ async function runForOneMinute({
       return Promise.resolve(true)
     },
   })
-  for (let second = 0; second < 60; second++) {
+  // A new leader promotes every learner.
+  await clock.advance(60_000)
+  for (; second < 60; second++) {
     await autopilot.tick(0)
+    if (autopilot.canPromote('three')) mayVoteAt ??= second
     await clock.advance(1000)
   }
-  return { removed: [...new Set(removed)], mayVote: autopilot.canPromote('three') }
+  return { removed: [...new Set(removed)], mayVote: autopilot.canPromote('three'), mayVoteAt }
 }
 
 t.test(
@@ -89,4 +91,15 @@ t.test(
 t.test('autopilot may promote a learner that is listed as failed, but only if it responds', async t => {
   t.ok((await runForOneMinute({ status: 'failed', agent: true, etcd: true, voter: false })).mayVote)
   t.notOk((await runForOneMinute({ status: 'failed', agent: false, etcd: false, voter: false })).mayVote)
+})
+
+t.test('a learner waits for the stabilization time only if it was unhealthy beyond its start', async t => {
+  const learner = { status: 'failed', agent: true, etcd: true, voter: false } as const
+  for (const [upAt, mayVoteAt] of [
+    [0, 0],
+    [1, 2],
+    [3, 4],
+    [5, 16],
+  ] as const)
+    t.equal((await runForOneMinute({ ...learner, upAt })).mayVoteAt, mayVoteAt, `healthy after ${upAt} s`)
 })
