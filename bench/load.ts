@@ -57,13 +57,16 @@ async function runScenario(scenario: Scenario, build: string, entries: readonly 
     })
     await scenario(server, entries, async (label, step) => {
       fs.writeFileSync(pauses, '')
-      const startedAt = performance.now()
+      const [wasRunning, startedAt] = [server.running, performance.now()]
       await step()
       const seconds = ((performance.now() - startedAt) / 1000).toFixed(1)
       await sleep(settleMs)
+      const lengths = fs.readFileSync(pauses, 'utf8').split('\n').map(Number)
+      // The first pause of a process loads the program, and lasts until its first port is open.
+      const startup = wasRunning ? '' : `, besides ${lengths.shift()} ms to load the program`
       results.set(label, {
-        pause: Math.max(...fs.readFileSync(pauses, 'utf8').split('\n').map(Number)),
-        notes: `done after ${seconds} s, ${Math.round(residentMegabytes(server.pid ?? 0))} MB`,
+        pause: Math.max(0, ...lengths),
+        notes: `done after ${seconds} s${startup}; ${Math.round(residentMegabytes(server.pid ?? 0))} MB`,
       })
     })
     return results
@@ -83,8 +86,6 @@ const onLmdb: Scenario = async (server, entries, measure) => {
   // The first start fills the compile cache.
   await startUntilReady(server)
   await server.stop()
-  await measure('the same start with none', () => startUntilReady(server))
-  await server.stop()
   await fill(await openLmdbStore({ directory: path.join(server.dataDir, storeFolder) }), entries)
   await measure('start on LMDB', () => startUntilReady(server))
 }
@@ -97,6 +98,8 @@ const onEtcd: Scenario = async (server, entries, measure) => {
   const withEtcd = async (clientUrl: string, work: () => Promise<void>): Promise<void> => {
     const flags = [`--listen-client-urls=${clientUrl}`, `--advertise-client-urls=${endpoint}`, '--data-dir=etcd']
     const peerUrl = `--listen-peer-urls=http://${server.address}:2380`
+    // A killed etcd leaves its socket behind.
+    fs.rmSync(path.join(directory, 'client:0'), { force: true })
     const etcd = spawn('etcd', [...flags, peerUrl, '--max-txn-ops=10000'], { cwd: directory, stdio: 'ignore' })
     await work().finally(() => etcd.kill('SIGKILL') && once(etcd, 'exit'))
   }
