@@ -30,7 +30,8 @@ export async function run(): Promise<void> {
       dns.close()
       if (port !== 80) throw new Error(`round ${round}: a registered service is not answered`)
     } finally {
-      agent.kill('SIGKILL')
+      // Node.js writes its compile cache at a regular exit.
+      agent.kill('SIGTERM')
       await new Promise(resolve => agent.once('exit', resolve))
     }
   }
