@@ -173,6 +173,19 @@ void t.test('a client agent receives each event once, including those fired whil
   t.equal(lost.at(-1), 'n1')
 })
 
+void t.test('a client agent in a large cluster waits longer between failed polls for user events', async t => {
+  const pollsInOneMinute = async (extraMs: number): Promise<number> => {
+    const clock = new FakeClock()
+    let polls = 0
+    const call = (): Promise<unknown> => Promise.reject(new Error(`poll ${++polls} failed`))
+    collectNames(t, serverFeed({ node: 'n1', call, extraDelay: () => extraMs, clock, log: new RecordingLog() }))
+    await clock.advance(60_000)
+    return polls
+  }
+  t.ok((await pollsInOneMinute(0)) > 10)
+  t.equal(await pollsInOneMinute(20_000), 3)
+})
+
 void t.test('a client agent neither repeats nor loses user events when it switches to a lagging server', async t => {
   const at = (id: string, created: number): UserEvent => ({
     ...event(id),
