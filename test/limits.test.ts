@@ -45,6 +45,8 @@ const sources: Readonly<Record<string, string>> = {
   'Problems for each kind of declared object': 'declared/declarations maxFailures',
   'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
     'app/external-nodes/check-sources maxCatalogChecks',
+  "Time that a check's failures are ignored while the agent cannot open files":
+    'checks/descriptor-shortage maxShortageMs',
   'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',

@@ -213,7 +213,7 @@ function createAgent({ options, nodeId, role, membership, metrics, tokens, certi
     target: role.syncTarget,
     tokens,
     membership,
-    createRunner: deps => createCheckRunner({ ...deps, tls: certificates.checks }),
+    createRunner: deps => createCheckRunner({ ...deps, tls: certificates.checks, log: logs.root.child('checks') }),
     persistence: config.persistence,
     clock,
     random,

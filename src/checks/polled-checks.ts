@@ -53,9 +53,14 @@ class PolledCheck implements Scheduled {
   }
 }
 
+interface PolledChecksDeps extends Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency' | 'secrets'> {
+  /** Whether the agent itself is to blame for the failure that a check has just had. */
+  readonly ignoresFailure?: (checkId: string) => boolean
+}
+
 /** Schedules polled checks. Runs of one check never overlap, and concurrency is bounded. */
 export class PolledChecks {
-  readonly #deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'secrets'>
+  readonly #deps: PolledChecksDeps
   readonly #report: (definition: CheckDefinition, result: CheckResult) => void
   readonly #runCheck: typeof runPolledCheck
   readonly #checks = new Map<string, PolledCheck>()
@@ -70,7 +75,7 @@ export class PolledChecks {
   #awaitingFirstRun = 0
 
   constructor(
-    deps: Pick<RunnerDependencies, 'clock' | 'random' | 'tls' | 'concurrency' | 'secrets'>,
+    deps: PolledChecksDeps,
     report: (definition: CheckDefinition, result: CheckResult) => void,
     runCheck: typeof runPolledCheck = runPolledCheck,
   ) {
@@ -184,6 +189,7 @@ export class PolledChecks {
     // Reschedule before reporting, since the report may stop this check.
     const { interval } = check.options
     this.#schedule.set(check, alignedTime(this.#deps.clock.monotonic() + interval, interval))
+    if (result.status !== 'passing' && this.#deps.ignoresFailure?.(check.definition.id) === true) return
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })

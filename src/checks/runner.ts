@@ -5,6 +5,7 @@ import { sameData } from '../lib/data/plain-data.js'
 import { noSecrets, type SecretMask } from '../lib/text/secret-values.js'
 import type { CheckDefinition } from './schema/index.js'
 import { AliasChecks } from './kinds/alias/runner.js'
+import { DescriptorShortage } from './descriptor-shortage.js'
 import { PolledChecks } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
@@ -23,6 +24,7 @@ class Runner implements CheckRunner {
   readonly #ttl: TtlChecks
   readonly #alias: AliasChecks
   readonly #reaper: Reaper
+  readonly #shortage: DescriptorShortage
   #closed = false
 
   constructor(deps: RunnerDependencies) {
@@ -31,8 +33,10 @@ class Runner implements CheckRunner {
     }
     this.#reports = deps.reports
     this.#secrets = deps.secrets ?? noSecrets
-    this.#polled = new PolledChecks(deps, report)
-    this.#ttl = new TtlChecks(deps.clock, report)
+    this.#shortage = new DescriptorShortage(deps)
+    const ignoresFailure = (checkId: string): boolean => this.#shortage.shouldIgnore(checkId)
+    this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report)
+    this.#ttl = new TtlChecks(deps.clock, report, ignoresFailure)
     this.#alias = new AliasChecks(deps.clock, deps.aliases, report)
     this.#reaper = new Reaper(deps.clock, (serviceId, checkId) => {
       deps.reports.reap(serviceId, checkId)
@@ -80,6 +84,7 @@ class Runner implements CheckRunner {
     this.#definitions.delete(checkId)
     if (definition.kind.type !== 'container') this.#counts[definition.kind.type]--
     this.#reaper.forget(checkId)
+    this.#shortage.forget(checkId)
     this.#runnerFor(definition).stop(checkId)
   }
 
@@ -121,6 +126,7 @@ class Runner implements CheckRunner {
   }
 
   #report(definition: CheckDefinition, { status, output }: CheckResult): void {
+    if (status === 'passing') this.#shortage.forget(definition.id)
     this.#reaper.observe(definition.id, status)
     this.#reports.report(definition.id, status, this.#secrets.mask(output))
   }

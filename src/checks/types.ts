@@ -2,6 +2,7 @@ import type { SecureContext } from 'node:tls'
 import type { KindName, PolledName, PolledOptions } from './schema/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
+import type { Logger } from '../lib/telemetry/index.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
 import type { CheckStatus } from '../model/catalog/health.js'
 import type { CheckDefinition } from './schema/index.js'
@@ -105,6 +106,7 @@ export interface RunnerDependencies {
   readonly aliases: AliasSource
   readonly tls: CheckTls
   readonly concurrency: number
+  readonly log?: Logger
   /** Masked in every output. */
   readonly secrets?: SecretMask
 }

@@ -7,6 +7,9 @@ import type { CheckResult, ResumedState } from '../../types.js'
 import { redefine } from '../../redefine.js'
 import { firstBytes } from '../../../lib/http/first-bytes.js'
 
+/** An expiry that was ignored is tried again after the TTL, or at most this many milliseconds. */
+const maxExtensionMs = 60_000
+
 class TtlCheck implements Scheduled {
   due = 0
   heapIndex = -1
@@ -27,11 +30,18 @@ export class TtlChecks {
   readonly #checks = new Map<string, TtlCheck>()
   readonly #schedule: Schedule<TtlCheck>
 
-  constructor(clock: Clock, report: (definition: CheckDefinition, result: CheckResult) => void) {
+  /** @param ignoresFailure whether the agent itself is to blame for the expiry of a check */
+  constructor(
+    clock: Clock,
+    report: (definition: CheckDefinition, result: CheckResult) => void,
+    ignoresFailure: (checkId: string) => boolean,
+  ) {
     this.#clock = clock
     this.#report = report
     this.#schedule = new Schedule<TtlCheck>(clock, check => {
-      report(check.definition, { status: 'critical', output: expiredOutput(check.lastOutput) })
+      if (ignoresFailure(check.definition.id))
+        this.#schedule.set(check, clock.monotonic() + Math.min(check.ttl, maxExtensionMs))
+      else report(check.definition, { status: 'critical', output: expiredOutput(check.lastOutput) })
     })
   }
 
