@@ -1,7 +1,7 @@
 import http from 'node:http'
-import { text } from 'node:stream/consumers'
 import t from 'tap'
 import { DescriptorShortage } from '../../src/checks/descriptor-shortage.js'
+import { sendRequest } from '../http/support/send-request.js'
 import { startAgent } from '../support/agent-process.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { run } from '../support/run.js'
@@ -41,16 +41,11 @@ t.test('an agent at its limit of open files logs an error instead of failing its
     conf: { 'checks.json': { checks, enable_local_script_checks: true } },
   })
   // The agent accepts no connections at its limit, so all requests share one.
-  const connection = { port: agent.http, host: '127.0.0.1', agent: new http.Agent({ keepAlive: true, maxSockets: 1 }) }
-  const request = (method: string, path: string, body?: object): Promise<string> =>
-    new Promise<http.IncomingMessage>((resolve, reject) => {
-      http
-        .request({ ...connection, method, path }, resolve)
-        .on('error', reject)
-        .end(JSON.stringify(body))
-    }).then(text)
+  const connection = new http.Agent({ keepAlive: true, maxSockets: 1 })
+  const request = (method: string, path: string, body?: object) =>
+    sendRequest(agent.http, path, { method, body, agent: connection })
   const statuses = async (): Promise<string> =>
-    Object.values(JSON.parse(await request('GET', '/v1/agent/checks')) as Record<string, { Status: string }>)
+    Object.values((await request('GET', '/v1/agent/checks')).json() as Record<string, { Status: string }>)
       .map(({ Status }) => Status)
       .join(' ')
   const setLimit = async (files: number): Promise<void> => {
