@@ -10,7 +10,8 @@ const neededDescriptors = 10
 /** After this many milliseconds the failures of a check count again, since its service may really be down. */
 const maxShortageMs = 600_000
 
-function isShortOfDescriptors(): boolean {
+/** Returns true if the process cannot open that many files. */
+function probeDescriptors(): boolean {
   const opened: number[] = []
   try {
     while (opened.length < neededDescriptors) opened.push(openSync(devNull, 'r'))
@@ -20,6 +21,17 @@ function isShortOfDescriptors(): boolean {
   } finally {
     for (const descriptor of opened) closeSync(descriptor)
   }
+}
+
+let lastProbe: boolean | undefined
+
+/** Failures in the same tick share one probe, since thousands of TTLs can expire at once. */
+function isShortOfDescriptors(): boolean {
+  if (lastProbe === undefined)
+    queueMicrotask(() => {
+      lastProbe = undefined
+    })
+  return (lastProbe ??= probeDescriptors())
 }
 
 /**
