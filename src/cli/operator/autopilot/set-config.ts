@@ -31,7 +31,7 @@ const settingFlags: readonly (FlagSpec & { readonly key: keyof ApiAutopilotConfi
     key: 'ServerStabilizationTime',
     type: 'string',
     placeholder: 'DURATION',
-    help: 'how long a new server must be healthy before it votes',
+    help: 'how long a new server must be healthy before it votes, unless it is healthy within 5s of joining',
   },
   {
     name: 'redundancy-zone-tag',
