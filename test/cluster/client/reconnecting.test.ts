@@ -1,20 +1,34 @@
 import t, { type Test } from 'tap'
 import { ClientMembership, ServerPool } from '../../../src/cluster/index.js'
 import type { RpcClient, RpcServer } from '../../../src/cluster/rpc/index.js'
+import { countMembers, lanMember } from '../../../src/cluster/member-entries.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryNetwork } from '../../support/memory-rpc.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { agentInfo, serverInfo } from '../membership/samples.js'
 
-/** Starts a client agent with three servers that grant leases of `ttl`. `sent` counts its RPCs by method. */
-async function connected(t: Test, ttl: number) {
+/**
+ * Starts a client agent with three servers that grant leases of `ttl`, among `others` more agents. `sent` counts its
+ * RPCs by method.
+ */
+async function connected(t: Test, ttl: number, others = 0) {
   const clock = new FakeClock()
   const network = new MemoryNetwork(clock)
   const servers = [1, 2, 3].map(at => serverInfo(`s${at}`, `a${at}`, { address: `10.0.0.${at}` }))
-  const response = { ttl, every: ttl / 3, servers, datacenters: [], membersRevision: 0, peers: [] }
+  const members = Array.from({ length: others }, (_, at) =>
+    lanMember(agentInfo(`m${at}`, `m${at}`, { address: `10.1.${at >> 8}.${at & 255}` }), {}, 'alive'),
+  )
+  const memberCounts = countMembers(members)
+  const response = { ttl, every: ttl / 3, servers, datacenters: [], membersRevision: 0, memberCounts, peers: [] }
   const access = { from: 'anyone', requires: 'server', filtersBy: 'nothing' } as const
   const ends = servers.map(({ address }) => network.open(`${address}:8301`))
-  for (const { server } of ends) server.handle('member/heartbeat', access, () => Promise.resolve(response))
+  for (const { server } of ends) {
+    server.handle('member/heartbeat', access, () => Promise.resolve(response))
+    server.handle('member/list', access, body => {
+      const { sample } = body as { sample?: number }
+      return Promise.resolve({ revision: 0, members: members.slice(0, sample), ...(sample && { isPartial: true }) })
+    })
+  }
   const self = agentInfo('c1', 'c1', { address: '10.0.1.1' })
   const { client, server } = network.open('10.0.1.1:8301')
   const sent: Record<string, number> = {}
@@ -65,6 +79,21 @@ t.test('without servers, the agents of a large cluster retry and search less oft
     const sent = await countWithin(300_000)
     t.ok(Math.abs((sent['member/heartbeat'] ?? 0) - heartbeats) <= 6, `${sent['member/heartbeat']} heartbeats`)
     t.ok(Math.abs((sent['join/hello'] ?? 0) - handshakes) <= 2, `${sent['join/hello']} handshakes`)
+  }
+})
+
+t.test('a search for servers queries fewer members in a large cluster', async t => {
+  for (const [others, queried] of [
+    [2, 2],
+    [512, 16],
+    [513, 3],
+  ] as const) {
+    const { countWithin, killServers } = await connected(t, 64_000, others)
+    killServers()
+    // A search sends its handshakes at once.
+    const bursts = []
+    for (let step = 0; step < 120; step++) bursts.push((await countWithin(500))['join/hello'] ?? 0)
+    t.equal(Math.max(...bursts), queried + 1, `${others} members and the address in retry_join`)
   }
 })
 
