@@ -1,6 +1,8 @@
+import { program } from '../test/support/agent-process.js'
 import { Cluster, populate } from '../test/support/cluster.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { connect } from './support/agent.js'
+import { commandOf } from './support/launch.js'
 import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
 import { ms } from './support/wrk.js'
@@ -13,7 +15,7 @@ const leaderKills = 5
 export async function run(): Promise<void> {
   const cluster = new Cluster()
   try {
-    await populate(cluster, { servers: 3, clients: 2, flags: ['-log-level=warn'] })
+    await populate(cluster, { servers: 3, clients: 2, flags: ['-log-level=warn'], command: commandOf(program) })
     await measureFiles(cluster)
     await measureFailover(cluster)
   } finally {

@@ -1,6 +1,8 @@
+import { program } from '../test/support/agent-process.js'
 import { Cluster, populate } from '../test/support/cluster.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { testKeys } from '../test/support/identity.js'
+import { commandOf } from './support/launch.js'
 import { cpuSeconds } from './support/memory.js'
 import { quantiles, row } from './support/row.js'
 import { timeUntil } from './support/until.js'
@@ -61,7 +63,7 @@ export async function run(): Promise<void> {
 }
 
 async function startSide(cluster: Cluster, conf: Readonly<Record<string, unknown>>): Promise<Side> {
-  await populate(cluster, { servers: 3, clients: 1, flags: ['-log-level=warn'], conf })
+  await populate(cluster, { servers: 3, clients: 1, flags: ['-log-level=warn'], conf, command: commandOf(program) })
   const leader = await cluster.leader()
   const follower = cluster.servers.find(server => server !== leader)
   const [client] = cluster.clients

@@ -4,6 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { program } from '../test/support/agent-process.js'
 import { waitForPorts, connect, type Resolver, startAgent } from './support/agent.js'
+import { launchArguments } from './support/launch.js'
 import { quantiles, row } from './support/row.js'
 
 const count = 5000
@@ -32,7 +33,7 @@ function measureCommands(conf: string): void {
   row(
     'files',
     'muster version',
-    ms(timed(() => spawnSync(process.execPath, [program, 'version']))),
+    ms(timed(() => spawnSync(process.execPath, [...launchArguments(program), 'version']))),
     `bare node ${ms(bare)}; goal <= 150 ms`,
   )
   const read = timed(() =>
@@ -44,7 +45,7 @@ function measureCommands(conf: string): void {
   row(
     'files',
     `validate ${count} files`,
-    ms(timed(() => spawnSync(process.execPath, [program, 'validate', conf]))),
+    ms(timed(() => spawnSync(process.execPath, [...launchArguments(program), 'validate', conf]))),
     `bare read and JSON.parse ${ms(read)}; goal <= 1000 ms`,
   )
 }

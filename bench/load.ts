@@ -12,6 +12,7 @@ import { program } from '../test/support/agent-process.js'
 import type { ClusterAgent } from '../test/support/cluster-agent.js'
 import { Cluster } from '../test/support/cluster.js'
 import { fill, generateEntries } from './load/data.js'
+import { launchArguments } from './support/launch.js'
 import { residentMegabytes } from './support/memory.js'
 import { options } from './support/options.js'
 import { row } from './support/row.js'
@@ -53,7 +54,11 @@ async function runScenario(scenario: Scenario, build: string, entries: readonly 
   try {
     const server = await cluster.add({
       ...{ name: 'server', role: 'server', flags: ['-log-level=error'], env: { PAUSE_PROBE: pauses } },
-      command: [process.execPath, `--import=${path.resolve('build/bench/support/pause-probe.js')}`, build],
+      command: [
+        process.execPath,
+        `--import=${path.resolve('build/bench/support/pause-probe.js')}`,
+        ...launchArguments(build),
+      ],
     })
     await scenario(server, entries, async (label, step) => {
       fs.writeFileSync(pauses, '')

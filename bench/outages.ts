@@ -2,7 +2,7 @@ import type { Product } from '../test/drill/deployment.js'
 import { Drill } from '../test/drill/drill.js'
 import { faults } from '../test/drill/faults.js'
 import { costsOf } from '../test/drill/rules.js'
-import { commandOf } from './support/deployment.js'
+import { commandOf } from './support/launch.js'
 import { options } from './support/options.js'
 
 type Costs = ReturnType<typeof costsOf>

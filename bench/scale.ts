@@ -7,7 +7,7 @@ import { falseFailuresDuring } from './scale/false-failures.js'
 import { killAgents, killLeader, restartAll, sizeOf } from './scale/faults.js'
 import { Fleet } from './scale/fleet.js'
 import { sumOf, usageDuring, type ServerUsage } from './scale/usage.js'
-import { commandOf } from './support/deployment.js'
+import { commandOf } from './support/launch.js'
 import { cpuSeconds } from './support/memory.js'
 import { results, row } from './support/row.js'
 

@@ -1,4 +1,6 @@
+import { program } from '../test/support/agent-process.js'
 import { Cluster, populate } from '../test/support/cluster.js'
+import { commandOf } from './support/launch.js'
 import { quantiles, results, row } from './support/row.js'
 import { WatchingClients } from './support/watching-clients.js'
 import { ms } from './support/wrk.js'
@@ -14,6 +16,7 @@ export async function run(): Promise<void> {
   try {
     await populate(cluster, {
       servers: 3,
+      command: commandOf(program),
       flags: ['-log-level=warn'],
       conf: { 'limits.json': { limits: { http_max_conns_per_client: 2 * count } } },
     })

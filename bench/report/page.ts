@@ -28,7 +28,7 @@ export function benchmarkPage({ command, commit, machine, peer, comparisons, row
 
 # Benchmarks
 
-Every figure on this page is from one run of commit \`${commit}\` on one machine (${machine}), which ran the agents and the load generators together. The command is \`${command}\`.
+Every figure on this page is from one run of commit \`${commit}\` on one machine (${machine}), which ran the agents and the load generators together. Agents run with the Node.js flags of the packages' launcher, unless they are simulated. The command is \`${command}\`.
 
 It needs Debian's \`wrk\` and \`dnsperf\`. \`npm run bench -- dns\` runs one benchmark, and without a name all of them run. Rates depend on the machine, so compare ratios.
 
@@ -36,7 +36,7 @@ It needs Debian's \`wrk\` and \`dnsperf\`. \`npm run bench -- dns\` runs one ben
 
 ![The ratios of the table below as a bar chart](benchmarks.svg)
 
-Both programs get the same configuration and data, without ACLs or encryption, and Node.js gets the flags of the packages' launcher. A cluster is three servers and a client agent. A single server is loaded with 64 connections. Writes are durable and never repeat a value.
+Both programs get the same configuration and data, without ACLs or encryption. A cluster is three servers and a client agent. A single server is loaded with 64 connections. Writes are durable and never repeat a value.
 
 After 2 seconds of warm-up, muster, the peer and the baseline take turns for 7 rounds of 1 second. Values are medians. The ratio is the median of muster's value divided by the peer's in each round, and the range has the extremes. The rows after a start use 5 starts instead, and memory is read once: for the idle client agent, two minutes after it has joined.
 

@@ -4,7 +4,7 @@ import os from 'node:os'
 import path from 'node:path'
 import { loopbackAddress } from '../../test/support/loopback-address.js'
 import { isRunning, killAll, processesOf } from '../../test/support/processes.js'
-import { launchArguments } from './launch.js'
+import { commandOf } from './launch.js'
 import { cpuSeconds } from './memory.js'
 import { timeUntil } from './until.js'
 
@@ -28,10 +28,6 @@ export interface Deployment {
   cpuSeconds(): number
   close(): Promise<void>
 }
-
-/** Returns the command for a Consul binary or a build of muster. */
-export const commandOf = (program: string): readonly [string, ...string[]] =>
-  program.endsWith('.js') ? [process.execPath, ...launchArguments(program)] : [program]
 
 /** Starts agents on loopback addresses of their own. The service `few` has 3 instances, and `many` has 100. */
 export async function deploy(program: string, topology: Topology, settings: object = {}): Promise<Deployment> {

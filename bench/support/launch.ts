@@ -9,3 +9,7 @@ export function launchArguments(program: string): readonly string[] {
   const launcher = path.resolve(program, '../../packaging/bin/muster')
   return [...(fs.existsSync(launcher) ? flagsIn(fs.readFileSync(launcher, 'utf8')) : []), program]
 }
+
+/** Returns the command for a Consul binary or a build of muster. */
+export const commandOf = (program: string): readonly [string, ...string[]] =>
+  program.endsWith('.js') ? [process.execPath, ...launchArguments(program)] : [program]
