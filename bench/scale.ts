@@ -32,7 +32,8 @@ export async function run(agents = 5000): Promise<void> {
     // Reconnecting all simulated agents at once takes much more CPU than running them, so it is done at half the size.
     const half = Math.ceil(agents / 2)
     for (const size of [...steps.filter(step => step < half), half]) await measureIdle(cluster, fleet, size)
-    await restartAll(cluster, fleet, true)
+    if (process.getuid?.() === 0) await restartAll(cluster, fleet, true)
+    else console.log("skipping the restart while short of CPU: only root can restore the servers' priority")
     await restartAll(cluster, fleet, false)
     await measureIdle(cluster, fleet, agents)
     await churn(cluster, fleet)

@@ -1,9 +1,11 @@
 import { spawn } from 'node:child_process'
+import fs from 'node:fs'
 import os from 'node:os'
 import { setTimeout } from 'node:timers/promises'
 import { memberTtl } from '../../src/cluster/membership/leases/lease-ttl.js'
 import { program } from '../../test/support/agent-process.js'
 import type { Cluster } from '../../test/support/cluster.js'
+import type { ClusterAgent } from '../../test/support/cluster-agent.js'
 import { commandOf } from '../support/launch.js'
 import { row } from '../support/row.js'
 import { timeUntil } from '../support/until.js'
@@ -16,6 +18,8 @@ import { openFiles } from './usage.js'
 const verdictMs = ({ running }: Fleet): number => 1.25 * memberTtl(running.size) + 20_000
 
 const maxRebalanceMs = 300_000
+/** Servers hold back failures for this long. */
+const maxReconnectMs = 600_000
 
 export const sizeOf = ({ running }: Fleet): string => `${running.size.toLocaleString('en')} agents`
 
@@ -45,10 +49,16 @@ export async function killLeader(cluster: Cluster, fleet: Fleet): Promise<void> 
   )
 }
 
-/** With `isStarved`, the servers run at a low priority, and a busy loop occupies each core for two leases. */
+/** Ends the effect of `nice`, which requires root. On Linux, each thread has its own priority. */
+function restorePriority({ pid = 0, etcd }: ClusterAgent): void {
+  for (const one of [pid, ...etcd])
+    for (const thread of fs.readdirSync(`/proc/${one}/task`)) os.setPriority(Number(thread), os.getPriority())
+}
+
+/** With `isStarved`, the servers run at a low priority for two leases, beside a busy loop on each core. */
 export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: boolean): Promise<void> {
   const starvedMs = isStarved ? 2 * memberTtl(fleet.running.size) : 0
-  let took = 0
+  let [took, disconnected] = [0, 0]
   const failures = await falseFailuresDuring(servers, fleet, async () => {
     await Promise.all(servers.map(server => server.crash()))
     const startedAt = performance.now()
@@ -63,16 +73,21 @@ export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: 
     } finally {
       for (const loop of loops) loop.kill()
     }
-    await timeUntil(async () => (await fleet.disconnected()) === 0, 2000)
-    took = performance.now() - startedAt
+    if (isStarved) servers.forEach(restorePriority)
+    do {
+      await setTimeout(2000)
+      disconnected = await fleet.disconnected()
+      took = performance.now() - startedAt
+    } while (disconnected > 0 && took < maxReconnectMs)
     await setTimeout(verdictMs(fleet))
   })
   const starved = isStarved ? `, short of CPU for ${starvedMs / 1000} s` : ''
+  const outcome = `${disconnected === 0 ? 'all' : `${disconnected} not`} connected after ${Math.round(took / 1000)} s`
   row(
     'scale',
     `${sizeOf(fleet)}, all servers killed and started${starved}: agents marked as failed`,
     String(failures),
-    `all connected after ${Math.round(took / 1000)} s${isStarved ? '; servers at nice 10, beside a busy loop on each core' : ''}`,
+    isStarved ? `${outcome}; while short, servers at nice 10, beside a busy loop on each core` : outcome,
   )
 }
 
