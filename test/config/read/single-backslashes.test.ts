@@ -15,6 +15,7 @@ for (const format of ['json', 'hcl'] as const) {
       ['C:', raw`\temp\new`],
       ['run -in=d:', raw`\bin`],
       [raw`C:\\Program Files (x86)`, raw`\tool`],
+      [raw`C:\\Jos\u00e9`, raw`\temp`],
       ['..', raw`\templates`],
       [raw`\\server`, raw`\files`],
     ] as const)
@@ -33,6 +34,9 @@ for (const format of ['json', 'hcl'] as const) {
       raw`log C:\\a.log\nport 80`,
       raw`||\nnext \"x\"`,
       raw`\\d+\n`,
+      raw`C:\\Users\\Jos\u00e9`,
+      raw`\\\u0024`,
+      raw`to:\u00e9 a:\u003cb`,
     ])
       t.strictSame(columns(format, fileWith(format, value)), [], value)
   })
@@ -46,6 +50,11 @@ for (const format of ['json', 'hcl'] as const) {
 
 t.test('a backslash that JSON5 drops is reported in any string', async t => {
   t.strictSame(columns('json', raw`{a: 'certs\ca.pem', b: "\d+"}`), [11, 25])
+})
+
+t.test('an escape with eight digits is intended in HCL, but loses its backslash in JSON5', async t => {
+  const value = raw`C:\\a\U0001F600`
+  t.strictSame([columns('hcl', fileWith('hcl', value)), columns('json', fileWith('json', value))], [[], [11]])
 })
 
 t.test('comments, heredocs and HCL references may hold single backslashes', async t => {

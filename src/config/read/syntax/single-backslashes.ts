@@ -13,6 +13,8 @@ import type { ConfigFormat } from './types.js'
 const inPath = /["' =:][a-z]:\\(?=\w[\w.-]{2})|^.(?:(?:[a-z]:|\.\.?|(?=\|\|))(?:\|\|[\w .|()-]*)?)\\(?=[a-z]\w)/i
 /** JSON5 reads `\m` as `m`. */
 const dropped = /\\(?![bfnrtvux0"'/\r\n\u2028\u2029])/
+/** These are intended, also in a path: many serializers escape every character beyond ASCII. */
+const unicodeEscapes = { json: /\\u[\da-fA-F]{4}/g, hcl: /\\u[\da-fA-F]{4}|\\U[\da-fA-F]{8}/g }
 
 /**
  * Reports the strings of a valid file in which a backslash was probably not meant as an escape. They are errors only on
@@ -28,7 +30,10 @@ export function singleBackslashes(
   const lines = new LineMap(text)
   const found: Diagnostic[] = []
   for (const [start, written] of format === 'json' ? jsonStrings(text) : hclStrings(text, lines)) {
-    const masked = written.replaceAll('|', '!').replaceAll('\\\\', '||')
+    const masked = written
+      .replaceAll('|', '!')
+      .replaceAll('\\\\', '||')
+      .replace(unicodeEscapes[format], escape => '_'.repeat(escape.length))
     const match = inPath.exec(masked) ?? (format === 'json' ? dropped.exec(masked) : null)
     if (match === null) continue
     const at = start + match.index + match[0].length - 1
