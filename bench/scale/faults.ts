@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import { setTimeout } from 'node:timers/promises'
 import { memberTtl } from '../../src/cluster/membership/leases/lease-ttl.js'
+import { maxAbsenceMs } from '../../src/model/catalog/health.js'
 import { program } from '../../test/support/agent-process.js'
 import type { Cluster } from '../../test/support/cluster.js'
 import type { ClusterAgent } from '../../test/support/cluster-agent.js'
@@ -18,8 +19,6 @@ import { openFiles } from './usage.js'
 const verdictMs = ({ running }: Fleet): number => 1.25 * memberTtl(running.size) + 20_000
 
 const maxRebalanceMs = 300_000
-/** Servers hold back failures for this long. */
-const maxReconnectMs = 600_000
 
 export const sizeOf = ({ running }: Fleet): string => `${running.size.toLocaleString('en')} agents`
 
@@ -78,7 +77,7 @@ export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: 
       await setTimeout(2000)
       disconnected = await fleet.disconnected()
       took = performance.now() - startedAt
-    } while (disconnected > 0 && took < maxReconnectMs)
+    } while (disconnected > 0 && took < maxAbsenceMs)
     await setTimeout(verdictMs(fleet))
   })
   const starved = isStarved ? `, short of CPU for ${starvedMs / 1000} s` : ''
