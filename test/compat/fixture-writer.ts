@@ -7,9 +7,9 @@ import path from 'node:path'
 import { loopbackAddress } from '../support/loopback-address.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
-import { buildRelease, fixtureOf, nameOf, releases } from './releases.js'
+import { buildRelease, fixtureOf, isAtLeast, nameOf, releases } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog, seedAgent, seedCatalog } from './sample-data.js'
-import { seedNamedPorts } from './sample-data.js'
+import { seedDeclared, seedNamedPorts } from './sample-data.js'
 
 const release = releases.find(one => nameOf(one) === process.argv[2])
 if (release === undefined) throw new Error(`name one of ${releases.map(nameOf).join(', ')}`)
@@ -29,8 +29,9 @@ async function start(name: string, hasAcls: boolean): Promise<ReleaseAgent> {
 
 const server = await start('server', release.hasAcls)
 await seedCatalog(server)
+if (isAtLeast(release, '0.3.0')) await seedDeclared([server])
 await seedAgent(server)
-if (release.version !== '0.1.0') await seedNamedPorts(server)
+if (isAtLeast(release, '0.2.0')) await seedNamedPorts(server)
 await server.command(program, ['snapshot', 'save', path.join(fixture, 'catalog.snap')])
 
 // The client agent has no cluster settings: only its data directory records that `join` made it a client.

@@ -7,12 +7,17 @@ export const releases = [
   { version: '0.1.0', format: 1, commit: '4b75d01', hasAcls: false },
   { version: '0.1.0', format: 2, commit: '690de368', hasAcls: true },
   { version: '0.2.0', format: 2, commit: 'b2e9330c', hasAcls: true },
+  { version: '0.3.0', format: 2, commit: '1f02a4f7', hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]
 
 /** Two releases have the version 0.1.0, so the name includes the format. */
 export const nameOf = ({ version, format }: Release): string => `${version}-format-${format}`
+
+/** Whether a release has this version or a later one. */
+export const isAtLeast = ({ version }: Release, first: Release['version']): boolean =>
+  version.localeCompare(first, 'en', { numeric: true }) >= 0
 
 /** The data directories and the snapshot that a release wrote, and their expected contents. */
 export const fixtureOf = (release: Release): string => path.resolve('test/fixtures/formats', nameOf(release))

@@ -7,9 +7,9 @@ import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
-import { buildRelease, nameOf, type Release } from './releases.js'
+import { buildRelease, isAtLeast, nameOf, type Release } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
-import { seedAgent, seedCatalog, seedNamedPorts, untilContains } from './sample-data.js'
+import { seedAgent, seedCatalog, seedDeclared, seedNamedPorts, untilContains } from './sample-data.js'
 
 /** Three servers and two client agents; with ACLs and encryption where the release has them. */
 async function cluster(t: Test, { hasAcls }: Release): Promise<readonly ReleaseAgent[]> {
@@ -65,7 +65,8 @@ export function testRollingUpgrade(release: Release): void {
     const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]
     await Promise.all(agents.map(agent => agent.start(old)))
     await seedCatalog(s1)
-    if (release.version !== '0.1.0') await seedNamedPorts(s1)
+    if (isAtLeast(release, '0.2.0')) await seedNamedPorts(s1)
+    if (isAtLeast(release, '0.3.0')) await seedDeclared([s1, s2, s3])
     for (const agent of [s1, late]) await seedAgent(agent)
     const catalog = await readCatalog(s1)
     const locals = [await readAgent(s1), await readAgent(late)]

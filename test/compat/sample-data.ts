@@ -61,6 +61,23 @@ export async function seedNamedPorts(agent: ReleaseAgent): Promise<void> {
   await agent.json('PUT', '/v1/agent/service/register', { Name: 'cache', ...fields })
 }
 
+/** Declares the objects that 0.3.0 added in the files of all servers, and waits until the catalog has them. */
+export async function seedDeclared(servers: readonly ReleaseAgent[]): Promise<void> {
+  for (const server of servers) {
+    server.writeConf('declared.json', {
+      kv: [{ key: 'app/declared', value: 'from a file' }],
+      prepared_queries: [{ name: 'any-db', service: { service: 'db' } }],
+      nodes: [{ name: 'managed', address: '192.0.2.4', service: { name: 'db', port: 5434 } }],
+    })
+    await server.json('PUT', '/v1/agent/reload')
+  }
+  for (const server of servers)
+    await until('the declared objects are written', async () => {
+      const catalog = JSON.stringify(await readCatalog(server))
+      return ['app/declared', 'any-db', 'managed'].every(name => catalog.includes(name))
+    })
+}
+
 /** Reads the data that {@link seedCatalog} wrote, as clients see it. */
 export async function readCatalog(agent: ReleaseAgent): Promise<unknown> {
   const routes = ['kv/app/?recurse', 'session/list', 'query', 'health/service/db']

@@ -47,7 +47,7 @@ export class Deployment {
     this.product = product
   }
 
-  /** Whether the agents have what declared.ts describes. Consul and earlier releases reject those config keys. */
+  /** Whether the agents have what declared.ts describes. Only the built muster gets those config keys. */
   get hasDeclarations(): boolean {
     return this.product.command === undefined
   }

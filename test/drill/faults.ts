@@ -160,9 +160,8 @@ export const rollingUpgrade: Fault = {
     const { isConsul = false } = deployment.product
     for (const name of [...servers, ...clients]) {
       const agent = deployment.agent(name)
-      // As the packages do it. A client agent of release 0.2.0 dies of the restart signal, and so does not leave.
-      const stops = isConsul || (agent.command !== undefined && name.startsWith('s'))
-      await deployment.stop(name, stops ? 'SIGTERM' : 'SIGUSR2')
+      // As the packages do it.
+      await deployment.stop(name, isConsul ? 'SIGTERM' : 'SIGUSR2')
       if (!isConsul) agent.command = undefined
       await deployment.start(name)
       await until('the agent serves', () => deployment.request(name, 'GET', '/v1/catalog/nodes'), 15_000).catch(() => 0)
