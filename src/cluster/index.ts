@@ -40,7 +40,7 @@ export type { ConfigurationStore } from './bootstrap/autopilot/index.js'
 export { ClusterMembership } from './membership/cluster-membership.js'
 export { catalogAutopilotStore } from './membership/autopilot-configuration.js'
 export { clientTags } from './member-tags.js'
-export { extraBackoff, heartbeatInterval, memberTtl } from './membership/leases/lease-ttl.js'
+export { extraBackoff } from './timings.js'
 export { QuorumMonitor } from './membership/quorum-monitor.js'
 export {
   encodeServerReadiness,

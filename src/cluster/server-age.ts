@@ -2,20 +2,14 @@ import type { Clock } from '../lib/async/clock.js'
 import { hedged } from '../lib/async/hedged.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
 import { openToAgents } from './rpc-requirements.js'
+import { fixedTimings, shortestTimings } from './timings.js'
 
 /*
  * The age of a server's data is the time since it was last known to be current; 0 while the server is in contact with a
  * majority. Agents query it to avoid a server that is cut off from the others.
  */
 
-/** A server's data counts as stale after this many ms without a majority: its probe interval, and time to respond. */
-export const staleAfterMs = 2000
-
 const method = 'server/age'
-/** Timeout in ms. The server responds from memory. */
-const timeoutMs = 1500
-/** How long a search waits for one server before it also queries the next, in ms. */
-const hedgeMs = 200
 
 /** JSON has no Infinity. */
 export const encodeAge = (age: number): number => Math.min(Math.round(age), Number.MAX_SAFE_INTEGER)
@@ -43,8 +37,8 @@ export async function serverState(
   address: string,
 ): Promise<'current' | 'stale' | 'unreachable'> {
   try {
-    const response = await rpc.call(address, method, { datacenter }, { timeout: timeoutMs })
-    return new MessageReader(response, "a server's age").number('age') < staleAfterMs ? 'current' : 'stale'
+    const response = await rpc.call(address, method, { datacenter }, { timeout: shortestTimings.slowMs })
+    return new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs ? 'current' : 'stale'
   } catch (error) {
     return isUnreachable(error) ? 'unreachable' : 'current'
   }
@@ -61,6 +55,6 @@ export async function findCurrentServer(
     anyResponded ||= state !== 'unreachable'
     return state === 'current' ? address : undefined
   }
-  const current = await hedged(addresses, attempt, { clock: query.clock, delay: hedgeMs })
+  const current = await hedged(addresses, attempt, { clock: query.clock, delay: fixedTimings.hedgeMs })
   return { current, anyResponded }
 }

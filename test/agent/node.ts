@@ -6,6 +6,7 @@ import { Catalog } from '../../src/catalog/index.js'
 import { createCheckRunner, type RunnerDependencies } from '../../src/checks/index.js'
 import { ClusterMembership } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
+import { StallClock } from '../../src/lib/async/stall-clock.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { plainTls } from '../checks/definition.js'
 import { version } from '../../src/version.js'
@@ -97,6 +98,7 @@ export async function startNode(
     holdTimeout: settings.cluster.rpcHoldTimeout,
     autopilot: settings.cluster.autopilot,
     encrypted: false,
+    stalls: new StallClock(systemClock),
     probeKey: 'key',
     hostResponds: () => Promise.resolve(true),
     clock: systemClock,

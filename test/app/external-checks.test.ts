@@ -4,6 +4,7 @@ import { catalogChecks } from '../../src/app/external-nodes/check-sources.js'
 import { ExternalChecks } from '../../src/app/external-nodes/external-checks.js'
 import { deregister, drafted, putCheckResults, register, type RegisterCheck } from '../../src/catalog/index.js'
 import type { Clock } from '../../src/lib/async/clock.js'
+import { StallClock } from '../../src/lib/async/stall-clock.js'
 import { deferred } from '../../src/lib/async/deferred.js'
 import { platform } from '../../src/lib/platform/index.js'
 import { openDatacenter, type Datacenter, type Files, type TestServer } from '../declared/datacenter.js'
@@ -29,6 +30,7 @@ function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0')
   const checks = new ExternalChecks(
     {
       ...{ catalog, clock, random: () => 0.5, log: server.log, isLeader: () => state.isLeader },
+      stalls: new StallClock(clock),
       tls: { context: () => createSecureContext(), serverName: () => '' },
       definitions: () => server.declarations.checkDefinitions,
       otherLeader: () => (leader === server ? undefined : { id: leader.id, name: leader.name, build }),

@@ -8,8 +8,8 @@ import {
 import { createCheckRunner, type AliasSource, type CheckRunner, type RunnerDependencies } from '../../checks/index.js'
 import type { CheckDefinition, Settings } from '../../config/index.js'
 import { RoundLoop } from '../../declared/index.js'
-import type { Timer } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { storedOutput } from '../../model/catalog/entry-limits.js'
@@ -23,7 +23,6 @@ const resultsPerTransaction = 100
 const transactionSize = 256 * 1024
 /** If this process or the quorum is unresponsive for longer, results may reflect that instead of their targets. */
 const maxDelayMs = 2000
-const stallPollMs = 500
 const retryMs = 1000
 /** How long a TTL report waits for its status to be written, in milliseconds. */
 const maxReportWaitMs = 5000
@@ -32,6 +31,7 @@ export interface LeaderChecksDeps extends Pick<RunnerDependencies, 'clock' | 'ra
   readonly catalog: Catalog
   readonly settings: () => Settings
   readonly isLeader: () => boolean
+  readonly stalls: StallClock
   readonly log: Logger
 }
 
@@ -60,9 +60,7 @@ export class LeaderChecks {
   readonly #running = new Map<string, RunningCheck>()
   readonly #aliasListeners = new Set<() => void>()
   readonly #closed = new AbortController()
-  #stallTimer: Timer | undefined
-  /** When that timer is due, on the monotonic clock. */
-  #stallDue = Infinity
+  readonly #unsubscribe: () => void
 
   constructor(deps: LeaderChecksDeps, source: CheckSource) {
     this.#deps = deps
@@ -77,6 +75,10 @@ export class LeaderChecks {
         },
         reap: (service, key) => void this.#reap(service, key),
       },
+    })
+    // After a stall of this process, probes time out and TTLs expire although their services are healthy.
+    this.#unsubscribe = deps.stalls.onTick(lateMs => {
+      if (lateMs > maxDelayMs && this.#running.size > 0) this.#discard('this process was stalled')
     })
     void this.loop.run()
   }
@@ -95,6 +97,7 @@ export class LeaderChecks {
   close(): Promise<void> {
     this.loop.close()
     this.#closed.abort()
+    this.#unsubscribe()
     this.#stopAll()
     return this.#runner.close()
   }
@@ -121,7 +124,6 @@ export class LeaderChecks {
     for (const [key, one] of assigned)
       if (this.#running.get(key)?.assigned.version !== one.version) this.#start(key, one)
     for (const listener of this.#aliasListeners) listener()
-    this.#detectStalls()
   }
 
   #start(key: string, assigned: AssignedCheck): void {
@@ -152,9 +154,9 @@ export class LeaderChecks {
 
   #report(key: string, status: CheckStatus, output: string): void {
     const { nodeName, discardCheckOutput } = this.#deps.settings()
+    this.#deps.stalls.poll()
     const check = this.#running.get(key)
-    // After a stall, a timeout can fire before the timer that detects the stall.
-    if (check === undefined || this.#isStalled()) return
+    if (check === undefined) return
     check.latest = { status, output: storedOutput(checkedBy(nodeName, discardCheckOutput ? '' : output)) }
     if (this.#isDue(check)) this.loop.request()
   }
@@ -206,25 +208,6 @@ export class LeaderChecks {
     return { ...assigned, isCurrent: (state, stored) => isRunning() && assigned.isCurrent(state, stored) }
   }
 
-  /** After a stall of this process, probes time out and TTLs expire although their services are healthy. */
-  #detectStalls(): void {
-    const { clock } = this.#deps
-    if (this.#running.size === 0) {
-      this.#stallDue = Infinity
-      return
-    }
-    if (this.#stallTimer === undefined) this.#stallDue = clock.monotonic() + stallPollMs
-    this.#stallTimer ??= clock.after(stallPollMs, () => {
-      this.#stallTimer = undefined
-      if (this.#isStalled()) this.#discard('this process was stalled')
-      else this.#detectStalls()
-    })
-  }
-
-  #isStalled(): boolean {
-    return this.#deps.clock.monotonic() - this.#stallDue > maxDelayMs
-  }
-
   /** Drops all results. The next round continues from the catalog, as a new leader would. */
   #discard(cause: string): void {
     if (this.loop.isClosed) return
@@ -234,9 +217,6 @@ export class LeaderChecks {
   }
 
   #stopAll(): void {
-    this.#stallTimer?.cancel()
-    this.#stallTimer = undefined
-    this.#stallDue = Infinity
     for (const key of this.#running.keys()) this.#stop(key)
   }
 

@@ -13,6 +13,7 @@ import type {
 } from '../../cluster/index.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { Clock } from '../../lib/async/clock.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
 import type { Forwarding } from '../../http/index.js'
@@ -55,6 +56,11 @@ export interface RoleDeps {
   readonly serversChanged: () => void
   /** Exits the agent with a fatal error. */
   readonly onFatal: (error: MusterError) => void
+}
+
+/** Only servers decide that something has failed, so only they need to know whether they were stalled. */
+export interface ServerDeps extends RoleDeps {
+  readonly stalls: StallClock
 }
 
 /** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */

@@ -4,7 +4,7 @@ import type { Declarations } from '../../declared/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ExternalChecks } from '../external-nodes/external-checks.js'
-import type { RoleDeps } from './role.js'
+import type { ServerDeps } from './role.js'
 
 /** Returns the server that runs the leader tasks, unless it is this one or unknown. */
 export function otherLeader(catalog: Catalog, membership: ClusterMembership, self: string): AgentInfo | undefined {
@@ -18,14 +18,14 @@ export function otherLeader(catalog: Catalog, membership: ClusterMembership, sel
 }
 
 export function openExternalChecks(
-  { settings, nodeId, clock, random, checkTls: tls, secrets, log, problems, closers }: RoleDeps,
+  { settings, nodeId, clock, random, checkTls: tls, secrets, log, problems, stalls, closers }: ServerDeps,
   catalog: Catalog,
   declarations: Declarations,
   membership: () => ClusterMembership,
 ): ExternalChecks {
   const checks = new ExternalChecks(
     {
-      ...{ catalog, clock, random, tls, secrets, log: log.child('checks') },
+      ...{ catalog, clock, random, tls, secrets, stalls, log: log.child('checks') },
       definitions: () => declarations.checkDefinitions,
       isLeader: () => membership().isTaskLeader,
       otherLeader: () => otherLeader(catalog, membership(), nodeId),

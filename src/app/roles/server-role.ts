@@ -27,6 +27,7 @@ import {
 } from '../../cluster/index.js'
 import { registerServerTimes } from '../../compat/server-times.js'
 import type { Caller } from '../../model/acl/access.js'
+import { StallClock } from '../../lib/async/stall-clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DnsPermissions, queryResultFilter } from '../../dns/index.js'
 import { registerCertificateHandler } from '../../cluster/rpc/index.js'
@@ -40,7 +41,7 @@ import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
-import type { AgentRole, RoleDeps } from './role.js'
+import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { replicationProblems } from '../problems/server-problems.js'
@@ -61,7 +62,8 @@ export interface ServerBackend {
 }
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
-export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
+export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRole {
+  const deps = withStallClock(roleDeps)
   const { settings } = deps
   const { catalog } = backend
   const wan: Wan = openWan(deps, catalog, () => membership)
@@ -120,6 +122,14 @@ export function serverRole(deps: RoleDeps, backend: ServerBackend): AgentRole {
       coordinates.start()
     },
   }
+}
+
+function withStallClock(deps: RoleDeps): ServerDeps {
+  const stalls = new StallClock(deps.clock)
+  deps.closers.add('stall clock', () => {
+    stalls.close()
+  })
+  return { ...deps, stalls }
 }
 
 function forwardingOf(
@@ -221,7 +231,7 @@ const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissi
 }
 
 function openClusterMembership(
-  deps: RoleDeps,
+  deps: ServerDeps,
   backend: ServerBackend,
   {
     wan,
@@ -243,6 +253,7 @@ function openClusterMembership(
     reconnectTimeout: settings.cluster.reconnectTimeout,
     holdTimeout: settings.cluster.rpcHoldTimeout,
     autopilot: settings.cluster.autopilot,
+    stalls: deps.stalls,
     clock,
     random,
     log: log.child('cluster'),

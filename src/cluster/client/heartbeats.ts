@@ -4,7 +4,7 @@ import { jittered } from '../../lib/async/jittered.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { extraDelay, heartbeatJitter } from '../membership/leases/lease-ttl.js'
+import { heartbeatJitter, timings } from '../timings.js'
 import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
@@ -133,7 +133,7 @@ export class HeartbeatSender {
       this.#failureLog.reset()
       this.#membersRevision = response.membersRevision
       pool.replace(response.servers)
-      pool.extraDelayMs = extraDelay(response.ttl)
+      pool.extraDelayMs = timings(response.ttl).slackMs
       if (!this.#stopped) onResponse(response, reconnected)
       // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
       this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))

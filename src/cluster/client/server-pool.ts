@@ -4,7 +4,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
 import type { ServerInfo } from '../types.js'
-import { memberTtl } from '../membership/leases/lease-ttl.js'
+import { timingsOf } from '../timings.js'
 import { ServerMonitor } from '../server-monitor.js'
 
 /**
@@ -69,9 +69,7 @@ export class ServerPool {
    */
   monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
     const { rpc, clock } = this.#options
-    // A switch of servers takes at most 5 s in a small cluster, and otherwise half the member TTL: the time that this
-    // agent counts as alive without a heartbeat.
-    const interval = (): number => Math.max(1000, memberTtl(members()) / 2 - 4000)
+    const interval = (): number => timingsOf(members()).checkMs
     this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
     this.#monitor.start()
     return this.#monitor

@@ -58,18 +58,18 @@ export class ClusterMembership implements Membership {
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
 
   constructor(options: MembershipOptions) {
-    const { catalog, clock, random, log, reconnectTimeout, formation } = options
+    const { catalog, stalls, clock, random, log, reconnectTimeout, formation } = options
     this.#options = options
     this.#catalog = catalog
     this.#lists = new MemberLists(options, () => this.#status)
     this.#refuted = new RefutedLeaves(clock)
-    this.#overload = new OverloadMonitor(clock, () => catalog.loaded)
+    this.#overload = new OverloadMonitor({ stalls, isLoaded: () => catalog.loaded, clock })
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
     // The leases that this server grants to members record it as their `holder`.
     const [holder, overload] = [options.self().id, this.#overload]
-    this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder, overload, clock, random, log })
+    this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder, overload, stalls, clock, random, log })
     this.#localHeartbeat = new LocalHeartbeat({
       beat: () => this.#heartbeats.beat(this.#ownHeartbeat()),
       clock,
@@ -84,7 +84,7 @@ export class ClusterMembership implements Membership {
       clock,
       log,
       leaderTasks: [
-        livenessTask({ ...deps, investigate: this.#setUpInvestigator() }),
+        livenessTask({ ...deps, stalls, investigate: this.#setUpInvestigator() }),
         reconcileTask(deps),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
@@ -228,7 +228,6 @@ export class ClusterMembership implements Membership {
     } else {
       this.#localHeartbeat.start()
     }
-    this.#overload.start()
     this.#election.start()
     this.#leaderTasks.start()
   }
@@ -256,7 +255,6 @@ export class ClusterMembership implements Membership {
   async close(): Promise<void> {
     this.#leaderTasks.close()
     this.#heartbeats.close()
-    this.#overload.close()
     this.#catalog.forwardRenewals(undefined)
     await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
   }

@@ -2,7 +2,6 @@ import { becomeLeader, type Catalog, type CatalogReads } from '../../catalog/ind
 import { compareText } from '../../lib/text/text-order.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { milliseconds } from '../../lib/time/duration.js'
 import { errorMessage } from '../../lib/errors.js'
 import type { LeaseId } from '../../store/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
@@ -10,6 +9,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { pause } from '../../lib/async/pause.js'
 import type { Formation } from '../bootstrap/types.js'
+import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
@@ -76,7 +76,7 @@ export function raftElection(formation: Formation, catalog: CatalogReads, self: 
 }
 
 /** The leader's lease TTL, which bounds the time without a leader. The leader renews it three times per TTL. */
-const leaderTtl = milliseconds(6000)
+const leaderTtl = shortestTimings.markerMs
 
 export interface LeaseElectionDeps {
   readonly self: () => ServerInfo

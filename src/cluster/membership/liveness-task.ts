@@ -7,13 +7,14 @@ import {
   type MemberRecord,
 } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
-import { memberTtl, markerTtl, suspicionMs } from './leases/lease-ttl.js'
+import { fixedTimings, timingsOf } from '../timings.js'
 import { maxProbed } from './probes/probe-messages.js'
 import { newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
 import { leftMemberTtl } from './reconcile-task.js'
@@ -36,6 +37,7 @@ export interface LivenessDeps {
   readonly reconnectTimeout: Duration
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   readonly respondingSince: () => number
+  readonly stalls: StallClock
   readonly clock: Clock
   readonly log: Logger
 }
@@ -51,8 +53,7 @@ const tickMs = 100
 const scanIntervalMs = 5000
 /** Maximum members under investigation at a time, which bounds the probes when a whole rack fails. */
 const maxInvestigated = 256
-/** An investigation that takes longer, in milliseconds, timed out because this server stalled. */
-const maxInvestigationMs = 1.5 * suspicionMs
+const { suspicionMs } = fixedTimings
 
 /**
  * Marks suspects as failed unless an investigation finds a sign of life. Also reaps members that failed or left long
@@ -86,7 +87,7 @@ class Liveness {
     const signal = this.#signal
     // Its index advances when a marker is deleted.
     const topic = catalog.livenessMarkers.topics.ends()
-    const graceEndsAt = respondingSince() + markerTtl(memberTtl(catalog.members.count))
+    const graceEndsAt = respondingSince() + timingsOf(catalog.members.count).markerMs
     await pause(clock, Math.max(0, graceEndsAt - clock.monotonic()), signal)
     let scanned = { index: topic.index, at: -Infinity }
     while (!signal.aborted) {
@@ -152,8 +153,8 @@ class Liveness {
   }
 
   async #investigate(members: readonly MemberRecord[]): Promise<void> {
-    const { catalog, investigate, clock } = this.#deps
-    const startedAt = clock.monotonic()
+    const { catalog, investigate, stalls, clock } = this.#deps
+    const [startedAt, stalledMs] = [clock.monotonic(), stalls.stalledMs]
     const pending = members.map(({ info: { id } }) => {
       const suspect = { ...(this.#suspects.get(id) ?? newSuspect(startedAt)), dueAt: Infinity }
       this.#suspects.set(id, suspect)
@@ -162,13 +163,14 @@ class Liveness {
     this.#investigationsInFlight += members.length
     const findings = await investigate(members)
     this.#investigationsInFlight -= members.length
-    const hasStalled = clock.monotonic() - startedAt > maxInvestigationMs
+    // After a long stall, the findings are outdated or come from timeouts.
+    const hasStalled = stalls.stalledMs - stalledMs > suspicionMs / 2
     for (const [at, { id, suspect }] of pending.entries()) {
       const finding = findings[at]
       // The member may have sent a heartbeat in the meantime.
       if (this.#suspects.get(id) !== suspect) continue
       if (hasStalled || finding === undefined) this.#suspects.delete(id)
-      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, memberTtl(catalog.members.count)))
+      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, timingsOf(catalog.members.count)))
     }
     if (findings.includes('overloaded'))
       this.#log.log('warn', 'the servers are too busy to read all heartbeats; holding back failures', '', {

@@ -1,44 +1,33 @@
-import type { Clock, Timer } from '../../lib/async/clock.js'
+import type { Clock } from '../../lib/async/clock.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 
-/** In ms: the interval of the timer, and the delay at which heartbeats and probes start to time out. */
-const timingMs = { tick: 500, late: 500 }
+/** In ms: the delay of one timer at which heartbeats and probes start to time out. */
+const lateMs = 500
+
+export interface OverloadMonitorDeps {
+  readonly stalls: StallClock
+  readonly isLoaded: () => boolean
+  readonly clock: Clock
+}
 
 /**
  * Tracks when this server was last unable to keep up with heartbeats: its event loop was late, or it had no catalog.
  * Silence during that time says nothing about an agent.
  */
 export class OverloadMonitor {
-  readonly #clock: Clock
-  readonly #isLoaded: () => boolean
-  #timer: Timer | undefined
-  #dueAt = Infinity
+  readonly #deps: OverloadMonitorDeps
   #overloadedAt = -Infinity
 
-  constructor(clock: Clock, isLoaded: () => boolean) {
-    this.#clock = clock
-    this.#isLoaded = isLoaded
-  }
-
-  start(): void {
-    this.#observe()
-    this.#dueAt = this.#clock.monotonic() + timingMs.tick
-    this.#timer = this.#clock.after(timingMs.tick, () => {
-      this.start()
+  constructor(deps: OverloadMonitorDeps) {
+    this.#deps = deps
+    deps.stalls.onTick(delayMs => {
+      if (delayMs >= lateMs || !deps.isLoaded()) this.#overloadedAt = deps.clock.monotonic()
     })
   }
 
   wasOverloadedWithin(ms: number): boolean {
-    // After a stall, the caller may run before the timer.
-    this.#observe()
-    return this.#clock.monotonic() - this.#overloadedAt < ms
-  }
-
-  close(): void {
-    this.#timer?.cancel()
-  }
-
-  #observe(): void {
-    const now = this.#clock.monotonic()
-    if (now - this.#dueAt >= timingMs.late || !this.#isLoaded()) this.#overloadedAt = now
+    const { stalls, isLoaded, clock } = this.#deps
+    stalls.poll()
+    return !isLoaded() || clock.monotonic() - this.#overloadedAt < ms
   }
 }

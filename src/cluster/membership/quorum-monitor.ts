@@ -1,10 +1,7 @@
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'
-import { staleAfterMs } from '../server-age.js'
-
-/** Probe interval in milliseconds. */
-const interval = 1000
+import { fixedTimings } from '../timings.js'
 
 export interface QuorumMonitorDeps {
   /** Resolves when a majority has responded. May block or reject. */
@@ -33,7 +30,7 @@ export class QuorumMonitor {
   /** Milliseconds since this server's catalog was known to be current; 0 while a majority responds, or none has yet. */
   get age(): number {
     const { msSinceContact = 0 } = this
-    return msSinceContact < staleAfterMs ? 0 : msSinceContact
+    return msSinceContact < fixedTimings.staleAfterMs ? 0 : msSinceContact
   }
 
   start(): void {
@@ -53,7 +50,7 @@ export class QuorumMonitor {
         },
         () => undefined,
       )
-      await pause(clock, interval, signal)
+      await pause(clock, fixedTimings.quorumProbeMs, signal)
     }
   }
 }

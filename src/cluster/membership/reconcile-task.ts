@@ -16,7 +16,7 @@ import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { consulService } from './consul-service.js'
-import { memberTtl } from './leases/lease-ttl.js'
+import { memberTtl } from '../timings.js'
 import type { LeaderTask } from './types.js'
 
 export interface ReconcileDeps {

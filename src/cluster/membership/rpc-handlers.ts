@@ -5,9 +5,9 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
 import { serversOnly, requiresNodeWrite, openToAgents } from '../rpc-requirements.js'
 import { encodeHelloResponse, methods, maxServers, readHello } from '../server-messages.js'
+import { timings } from '../timings.js'
 import type { Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
-import { heartbeatInterval } from './leases/lease-ttl.js'
 import type { MemberLists } from './member-lists.js'
 import { readForceLeave, readHeartbeat, readId, readMemberListRequest, readRestart } from './membership-messages.js'
 import { notLeaderError } from './session-renewals.js'
@@ -66,7 +66,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     const { members } = catalog
     return {
       ttl,
-      every: heartbeatInterval(ttl),
+      every: timings(ttl).heartbeatMs,
       dueIn: heartbeats.dueIn(ttl),
       servers: membership.servers(),
       leader: membership.leader(),

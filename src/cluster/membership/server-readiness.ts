@@ -1,17 +1,12 @@
 import { MessageReader } from '../rpc/index.js'
 import type { FormationState } from '../bootstrap/types.js'
+import { fixedTimings } from '../timings.js'
 import type { ClusterReadiness, LostContact } from '../types.js'
 import { renameKeys } from '../../lib/data/plain-data.js'
 
 /*
  * A server's readiness: whether it can serve writes and, if not, the reason and a remedy for the operator.
  */
-
-/**
- * How long a majority may be silent before this server counts as partitioned: two probes a second apart, plus time for
- * their responses.
- */
-const maxSilenceMs = 4000
 
 export interface ServerReadinessInput {
   /** How far this server is in bootstrapping or joining the Raft cluster; undefined with an external etcd. */
@@ -112,7 +107,7 @@ export function serverLostContact(input: ServerReadinessInput): LostContact | un
 }
 
 const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean =>
-  hasLeader && msSinceQuorum !== undefined && msSinceQuorum < maxSilenceMs
+  hasLeader && msSinceQuorum !== undefined && msSinceQuorum < fixedTimings.unreadyAfterMs
 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 

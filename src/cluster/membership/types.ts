@@ -1,5 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
+import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcClient, RpcServer } from '../rpc/index.js'
@@ -56,6 +57,7 @@ export interface MembershipOptions {
   /** Whether traffic between agents is encrypted, for `info`. */
   readonly encrypted: boolean
   readonly leaderTasks?: readonly LeaderTask[]
+  readonly stalls: StallClock
   readonly clock: Clock
   /** Returns a value in [0, 1). */
   readonly random: () => number

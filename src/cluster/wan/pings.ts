@@ -5,6 +5,7 @@ import { jittered } from '../../lib/async/jittered.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { CoordinateEstimator } from '../coordinates/estimator.js'
 import type { RpcClient } from '../rpc/index.js'
+import { fixedTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import { methods, readPong } from './wan-messages.js'
@@ -26,8 +27,9 @@ export interface PingsDeps {
   readonly log: Logger
 }
 
-/** In milliseconds. A failed ping is retried quickly, and three in a row mark the server as failed. */
-const timingMs = { usual: 5000, retry: 1000, timeout: 3000, tick: 500 }
+/** How often due pings are sent, in milliseconds. */
+const tickMs = 500
+/** A failed ping is retried quickly, and this many in a row mark the server as failed. */
 const missesToFail = 3
 /** Above this many servers the ping interval grows, so that each server sends only a few pings a second. */
 const scaleThreshold = 32
@@ -48,7 +50,7 @@ export class Pings {
 
   start(): void {
     if (this.#closed.signal.aborted) return
-    this.#timer = this.#deps.clock.after(timingMs.tick, () => {
+    this.#timer = this.#deps.clock.after(tickMs, () => {
       this.#tick()
       this.start()
     })
@@ -96,7 +98,7 @@ export class Pings {
         wanAddress(info),
         methods.ping,
         { self: self() },
-        { timeout: timingMs.timeout, signal: this.#closed.signal, token: aclToken() },
+        { timeout: fixedTimings.wanPingTimeoutMs, signal: this.#closed.signal, token: aclToken() },
       )
       const now = clock.monotonic()
       const { self: responder, coordinate } = readPong(response)
@@ -115,7 +117,7 @@ export class Pings {
       }
       server.misses++
       const failed = server.misses >= missesToFail
-      server.due = clock.monotonic() + (failed ? this.#interval() : timingMs.retry)
+      server.due = clock.monotonic() + (failed ? this.#interval() : fixedTimings.wanPingRetryMs)
       if (!failed || server.status !== 'alive') return
       known.setStatus(server, 'failed', clock.monotonic())
       log.warn('WAN server is not responding', {
@@ -128,6 +130,6 @@ export class Pings {
 
   #interval(): number {
     const { known, random } = this.#deps
-    return jittered(timingMs.usual * Math.max(1, known.all().length / scaleThreshold), 0.1, random())
+    return jittered(fixedTimings.wanPingMs * Math.max(1, known.all().length / scaleThreshold), 0.1, random())
   }
 }

@@ -26,6 +26,7 @@ import {
 } from '../../../src/cluster/index.js'
 import { createRpcClient, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import { StallClock } from '../../../src/lib/async/stall-clock.js'
 import { hours, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -70,6 +71,7 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
     holdTimeout: seconds(7),
     autopilot: defaultAutopilot,
     encrypted: false,
+    stalls: new StallClock(systemClock),
     probeKey: 'key',
     hostResponds: () => Promise.resolve(true),
     clock: systemClock,

@@ -8,6 +8,7 @@ import {
   type MembershipOptions,
   type ServerInfo,
 } from '../../../src/cluster/index.js'
+import { StallClock } from '../../../src/lib/async/stall-clock.js'
 import { hours, milliseconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -120,6 +121,7 @@ export async function startServer(
     holdTimeout: milliseconds(7000),
     autopilot: defaultAutopilot,
     encrypted: false,
+    stalls: new StallClock(clock),
     clock,
     random: () => 0.5,
     log,

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { fixedTimings } from '../../timings.js'
 import type { ServerRaftStatus } from '../../server-messages.js'
 import type { AutopilotConfiguration, MemberStatus, RaftServer, ServerHealth, ServerInfo } from '../../types.js'
 import { failureTolerance, isHealthy, removableServers } from './health-rules.js'
@@ -31,7 +32,7 @@ export interface AutopilotOptions {
  * In milliseconds: the health check interval, the cleanup interval, how long a server may be silent before it counts
  * as failed, and how long a new one may take to become healthy.
  */
-const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: 15_000, start: 5000 }
+const intervals = { healthCheck: 2000, cleanup: 10_000, failedAfter: fixedTimings.serverFailedMs, start: 5000 }
 
 /** The result of a server's last health check. Times are in monotonic milliseconds. */
 interface HealthRecord {

@@ -7,16 +7,11 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { lanAddress } from '../../addresses.js'
 import { methods, readServerRaftStatus } from '../../server-messages.js'
+import { fixedTimings } from '../../timings.js'
 import type { Formation } from '../types.js'
 
-const timingMs = {
-  /** The interval of background probes. */
-  interval: 500,
-  /** An etcd that takes longer to report its status counts as down. */
-  timeout: 700,
-  /** `check` starts a new probe once the last result is this old. At twice this age, it also waits for that probe. */
-  refresh: 20,
-}
+/** `check` starts a new probe once the last result is this many ms old. At twice this age, it waits for that probe. */
+const refreshMs = 20
 
 export interface EtcdFailoverOptions {
   /** This server's node ID. */
@@ -62,9 +57,9 @@ export class EtcdFailover implements Failover {
   check(): boolean | Promise<boolean> {
     const { clock, etcdProcess } = this.#options
     const age = etcdProcess.state === 'running' ? clock.monotonic() - this.#probedAt : Infinity
-    if (this.#isActive || age < timingMs.refresh) return this.#isActive
+    if (this.#isActive || age < refreshMs) return this.#isActive
     const probe = this.#probe()
-    return age < 2 * timingMs.refresh && this.#health === 'healthy' ? false : probe
+    return age < 2 * refreshMs && this.#health === 'healthy' ? false : probe
   }
 
   /** Adds a listener that is called each time a failover starts. */
@@ -80,7 +75,7 @@ export class EtcdFailover implements Failover {
     const { signal } = this.#closed
     while (!signal.aborted) {
       await this.#probe()
-      await pause(this.#options.clock, timingMs.interval, signal)
+      await pause(this.#options.clock, fixedTimings.etcdProbeMs, signal)
     }
   }
 
@@ -104,7 +99,7 @@ export class EtcdFailover implements Failover {
       },
       () => undefined,
     )
-    await waitAtMost(clock, timingMs.timeout, probed)
+    await waitAtMost(clock, fixedTimings.etcdTimeoutMs, probed)
     const hasAlternative = local.health !== 'healthy' && (await this.#hasAlternative(state.cluster, local.health))
     // On a busy machine the status may have arrived late, while the other servers were queried.
     this.#health = local.health
@@ -117,7 +112,7 @@ export class EtcdFailover implements Failover {
    */
   #hasAlternative(cluster: string, local: EtcdHealth): Promise<boolean> {
     const { self, formation, rpc } = this.#options
-    const options = { timeout: timingMs.timeout, signal: this.#closed.signal }
+    const options = { timeout: fixedTimings.etcdTimeoutMs, signal: this.#closed.signal }
     const others = formation.servers().filter(({ id }) => id !== self)
     return Promise.any(
       others.map(async server => {

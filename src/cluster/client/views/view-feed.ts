@@ -3,13 +3,13 @@ import type { Timer } from '../../../lib/async/clock.js'
 import { closingController } from '../../../lib/async/closing-controller.js'
 import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { pause } from '../../../lib/async/pause.js'
-import { extraBackoff } from '../../membership/leases/lease-ttl.js'
+import { extraBackoff, fixedTimings } from '../../timings.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { isUnreachable } from '../../rpc/index.js'
-import { findCurrentServer, staleAfterMs } from '../../server-age.js'
+import { findCurrentServer } from '../../server-age.js'
 import {
   encodeViewStreamRequest,
   readStatus,
@@ -258,7 +258,7 @@ export class ViewFeed {
       this.#preferred = undefined
       void this.#flush()
     } else if (stream.statusCount === 2) this.#endMove()
-    else if (status.age >= staleAfterMs) void this.#findBetterServer(stream)
+    else if (status.age >= fixedTimings.staleAfterMs) void this.#findBetterServer(stream)
     else if (stream.barriers.size === (status.barrier === undefined ? 0 : 1)) this.#moveIfDue(stream)
   }
 
@@ -329,7 +329,7 @@ export class ViewFeed {
     const { rpc, clock, datacenter = '' } = this.#options
     if (this.#move !== undefined) await this.#move.promise
     const stream = this.#stream
-    if (stream === undefined || stream.status.age >= staleAfterMs) return false
+    if (stream === undefined || stream.status.age >= fixedTimings.staleAfterMs) return false
     const [barrier, confirmed] = [++this.#lastBarrierId, deferred<boolean>()]
     stream.barriers.set(barrier, confirmed)
     const request = { stream: stream.id, datacenter, barrier }

@@ -7,8 +7,8 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
-import { memberTtl } from '../../membership/leases/lease-ttl.js'
 import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
+import { timingsOf } from '../../timings.js'
 import { LiveView, viewResources } from './live-view.js'
 import { ViewStream, type SharedView } from './view-stream.js'
 import {
@@ -59,8 +59,6 @@ const maxStreams = 20_000
 const minRebuildIntervalMs = 1000
 /** Longest wait for a change, in ms. A view of another datacenter is loaded again after it, to stay in the cache. */
 const maxWait = { local: 600_000, remote: 30_000 }
-/** Status lines (keepalives with the age of the data) per member TTL, the time in which a silent agent fails. */
-const statusesPerLease = 8
 const requestBodyLimit = 8 * 1024 * 1024
 
 const viewAccess: RpcRequirements = {
@@ -153,7 +151,7 @@ export class ViewHub {
     const { clock, age = () => 0, members = () => 0 } = this.#options
     const stream: ViewStream = new ViewStream(sink, clock, {
       id,
-      status: withStatus ? () => ({ age: age(), next: memberTtl(members()) / statusesPerLease }) : undefined,
+      status: withStatus ? () => ({ age: age(), next: timingsOf(members()).statusMs }) : undefined,
       rateLimit,
       protocol,
       isStillAuthorized: async (shared, token) => (await this.#reauthorize(shared, stream, token)) !== undefined,

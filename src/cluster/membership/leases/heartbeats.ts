@@ -6,6 +6,7 @@ import {
   type MemberRecord,
 } from '../../../catalog/index.js'
 import type { Clock } from '../../../lib/async/clock.js'
+import type { StallClock } from '../../../lib/async/stall-clock.js'
 import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { jittered } from '../../../lib/async/jittered.js'
@@ -13,9 +14,10 @@ import { sameData } from '../../../lib/data/plain-data.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
+import { heartbeatJitter, memberTtl, timings } from '../../timings.js'
 import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
-import { heartbeatInterval, heartbeatJitter, shouldReuseLease, memberTtl, markerTtl } from './lease-ttl.js'
+import { shouldReuseLease } from './lease-reuse.js'
 import { LostConnections, type LostConnectionsDeps } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
 
@@ -32,6 +34,7 @@ export interface HeartbeatDeps {
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
   readonly overload: LostConnectionsDeps['overload']
+  readonly stalls: StallClock
   readonly log: Logger
   readonly clock: Clock
   /** Returns a value in [0, 1). */
@@ -79,7 +82,7 @@ export class HeartbeatProcessor {
   /** Returns the milliseconds until the next heartbeat of a client agent with this TTL. */
   dueIn(ttl: Duration): number {
     const { catalog, clock, random } = this.#deps
-    const delay = jittered(heartbeatInterval(ttl), heartbeatJitter, random())
+    const delay = jittered(timings(ttl).heartbeatMs, heartbeatJitter, random())
     // In a large cluster, heartbeats are aligned to shared time slots, so that the server wakes less often.
     return delayToSlot(delay, clock.monotonic(), catalog.members.count)
   }
@@ -176,7 +179,7 @@ export class HeartbeatProcessor {
   /** @param marker the marker of the lease being replaced */
   async #grantOwnLease(arrival: MemberArrival, ttl: Duration, marker: LeaseMarker | undefined): Promise<void> {
     const { catalog, holder } = this.#deps
-    const lease = await catalog.lease(markerTtl(ttl))
+    const lease = await catalog.lease(timings(ttl).markerMs)
     try {
       await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
     } catch (error) {

@@ -5,27 +5,24 @@ import {
   type LeaseMarker,
 } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
+import type { StallClock } from '../../../lib/async/stall-clock.js'
 import { chunks } from '../../../lib/data/chunks.js'
-import { milliseconds, type Duration } from '../../../lib/time/duration.js'
+import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import { markerTtl } from './lease-ttl.js'
+import { timings, type Timings } from '../../timings.js'
 
 /*
  * A liveness marker is a leased store key that exists while a member's heartbeats arrive. When it is gone, the leader
  * probes the member and may mark it as failed. A lease group is the client agents whose markers share one store lease.
- * Three durations apply:
- *
- * - `ttl`: how long a member may be silent before it fails.
- * - `markerTtl(ttl)`: a little shorter; after this much silence the server deletes the member's marker.
- * - `groupLeaseTtl(ttl)`: the TTL of the shared lease, which runs out only if this server stops renewing it.
  */
 
 export interface LeaseGroupsDeps {
   readonly catalog: Catalog
   /** The ID of this server. */
   readonly holder: string
+  readonly stalls: StallClock
   readonly clock: Clock
   readonly log: Logger
 }
@@ -112,7 +109,7 @@ export class LeaseGroups {
     const forget = (): void => {
       if (this.#groupsByTtl.get(ttl) === creating) this.#groupsByTtl.delete(ttl)
     }
-    const creating = this.#deps.catalog.lease(groupLeaseTtl(ttl)).then(lease => {
+    const creating = this.#deps.catalog.lease(timings(ttl).groupLeaseMs).then(lease => {
       const group = new LeaseGroup(this.#deps, lease, ttl, liveMembers => {
         this.#groupsByLease.delete(lease)
         forget()
@@ -148,16 +145,8 @@ export class LeaseGroups {
   }
 }
 
-/** The lease outlives its members' TTL so that they have time to find another server if this one stops. */
-const groupLeaseTtl = (ttl: Duration): Duration => markerTtl(milliseconds(ttl * 1.25))
-const renewalsPerTtl = 8
 /** Milliseconds to wait so that members that go silent together are handled in one batch. */
 const batchDelay = 100
-/**
- * A heartbeat is accepted without contacting the store if the lease was renewed within this fraction of the TTL. After
- * that it needs a renewal, so a partitioned server rejects it while the agent still has time to reach another.
- */
-const renewalFreeFraction = 1 / 4
 /** Number of liveness markers deleted or restored per transaction. */
 const batchSize = 32
 
@@ -168,21 +157,18 @@ const batchSize = 32
 class LeaseGroup {
   readonly lease: LeaseId
   readonly #deps: LeaseGroupsDeps
-  readonly #ttl: Duration
+  readonly #timings: Timings
   /** Called with the members that were alive when the lease ended. */
   readonly #onClosed: (liveMembers: readonly string[]) => void
-  /** Each member's last heartbeat, oldest first. `uptime` is its time on a clock that excludes `#downtime`. */
+  /** Each member's last heartbeat, oldest first. `uptime` is its time on the clock of `#uptime`. */
   readonly #heartbeats = new Map<string, LastHeartbeat & { readonly uptime: number }>()
   /** The liveness markers to delete: member ID to last modified revision. */
   readonly #markersToDelete = new Map<string, Revision>()
-  /** When the last successful renewal was sent, in monotonic milliseconds. */
-  #renewedAt: number
+  /** When the last successful renewal was sent, on the monotonic clock and on that of `#uptime`. */
+  #renewed: { readonly at: number; readonly uptime: number }
   #renewal: Promise<boolean> | undefined
-  /**
-   * Total milliseconds in which no heartbeat could be accepted because this server stalled or its store did not
-   * respond.
-   */
-  #downtime = 0
+  /** Total milliseconds in which no heartbeat could be accepted because the store did not respond. */
+  #storeDowntime = 0
   #timer: Timer | undefined
   #isChecking = false
   /** Whether `checkSoon` has requested a check that has not started yet. */
@@ -197,10 +183,10 @@ class LeaseGroup {
   ) {
     this.#deps = deps
     this.lease = lease
-    this.#ttl = ttl
+    this.#timings = timings(ttl)
     this.#onClosed = onClosed
-    this.#renewedAt = deps.clock.monotonic()
-    this.#scheduleCheck(ttl / renewalsPerTtl)
+    this.#renewed = { at: deps.clock.monotonic(), uptime: this.#uptime() }
+    this.#scheduleCheck(this.#timings.renewalMs)
   }
 
   /** Returns false if the group is closed. */
@@ -216,7 +202,7 @@ class LeaseGroup {
   /** Records a heartbeat. Returns false if the member is not in this group. */
   async recordHeartbeat(id: string): Promise<boolean> {
     if (!this.#heartbeats.has(id)) return false
-    const isRecentlyRenewed = this.#deps.clock.monotonic() - this.#renewedAt < this.#ttl * renewalFreeFraction
+    const isRecentlyRenewed = this.#deps.clock.monotonic() - this.#renewed.at < this.#timings.renewalValidMs
     return (isRecentlyRenewed || (await this.#renew())) && this.#heartbeats.has(id) && this.add(id)
   }
 
@@ -226,7 +212,7 @@ class LeaseGroup {
 
   /** Whether the member's last heartbeat is recent enough for it to have a marker. */
   isRecent(id: string): boolean {
-    return this.#deps.clock.monotonic() - (this.lastHeartbeatAt(id) ?? -Infinity) < markerTtl(this.#ttl)
+    return this.#deps.clock.monotonic() - (this.lastHeartbeatAt(id) ?? -Infinity) < this.#timings.markerMs
   }
 
   lastHeartbeats(): readonly LastHeartbeat[] {
@@ -250,8 +236,10 @@ class LeaseGroup {
     this.#timer?.cancel()
   }
 
+  /** A clock that stops while this server cannot accept heartbeats. */
   #uptime(): number {
-    return this.#deps.clock.monotonic() - this.#downtime
+    const { clock, stalls } = this.#deps
+    return clock.monotonic() - stalls.stalledMs - this.#storeDowntime
   }
 
   #scheduleCheck(ms: number): void {
@@ -264,14 +252,14 @@ class LeaseGroup {
   async #check(): Promise<void> {
     this.#isChecking = true
     this.#isCheckRequested = false
-    let next = this.#ttl / renewalsPerTtl
+    let next = this.#timings.renewalMs
     try {
       if (await this.#renew()) {
         this.#findSilent()
         await this.#deleteMarkers()
         if (this.#heartbeats.size === 0) await this.#revoke()
         const [oldest] = this.#heartbeats.values()
-        const remainingMs = (oldest?.uptime ?? Infinity) + markerTtl(this.#ttl) - this.#uptime()
+        const remainingMs = (oldest?.uptime ?? Infinity) + this.#timings.markerMs - this.#uptime()
         next = Math.max(batchDelay, Math.min(next, remainingMs))
       }
     } catch (error) {
@@ -292,19 +280,20 @@ class LeaseGroup {
 
   async #renewNow(): Promise<boolean> {
     const { catalog, clock } = this.#deps
-    const startedAt = clock.monotonic()
-    if (!(await catalog.keepAlive(this.lease, groupLeaseTtl(this.#ttl)))) {
+    const [at, uptime] = [clock.monotonic(), this.#uptime()]
+    if (!(await catalog.keepAlive(this.lease, this.#timings.groupLeaseMs))) {
       this.#closeAndNotify()
       return false
     }
-    this.#downtime += Math.max(0, startedAt - this.#renewedAt - this.#ttl * renewalFreeFraction)
-    this.#renewedAt = startedAt
+    const downtime = Math.max(0, uptime - this.#renewed.uptime - this.#timings.renewalValidMs)
+    this.#storeDowntime += downtime
+    this.#renewed = { at, uptime: uptime - downtime }
     return true
   }
 
   #findSilent(): void {
     for (const { id, uptime } of this.#heartbeats.values()) {
-      if (this.#uptime() - uptime < markerTtl(this.#ttl)) return
+      if (this.#uptime() - uptime < this.#timings.markerMs) return
       this.#markSilent(id)
     }
   }
@@ -327,7 +316,7 @@ class LeaseGroup {
   /** Revokes the lease of an empty group. */
   async #revoke(): Promise<void> {
     this.#closeAndNotify()
-    await this.#deps.catalog.revoke(this.lease, groupLeaseTtl(this.#ttl))
+    await this.#deps.catalog.revoke(this.lease, this.#timings.groupLeaseMs)
   }
 
   #closeAndNotify(): void {

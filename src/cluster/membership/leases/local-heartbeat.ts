@@ -4,7 +4,7 @@ import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
-import { heartbeatInterval } from './lease-ttl.js'
+import { heartbeatJitter, shortestTimings, timings } from '../../timings.js'
 
 export interface LocalHeartbeatDeps {
   /** Renews this server's lease in the store and resolves with its TTL. */
@@ -13,9 +13,6 @@ export interface LocalHeartbeatDeps {
   readonly random: () => number
   readonly log: Logger
 }
-
-/** Delay before retrying a failed heartbeat, in milliseconds. */
-const retryDelay = 1000
 
 /** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
 export class LocalHeartbeat {
@@ -43,7 +40,7 @@ export class LocalHeartbeat {
     const { signal } = this.#closed
     while (!signal.aborted) {
       const wait = await this.#beat()
-      await pause(clock, wait * (0.9 + random() * 0.1), signal)
+      await pause(clock, wait * (1 - random() * heartbeatJitter), signal)
     }
   }
 
@@ -52,10 +49,10 @@ export class LocalHeartbeat {
     try {
       const ttl = await this.#deps.beat()
       this.#lastError = ''
-      return heartbeatInterval(ttl)
+      return timings(ttl).heartbeatMs
     } catch (error) {
       this.#logFailure(error)
-      return retryDelay
+      return shortestTimings.renewalMs
     }
   }
 

@@ -1,8 +1,8 @@
 import type { Catalog } from '../../../catalog/index.js'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
+import { shortestTimings, timings } from '../../timings.js'
 import type { OverloadMonitor } from '../overload-monitor.js'
 import type { LeaseGroups } from './lease-groups.js'
-import { memberTtl, markerTtl } from './lease-ttl.js'
 
 /*
  * Detects exited client agents early in a large cluster.
@@ -20,13 +20,10 @@ export interface LostConnectionsDeps {
   readonly clock: Clock
 }
 
-/** The shortest member TTL. `markerTtl` of it is the wait for a heartbeat; the rest is left for the probe. */
-const shortestTtl = memberTtl(0)
-
 /**
  * Each client agent holds a long poll for user events open to its server, which closes if the agent exits. An agent
  * that is still running sends a heartbeat soon after losing it. If none arrives, its marker is deleted early, unless
- * this server was overloaded: agents close their connections to a server that does not respond.
+ * this server was overloaded: it may not have read the heartbeat yet.
  */
 export class LostConnections {
   readonly #deps: LostConnectionsDeps
@@ -45,10 +42,10 @@ export class LostConnections {
     const lastHeartbeatAt = leaseGroups.lastHeartbeatAt(agent.id)
     const ttl = catalog.livenessMarkers.get(agent.id)?.ttl ?? 0
     // Skip an agent that sends its heartbeats to another server, or whose TTL is already the shortest.
-    if (lastHeartbeatAt === undefined || ttl <= shortestTtl) return
-    const timer = clock.after(markerTtl(shortestTtl), () => {
+    if (lastHeartbeatAt === undefined || ttl <= shortestTimings.leaseMs) return
+    const timer = clock.after(shortestTimings.markerMs, () => {
       this.#heartbeatTimers.delete(agent.id)
-      if (overload.wasOverloadedWithin(ttl / 2)) return
+      if (overload.wasOverloadedWithin(timings(ttl).holdMs)) return
       if (leaseGroups.lastHeartbeatAt(agent.id) === lastHeartbeatAt) leaseGroups.expireEarly(agent.id)
     })
     this.#heartbeatTimers.set(agent.id, timer)

@@ -7,13 +7,12 @@ import { sameSecret } from '../../../lib/text/same-secret.js'
 import { lanAddress } from '../../addresses.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
 import { serversOnly } from '../../rpc-requirements.js'
+import { fixedTimings, heartbeatJitter, timingsOf } from '../../timings.js'
 import type { ServerInfo } from '../../types.js'
 import type { LeaseGroups } from '../leases/lease-groups.js'
 import type { OverloadMonitor } from '../overload-monitor.js'
-import { heartbeatInterval, heartbeatJitter, memberTtl } from '../leases/lease-ttl.js'
 import {
   probeMethods,
-  probeTimeoutMs,
   proofOfLife,
   proofOfServer,
   encodeEvidence,
@@ -80,7 +79,7 @@ export class Investigator {
   }
 
   async #request(server: ServerInfo, ids: readonly string[]): Promise<Evidence> {
-    const options = { timeout: probeTimeoutMs.investigate }
+    const options = { timeout: fixedTimings.investigateMs }
     try {
       return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, { ids }, options))
     } catch (error) {
@@ -96,8 +95,8 @@ export class Investigator {
     const { catalog, agents, overload, clock } = this.#deps
     const heartbeating = ids.filter(id => agents.receivesHeartbeats(id))
     const silent = ids.filter(id => !heartbeating.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
-    // An agent needs up to a heartbeat interval, and its retries, to be heard again.
-    const wasOverloaded = (): boolean => overload.wasOverloadedWithin(memberTtl(catalog.members.count) / 2)
+    const { holdMs, heartbeatMs } = timingsOf(catalog.members.count)
+    const wasOverloaded = (): boolean => overload.wasOverloadedWithin(holdMs)
     if (silent.length === 0)
       return { heartbeating, reached: [], hasAgents: heartbeating.length > 0, wasOverloaded: wasOverloaded() }
     const nonce = randomUUID()
@@ -109,7 +108,7 @@ export class Investigator {
       (member, at) => direct[at] === true || reports.some(proofs => isProof(member, nonce, proofs?.[at])),
     )
     // Client agents may be unreachable from here by design, behind a firewall, and still send heartbeats.
-    const interval = heartbeatInterval(memberTtl(catalog.members.count)) * (1 + heartbeatJitter)
+    const interval = heartbeatMs * (1 + heartbeatJitter)
     const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
     return {
       heartbeating,
@@ -133,7 +132,7 @@ export class Investigator {
 
   async #probe(member: MemberRecord, nonce: string): Promise<boolean> {
     const { agentRpc } = this.#deps
-    if (member.probeKey === undefined) return respondsToHandshake(agentRpc, member.info, probeTimeoutMs.probe)
+    if (member.probeKey === undefined) return respondsToHandshake(agentRpc, member.info, fixedTimings.probeMs)
     return isProof(member, nonce, await probe(agentRpc, lanAddress(member.info), nonce))
   }
 
@@ -145,7 +144,7 @@ export class Investigator {
   ): Promise<readonly string[] | undefined> {
     const ids = members.map(member => member.info.id)
     const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
-    const options = { timeout: probeTimeoutMs.witness }
+    const options = { timeout: fixedTimings.witnessMs }
     try {
       const response = await this.#deps.agentRpc.call(lanAddress(info), probeMethods.witness, request, options)
       return readIds(new MessageReader(response, 'the report of a witness'), 'proofs')

@@ -17,12 +17,6 @@ export const probeMethods = {
   probe: 'member/probe',
 } as const
 
-/**
- * Timeouts in ms. They decrease because the RPCs are nested: `investigate` calls `witness`, which calls `probe`. All
- * expire before the suspect is due to fail.
- */
-export const probeTimeoutMs = { investigate: 1800, witness: 1600, probe: 1400 } as const
-
 /** Maximum members per request. */
 export const maxProbed = 32
 

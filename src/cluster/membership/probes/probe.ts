@@ -3,8 +3,9 @@ import { hostPort } from '../../../lib/net/host-port.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import { MessageReader, type RpcClient, type RpcRequirements, type RpcServer } from '../../rpc/index.js'
 import { openToAgents } from '../../rpc-requirements.js'
+import { fixedTimings } from '../../timings.js'
 import type { Member } from '../../types.js'
-import { probeMethods, probeTimeoutMs, proofOfLife, proofOfServer, readIds } from './probe-messages.js'
+import { probeMethods, proofOfLife, proofOfServer, readIds } from './probe-messages.js'
 
 /*
  * Liveness probes of a member whose heartbeats have stopped. The member responds with a proof of life: an HMAC of the
@@ -15,7 +16,7 @@ import { probeMethods, probeTimeoutMs, proofOfLife, proofOfServer, readIds } fro
 /** Returns the agent's proof of life, or '' if it does not respond with one. */
 export async function probe(rpc: Pick<RpcClient, 'call'>, address: string, nonce: string): Promise<string> {
   try {
-    const response = await rpc.call(address, probeMethods.probe, { nonce }, { timeout: probeTimeoutMs.probe })
+    const response = await rpc.call(address, probeMethods.probe, { nonce }, { timeout: fixedTimings.probeMs })
     return new MessageReader(response, 'a probe response').text('proof')
   } catch {
     return ''

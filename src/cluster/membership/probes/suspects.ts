@@ -1,7 +1,6 @@
 import type { Absence } from '../../../catalog/index.js'
 import { maxAbsenceMs } from '../../../model/catalog/health.js'
-import type { Duration } from '../../../lib/time/duration.js'
-import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
+import { fixedTimings, type Timings } from '../../timings.js'
 
 /*
  * The leader's rules for suspects: members that are listed as alive but whose liveness marker, a leased key that
@@ -16,6 +15,7 @@ import { heartbeatInterval, suspicionMs } from '../leases/lease-ttl.js'
  */
 export type Finding = 'heartbeating' | 'reached' | 'overloaded' | 'inconclusive' | 'dead'
 
+const { suspicionMs } = fixedTimings
 /** How long `inconclusive` findings can defer a failure, in milliseconds. */
 const maxDeferralMs = 60_000
 /** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
@@ -44,19 +44,24 @@ export const newSuspect = (since: number): Suspect => ({
 })
 
 /**
- * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a TTL, like a
- * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full TTL to return when the network
+ * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a lease, like a
+ * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full lease to return when the network
  * recovers.
  */
-export function withFinding(suspect: Suspect, finding: Finding, at: number, ttl: Duration): Suspect {
+export function withFinding(
+  suspect: Suspect,
+  finding: Finding,
+  at: number,
+  { leaseMs, heartbeatMs }: Timings,
+): Suspect {
   const next = {
     ...suspect,
     finding,
-    dueAt: at + (finding === 'heartbeating' ? suspicionMs / 2 : heartbeatInterval(ttl)),
+    dueAt: at + (finding === 'heartbeating' ? suspicionMs / 2 : heartbeatMs),
   }
-  if (finding === 'reached') return { ...next, deadline: at + ttl, maxDeadline: at + ttl + maxDeferralMs }
+  if (finding === 'reached') return { ...next, deadline: at + leaseMs, maxDeadline: at + leaseMs + maxDeferralMs }
   if (finding !== 'inconclusive') return next
-  return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + ttl, suspect.maxDeadline)) }
+  return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + leaseMs, suspect.maxDeadline)) }
 }
 
 /**

@@ -1,0 +1,129 @@
+import { milliseconds, type Duration } from '../lib/time/duration.js'
+
+/*
+ * Every duration that failure detection depends on, in milliseconds, derived from the lease: the time for which a member
+ * counts as alive without a heartbeat. docs/architecture.md explains how they relate, and a test asserts it.
+ */
+
+const shortestLeaseMs = 8000
+/** Up to this many members, the cost of heartbeats is negligible. */
+export const smallClusterSize = 128
+
+/** Returns the lease for a cluster size. It grows with each doubling, to limit the heartbeat load on the servers. */
+export const memberTtl = (members: number): Duration =>
+  milliseconds(shortestLeaseMs * (1 + Math.max(0, Math.ceil(Math.log2(members / smallClusterSize)))))
+
+/** Maximum jitter as a fraction of the heartbeat interval. */
+export const heartbeatJitter = 0.1
+
+/** An eighth of the shortest lease. The durations that do not grow with the cluster are multiples of it. */
+const step = shortestLeaseMs / 8
+
+/** The durations that are the same in every cluster. */
+export const fixedTimings = {
+  /** The last part of a lease, in which the liveness marker is gone and the servers probe the member. */
+  suspicionMs: 2 * step,
+  /** Timeouts of three nested RPCs: the leader's to a server, that server's to a witness, and the probe itself. */
+  investigateMs: 1.8 * step,
+  witnessMs: 1.6 * step,
+  probeMs: 1.4 * step,
+  /** How often a server checks that a quorum responds. */
+  quorumProbeMs: step,
+  /** After this long without a quorum, a server's data is stale: it reports an age, and its agents move. */
+  staleAfterMs: 2 * step,
+  /** After this long it is no longer ready. That is later, because probes and alerts act on readiness. */
+  unreadyAfterMs: 4 * step,
+  /** How often a server checks its own etcd, and how long that or another server may take to respond. */
+  etcdProbeMs: 0.5 * step,
+  etcdTimeoutMs: 0.7 * step,
+  /** How long a server may be silent before autopilot counts it as failed. */
+  serverFailedMs: 15 * step,
+  /** How long an agent waits before it also queries the next server for its state. */
+  hedgeMs: 0.2 * step,
+  /** How long a silent peer retains its connections, and how long a TLS handshake may take. */
+  patienceMs: 20 * step,
+  /** Between datacenters: the ping interval, its timeout, and the delay after a failed one. */
+  wanPingMs: 5 * step,
+  wanPingTimeoutMs: 3 * step,
+  wanPingRetryMs: step,
+} as const
+
+/** The durations that grow with the cluster. */
+export interface Timings {
+  readonly leaseMs: number
+  /** The heartbeat interval, which tolerates two lost heartbeats. */
+  readonly heartbeatMs: Duration
+  /** How long a liveness marker lasts without a heartbeat. */
+  readonly markerMs: Duration
+  /** The TTL of the store lease that a server's agents share. It gives them time to move if that server stops. */
+  readonly groupLeaseMs: Duration
+  /** How often the server renews that lease. */
+  readonly renewalMs: number
+  /** How long after a renewal it accepts heartbeats without another, which a partitioned server cannot get. */
+  readonly renewalValidMs: number
+  /** How long after an overload the silence of an agent is excused. */
+  readonly holdMs: number
+  /** The interval of the status lines of a view stream. */
+  readonly statusMs: number
+  /** What agents add to their timeouts and retry delays, because thousands may arrive at once; 0 in a small cluster. */
+  readonly slackMs: number
+  /** The time within which an agent leaves a server that is silent or stale. */
+  readonly failoverMs: number
+  /** How often an agent checks its server. */
+  readonly checkMs: number
+  /** How long a server may take to respond to that check, or be silent, before it counts as slow. */
+  readonly slowMs: number
+  /** How long a request waits for a connection to a silent peer. The attempt to connect goes on. */
+  readonly queueMs: number
+  /** The timeout of TCP's handshake. */
+  readonly connectMs: number
+  readonly heartbeatTimeoutMs: number
+  /** The longest backoff. */
+  readonly maxBackoffMs: number
+  /** How long an agent spares a busy server the work that can wait. */
+  readonly deferMs: number
+}
+
+export function timings(leaseMs: number): Timings {
+  const slackMs = Math.max(0, leaseMs - shortestLeaseMs) / 8
+  const slowMs = 1.5 * step + slackMs
+  const failoverMs = leaseMs / 2
+  return {
+    leaseMs,
+    heartbeatMs: milliseconds(leaseMs / 3),
+    markerMs: milliseconds(leaseMs - fixedTimings.suspicionMs),
+    groupLeaseMs: milliseconds(1.25 * leaseMs - fixedTimings.suspicionMs),
+    renewalMs: leaseMs / 8,
+    renewalValidMs: leaseMs / 4,
+    holdMs: leaseMs / 2,
+    statusMs: leaseMs / 8,
+    slackMs,
+    failoverMs,
+    // What remains after waiting for the check to time out, and for another server to respond.
+    checkMs: failoverMs - slowMs - 1.5 * step,
+    slowMs,
+    queueMs: 3 * step + slackMs,
+    connectMs: leaseMs / 2,
+    heartbeatTimeoutMs: 2.5 * step + slackMs,
+    maxBackoffMs: leaseMs / 3,
+    deferMs: leaseMs / 4,
+  }
+}
+
+/** The timings of a small cluster, which also apply while the size of the cluster is unknown. */
+export const shortestTimings = timings(shortestLeaseMs)
+
+/** Returns the timings for a cluster size. */
+export const timingsOf = (members: number): Timings => timings(memberTtl(members))
+
+/**
+ * Returns the delay after consecutive failures. It is fully random, so that agents that failed together drift apart.
+ * @param random in [0, 1)
+ */
+export const backoffMs = ({ slackMs, maxBackoffMs }: Timings, failures: number, random: number): number =>
+  minBackoffMs + random * (Math.min(maxBackoffMs, (minBackoffMs + slackMs) * 2 ** failures) - minBackoffMs)
+
+const minBackoffMs = step / 10
+
+/** Returns the upper bound of the extra delay before retrying anything but a heartbeat. */
+export const extraBackoff = (slackMs: number, failures: number): number => slackMs * Math.min(failures, 4)
