@@ -5,7 +5,7 @@ import { methods, readHelloResponse } from '../cluster/server-messages.js'
 
 /**
  * Probes an agent of release 0.2.0 or earlier, which has no probe key. Its handshake proves nothing to a third party,
- * so only a server's own probe counts.
+ * so only a server's own probe counts. Rejects if the agent does not respond.
  */
 export const respondsToHandshake = (
   rpc: Pick<RpcClient, 'call'>,
@@ -15,4 +15,3 @@ export const respondsToHandshake = (
   rpc
     .call(lanAddress(agent), methods.hello, { known: [] }, { timeout })
     .then(response => readHelloResponse(response).self.id === agent.id)
-    .catch(() => false)

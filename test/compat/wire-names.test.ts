@@ -82,8 +82,8 @@ roundTrip(
   'the result of probing members that sent no heartbeat',
   encodeEvidence,
   readEvidence,
-  { heartbeating: ['a'], reached: ['b'], hasAgents: true },
-  { heard: ['a'], reached: ['b'], hasAgents: true },
+  { heartbeating: ['a'], reached: ['b'], closed: ['c'], hasAgents: true },
+  { heard: ['a'], reached: ['b'], closed: ['c'], hasAgents: true },
 )
 roundTrip(
   'the lease for quorum-free reads',

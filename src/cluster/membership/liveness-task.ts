@@ -16,7 +16,7 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { fixedTimings, timingsOf } from '../timings.js'
 import { maxProbed } from './probes/probe-messages.js'
-import { newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
+import { isSilence, newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
 import { leftMemberTtl } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
 
@@ -161,22 +161,22 @@ class Liveness {
       return { id, suspect }
     })
     this.#investigationsInFlight += members.length
-    const findings = await investigate(members)
+    const found = await investigate(members)
     this.#investigationsInFlight -= members.length
-    // After a long stall, the findings are outdated or come from timeouts.
+    // A long stall makes the probes time out, and outdates what the other servers have reported.
     const hasStalled = stalls.stalledMs - stalledMs > suspicionMs / 2
+    const findings = found.map(finding => (hasStalled && isSilence(finding) ? 'overloaded' : finding))
     for (const [at, { id, suspect }] of pending.entries()) {
-      const finding = findings[at]
       // The member may have sent a heartbeat in the meantime.
       if (this.#suspects.get(id) !== suspect) continue
-      if (hasStalled || finding === undefined) this.#suspects.delete(id)
-      else this.#suspects.set(id, withFinding(suspect, finding, startedAt, timingsOf(catalog.members.count)))
+      const finding = findings[at] ?? 'overloaded'
+      this.#suspects.set(id, withFinding(suspect, finding, startedAt, timingsOf(catalog.members.count)))
     }
     if (findings.includes('overloaded'))
       this.#log.log('warn', 'the servers are too busy to read all heartbeats; holding back failures', '', {
         remedy: 'give the servers more CPU, or reduce their load',
       })
-    if (findings.includes('inconclusive') && !hasStalled)
+    if (findings.includes('inconclusive'))
       this.#log.log('warn', 'the servers reach no client agent; holding back their failures for up to a minute', '', {
         remedy: 'check the network between the servers and the client agents',
       })

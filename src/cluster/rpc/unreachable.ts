@@ -31,6 +31,10 @@ export function wasNotSent(thrown: unknown): boolean {
   return isUnreachable(thrown) && thrown.cause instanceof MusterError && thrown.cause.code === 'CLUSTER_NOT_SENT'
 }
 
+/** Whether the peer's host reported that nothing listens on the port. */
+export const isPortClosed = (thrown: unknown): boolean =>
+  isUnreachable(thrown) && thrown.cause instanceof Error && errorCode(thrown.cause.cause) === 'ECONNREFUSED'
+
 /** Whether the RPC got no response. */
 export const isUnreachable = (thrown: unknown): thrown is MusterError =>
   thrown instanceof MusterError && thrown.code === 'CLUSTER_UNREACHABLE'

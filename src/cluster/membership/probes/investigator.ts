@@ -5,7 +5,7 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
 import { lanAddress } from '../../addresses.js'
-import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
+import { isPortClosed, isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
 import { serversOnly } from '../../rpc-requirements.js'
 import { fixedTimings, heartbeatJitter, timingsOf } from '../../timings.js'
 import type { ServerInfo } from '../../types.js'
@@ -42,6 +42,13 @@ export interface InvestigatorDeps {
   readonly clock: Clock
 }
 
+interface WitnessReport {
+  /** The proof that the witness got from each member; none after an error, undefined if it is unreachable. */
+  readonly proofs: readonly string[] | undefined
+  /** Whether the witness's own port refused the connection. */
+  readonly isClosed: boolean
+}
+
 /** Witnesses per server. A server picks those with the latest heartbeats, which it is most likely to reach. */
 const witnessCount = 3
 
@@ -71,6 +78,7 @@ export class Investigator {
       members.map(async ({ info }): Promise<Finding> => {
         if (all.some(evidence => evidence.heartbeating.includes(info.id))) return 'heartbeating'
         if (all.some(({ reached }) => reached.includes(info.id))) return 'reached'
+        if (all.some(({ closed }) => closed.includes(info.id))) return 'closed'
         if (wereOverloaded) return 'overloaded'
         // If no client agent and not even the suspect's host is reachable, the servers' own network may be broken.
         return info.server || hasAgents || (await hostResponds(info.address, info.ports.lan)) ? 'dead' : 'inconclusive'
@@ -86,7 +94,7 @@ export class Investigator {
       // A server of an older release lacks this RPC, but all client agents may be connected to it. Assume that it
       // reaches some; otherwise dead agents would be found `inconclusive`.
       const isOlder = error instanceof MusterError && error.code === 'CLUSTER_UNKNOWN_METHOD'
-      return { heartbeating: [], reached: [], hasAgents: isOlder }
+      return { heartbeating: [], reached: [], closed: [], hasAgents: isOlder }
     }
   }
 
@@ -98,23 +106,33 @@ export class Investigator {
     const { holdMs, heartbeatMs } = timingsOf(catalog.members.count)
     const wasOverloaded = (): boolean => overload.wasOverloadedWithin(holdMs)
     if (silent.length === 0)
-      return { heartbeating, reached: [], hasAgents: heartbeating.length > 0, wasOverloaded: wasOverloaded() }
+      return {
+        heartbeating,
+        reached: [],
+        closed: [],
+        hasAgents: heartbeating.length > 0,
+        wasOverloaded: wasOverloaded(),
+      }
     const nonce = randomUUID()
     const [direct, reports] = await Promise.all([
       Promise.all(silent.map(member => this.#probe(member, nonce))),
       Promise.all(this.#witnesses(ids).map(witness => this.#probeThrough(witness, silent, nonce))),
     ])
     const reached = silent.filter(
-      (member, at) => direct[at] === true || reports.some(proofs => isProof(member, nonce, proofs?.[at])),
+      (member, at) => direct[at] === 'reached' || reports.some(({ proofs }) => isProof(member, nonce, proofs?.[at])),
     )
+    // The witnesses are alive. If their ports are closed too, a firewall rejects the connections.
+    const hasFirewall = reports.length > 0 && reports.every(({ isClosed }) => isClosed)
+    const closed = silent.filter((_, at) => direct[at] === 'closed' && !hasFirewall)
     // Client agents may be unreachable from here by design, behind a firewall, and still send heartbeats.
     const interval = heartbeatMs * (1 + heartbeatJitter)
     const hasHeartbeats = clock.monotonic() - (agents.lastHeartbeats()[0]?.at ?? -Infinity) <= interval
     return {
       heartbeating,
       reached: reached.map(({ info }) => info.id),
+      closed: closed.map(({ info }) => info.id),
       hasAgents:
-        hasHeartbeats || reports.some(proofs => proofs !== undefined) || reached.some(({ info }) => !info.server),
+        hasHeartbeats || reports.some(({ proofs }) => proofs !== undefined) || reached.some(({ info }) => !info.server),
       wasOverloaded: wasOverloaded(),
     }
   }
@@ -130,26 +148,32 @@ export class Investigator {
     return witnesses
   }
 
-  async #probe(member: MemberRecord, nonce: string): Promise<boolean> {
+  async #probe(member: MemberRecord, nonce: string): Promise<'reached' | 'closed' | 'silent'> {
     const { agentRpc } = this.#deps
-    if (member.probeKey === undefined) return respondsToHandshake(agentRpc, member.info, fixedTimings.probeMs)
-    return isProof(member, nonce, await probe(agentRpc, lanAddress(member.info), nonce))
+    try {
+      const isAlive =
+        member.probeKey === undefined
+          ? await respondsToHandshake(agentRpc, member.info, fixedTimings.probeMs)
+          : isProof(member, nonce, await probe(agentRpc, lanAddress(member.info), nonce))
+      return isAlive ? 'reached' : 'silent'
+    } catch (error) {
+      return isPortClosed(error) ? 'closed' : 'silent'
+    }
   }
 
-  /** Returns the proof that a witness got from each member; none after an error, undefined if it is unreachable. */
   async #probeThrough(
     { info, probeKey = '' }: MemberRecord,
     members: readonly MemberRecord[],
     nonce: string,
-  ): Promise<readonly string[] | undefined> {
+  ): Promise<WitnessReport> {
     const ids = members.map(member => member.info.id)
     const request = { ids, nonce, proof: proofOfServer(probeKey, nonce, ids) }
     const options = { timeout: fixedTimings.witnessMs }
     try {
       const response = await this.#deps.agentRpc.call(lanAddress(info), probeMethods.witness, request, options)
-      return readIds(new MessageReader(response, 'the report of a witness'), 'proofs')
+      return { proofs: readIds(new MessageReader(response, 'the report of a witness'), 'proofs'), isClosed: false }
     } catch (error) {
-      return isUnreachable(error) ? undefined : []
+      return { proofs: isUnreachable(error) ? undefined : [], isClosed: isPortClosed(error) }
     }
   }
 }

@@ -26,6 +26,8 @@ export interface Evidence {
   readonly heartbeating: readonly string[]
   /** The members that responded to the server or to one of its witnesses. */
   readonly reached: readonly string[]
+  /** The members whose cluster port refused the server's connection. */
+  readonly closed: readonly string[]
   /** Whether the server is in contact with any client agent. */
   readonly hasAgents: boolean
   /** Whether it was recently too busy to read heartbeats or to probe. Undefined if that is not known. */
@@ -55,6 +57,7 @@ export function readEvidence(body: unknown): Evidence {
   return {
     heartbeating: readIds(message, 'heard'),
     reached: readIds(message, 'reached'),
+    closed: message.has('closed') ? readIds(message, 'closed') : [],
     hasAgents: message.flag('hasAgents'),
     ...(message.has('wasOverloaded') && { wasOverloaded: message.flag('wasOverloaded') }),
   }

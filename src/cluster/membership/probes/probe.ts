@@ -13,14 +13,10 @@ import { probeMethods, proofOfLife, proofOfServer, readIds } from './probe-messa
  * for a server, like SWIM's indirect probes.
  */
 
-/** Returns the agent's proof of life, or '' if it does not respond with one. */
+/** Returns the agent's proof of life. Rejects if it does not respond with one. */
 export async function probe(rpc: Pick<RpcClient, 'call'>, address: string, nonce: string): Promise<string> {
-  try {
-    const response = await rpc.call(address, probeMethods.probe, { nonce }, { timeout: fixedTimings.probeMs })
-    return new MessageReader(response, 'a probe response').text('proof')
-  } catch {
-    return ''
-  }
+  const response = await rpc.call(address, probeMethods.probe, { nonce }, { timeout: fixedTimings.probeMs })
+  return new MessageReader(response, 'a probe response').text('proof')
 }
 
 /** @param isLeaving an agent that leaves must not be counted as alive, even if no server learned of the leave */
@@ -56,7 +52,7 @@ export function registerIndirectProbeHandler(server: RpcServer, { probeKey, find
     const members = await find(ids)
     const proofs = ids.map(async id => {
       const member = members.find(one => one.id === id)
-      return member === undefined ? '' : probe(rpc, hostPort(member.address, member.port), nonce)
+      return member === undefined ? '' : probe(rpc, hostPort(member.address, member.port), nonce).catch(() => '')
     })
     return { proofs: await Promise.all(proofs) }
   })

@@ -10,10 +10,14 @@ import { fixedTimings, type Timings } from '../../timings.js'
 
 /**
  * The result of an investigation. `heartbeating`: a server still receives its heartbeats. `reached`: it responded to a
- * probe. `overloaded`: it did not, but the servers were too busy to notice. `inconclusive`: they reach no other client
- * agent either. `dead`: none of these.
+ * probe. `closed`: its port refused the connection, which proves that the agent is gone. `overloaded`: it was silent,
+ * but the servers were too busy to notice a response. `inconclusive`: they reach no other client agent either. `dead`:
+ * none of these.
  */
-export type Finding = 'heartbeating' | 'reached' | 'overloaded' | 'inconclusive' | 'dead'
+export type Finding = 'heartbeating' | 'reached' | 'closed' | 'overloaded' | 'inconclusive' | 'dead'
+
+/** Whether a finding rests on silence alone, which trouble of the servers can explain as well. */
+export const isSilence = (finding: Finding): boolean => finding === 'dead' || finding === 'inconclusive'
 
 const { suspicionMs } = fixedTimings
 /** How long `inconclusive` findings can defer a failure, in milliseconds. */
@@ -80,7 +84,7 @@ export function verdict(
   lastReturnAt: number,
 ): 'failed' | 'left' | 'silent' | undefined {
   if (finding === undefined || finding === 'heartbeating') return undefined
-  const mayBeWaiting = finding === 'overloaded' || (finding !== 'reached' && now.monotonic - lastReturnAt < suspicionMs)
+  const mayBeWaiting = finding === 'overloaded' || (isSilence(finding) && now.monotonic - lastReturnAt < suspicionMs)
   if (mayBeWaiting && now.monotonic - since < maxAbsenceMs) return undefined
   if (absence?.reason === 'restarting' && now.unix < absence.until) return undefined
   if (finding !== 'reached' && now.monotonic >= deadline)

@@ -238,9 +238,9 @@ void t.test(
   },
 )
 
-void t.test('servers that are too busy mark no agent as failed until they have caught up', async t => {
+void t.test('servers that are too busy mark no silent agent as failed until they have caught up', async t => {
   const cluster = await memoryCluster(t, { servers: 3, clients: 5 })
-  cluster.kill('c1')
+  cluster.powerOff('c1')
   for (let second = 0; second < 30; second++) {
     cluster.clock.stall(1100)
     t.strictSame(await cluster.watch(400), {})
@@ -249,9 +249,9 @@ void t.test('servers that are too busy mark no agent as failed until they have c
   endedBetween(t, await cluster.watch(20_000), ['c1'], 3000, leaseMs)
 })
 
-void t.test('servers that are always too busy mark a dead agent as failed after ten minutes', async t => {
+void t.test('servers that are always too busy mark a silent agent as failed after ten minutes', async t => {
   const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
-  cluster.kill('c1')
+  cluster.powerOff('c1')
   const startedAt = cluster.clock.monotonic()
   while (cluster.statusOf('c1') !== 'failed' && cluster.clock.monotonic() - startedAt < 700_000) {
     cluster.clock.stall(1100)
@@ -261,15 +261,52 @@ void t.test('servers that are always too busy mark a dead agent as failed after 
   t.ok(took > 600_000 && took < 630_000, `after ${took} ms`)
 })
 
-void t.test('while agents that cannot be probed return one by one, the others do not fail', async t => {
-  const cluster = await memoryCluster(t, { servers: 1, clients: 6 })
-  const waiting = new Set(cluster.clientNames.slice(1))
-  const nextSuspect = () => [...waiting].find(name => cluster.catalog.livenessMarkers.get(idOf(name)) === undefined)
-  for (const name of waiting) cluster.kill(name)
-  while (waiting.size > 0) {
-    t.strictSame(await cluster.watch(1500), {})
-    const name = nextSuspect()
-    if (name !== undefined && waiting.delete(name)) void cluster.start(name)
+/** Stalls the servers for `ms` in every three seconds. Returns the milliseconds after which each member failed. */
+async function failuresDuringStalls(cluster: Awaited<ReturnType<typeof memoryCluster>>, ms: number) {
+  const ended: Record<string, number> = {}
+  for (let passed = 3000; passed <= 45_000; passed += 3000) {
+    cluster.clock.stall(ms)
+    for (const name of Object.keys(await cluster.watch(3000 - ms))) ended[name] ??= passed
   }
-  t.strictSame(await cluster.watch(10_000), {})
+  return ended
+}
+
+for (const servers of [1, 3])
+  for (const stallMs of [1100, 2000, 2500])
+    void t.test(
+      `${servers} server(s) that stall for ${stallMs} ms in 3 s fail an agent whose port is closed`,
+      async t => {
+        const cluster = await memoryCluster(t, { servers, clients: 4 })
+        cluster.kill('c1')
+        cluster.powerOff('c2')
+        endedBetween(t, await failuresDuringStalls(cluster, stallMs), ['c1'], 6000, 24_000)
+      },
+    )
+
+void t.test('a closed port proves nothing to a busy server if a firewall closes those of live agents too', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 3 })
+  for (const name of ['c2', 'c3']) cluster.client(name).end.close()
+  cluster.kill('c1')
+  t.strictSame(await failuresDuringStalls(cluster, 1100), {})
+})
+
+void t.test('while silent agents return one by one, only an agent whose port is closed fails', async t => {
+  const cluster = await memoryCluster(t, { servers: 1, clients: 7 })
+  const waiting = new Set(cluster.clientNames.slice(2))
+  const nextSuspect = () => [...waiting].find(name => cluster.catalog.livenessMarkers.get(idOf(name)) === undefined)
+  cluster.kill('c2')
+  for (const name of waiting) {
+    void cluster.client(name).membership.close()
+    cluster.client(name).end.server.handle(probeMethods.probe, openToAgents, () => new Promise(() => undefined))
+  }
+  const ended = {}
+  while (waiting.size > 0) {
+    Object.assign(ended, await cluster.watch(1500))
+    const name = nextSuspect()
+    if (name === undefined || !waiting.delete(name)) continue
+    cluster.kill(name)
+    void cluster.start(name)
+  }
+  t.strictSame(Object.keys(ended), ['c2'])
+  t.strictSame(Object.keys(await cluster.watch(10_000)), ['c2'])
 })
