@@ -52,7 +52,7 @@ const modules = {
   'declared': ['config', 'acl/auth', ...catalogWithAcls],
   'agent': ['cluster', 'checks', 'checks/schema', 'config', 'catalog'],
   'cluster': ['auto-join', 'cluster/rpc', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
-  'cluster/rpc': ['lib/tls'],
+  'cluster/rpc': ['cluster/timings.ts', 'lib/tls'],
   'checks': ['checks/schema', 'lib/tls'],
   'config': ['auto-join', 'checks/schema', 'policy', 'lib/tls', 'lib/go-template'],
   'checks/schema': [],
@@ -139,7 +139,10 @@ const indexRules = Object.keys(modules)
     rule(
       `${name}-index`,
       { path: '^src/', pathNot: [name, 'compat', ...(friends[name] ?? [])].map(filesOf) },
-      { path: filesOf(name), pathNot: [`^src/${name}/index\\.ts$`, '^src/store/data-format\\.ts$'] },
+      {
+        path: filesOf(name),
+        pathNot: [`^src/${name}/index\\.ts$`, '^src/store/data-format\\.ts$', '^src/cluster/timings\\.ts$'],
+      },
       `import ${name} through its index.ts`,
     ),
   );

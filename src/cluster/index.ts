@@ -40,7 +40,6 @@ export type { ConfigurationStore } from './bootstrap/autopilot/index.js'
 export { ClusterMembership } from './membership/cluster-membership.js'
 export { catalogAutopilotStore } from './membership/autopilot-configuration.js'
 export { clientTags } from './member-tags.js'
-export { extraBackoff } from './timings.js'
 export { QuorumMonitor } from './membership/quorum-monitor.js'
 export {
   encodeServerReadiness,

@@ -2,7 +2,7 @@ import type { Clock } from '../lib/async/clock.js'
 import { hedged } from '../lib/async/hedged.js'
 import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
 import { openToAgents } from './rpc-requirements.js'
-import { fixedTimings, shortestTimings } from './timings.js'
+import { fixedTimings } from './timings.js'
 
 /*
  * The age of a server's data is the time since it was last known to be current; 0 while the server is in contact with a
@@ -25,36 +25,26 @@ export function registerAgeHandler(server: RpcServer, ageOf: (datacenter: string
 }
 
 export interface AgeQuery {
-  readonly rpc: Pick<RpcClient, 'call'>
+  readonly rpc: Pick<RpcClient, 'call' | 'health' | 'timings'>
   readonly clock: Clock
   /** The datacenter of the data, if it is not the server's own. */
   readonly datacenter?: string
 }
 
-/** Checks whether a server's data is current. An older server cannot report that, and counts as current. */
-export async function serverState(
-  { rpc, datacenter = '' }: AgeQuery,
-  address: string,
-): Promise<'current' | 'stale' | 'unreachable'> {
+/** Whether a server responds in time with current data. An older one, which reports no age, counts as current. */
+export async function isCurrent({ rpc, datacenter = '' }: AgeQuery, address: string): Promise<boolean> {
   try {
-    const response = await rpc.call(address, method, { datacenter }, { timeout: shortestTimings.slowMs })
-    return new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs ? 'current' : 'stale'
+    const response = await rpc.call(address, method, { datacenter }, { timeout: rpc.timings.slowMs })
+    const hasQuorum = new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs
+    if (datacenter === '') rpc.health(address).hasQuorum = hasQuorum
+    return hasQuorum
   } catch (error) {
-    return isUnreachable(error) ? 'unreachable' : 'current'
+    return !isUnreachable(error)
   }
 }
 
-/** Returns the first server whose data is current, if any, and whether any server responded. */
-export async function findCurrentServer(
-  query: AgeQuery,
-  addresses: readonly string[],
-): Promise<{ readonly current: string | undefined; readonly anyResponded: boolean }> {
-  let anyResponded = false
-  const attempt = async (address: string): Promise<string | undefined> => {
-    const state = await serverState(query, address)
-    anyResponded ||= state !== 'unreachable'
-    return state === 'current' ? address : undefined
-  }
-  const current = await hedged(addresses, attempt, { clock: query.clock, delay: fixedTimings.hedgeMs })
-  return { current, anyResponded }
+/** Returns the first server whose data is current, if any. */
+export function findCurrentServer(query: AgeQuery, addresses: readonly string[]): Promise<string | undefined> {
+  const attempt = async (address: string) => ((await isCurrent(query, address)) ? address : undefined)
+  return hedged(addresses, attempt, { clock: query.clock, delay: query.rpc.timings.hedgeMs })
 }

@@ -1,8 +1,8 @@
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 
 /*
- * Every duration that failure detection depends on, in milliseconds, derived from the lease: the time for which a member
- * counts as alive without a heartbeat. docs/architecture.md explains how they relate, and a test asserts it.
+ * Every duration that failure detection depends on, in milliseconds, derived from the lease: the time for which a
+ * member counts as alive without a heartbeat. docs/architecture.md explains how they relate, and a test asserts it.
  */
 
 const shortestLeaseMs = 8000
@@ -38,10 +38,13 @@ export const fixedTimings = {
   etcdTimeoutMs: 0.7 * step,
   /** How long a server may be silent before autopilot counts it as failed. */
   serverFailedMs: 15 * step,
-  /** How long an agent waits before it also queries the next server for its state. */
-  hedgeMs: 0.2 * step,
-  /** How long a silent peer retains its connections, and how long a TLS handshake may take. */
+  /** How long a new connection may wait in a peer's accept queue. */
   patienceMs: 20 * step,
+  /** How long a silent peer retains its connections, as long as its host accepts new ones. */
+  silenceMs: 60 * step,
+  minBackoffMs: 0.1 * step,
+  /** When an agent returns to its preferred server. The time is random, so that agents return one by one. */
+  returnMs: { min: 30 * step, max: 120 * step },
   /** Between datacenters: the ping interval, its timeout, and the delay after a failed one. */
   wanPingMs: 5 * step,
   wanPingTimeoutMs: 3 * step,
@@ -73,10 +76,12 @@ export interface Timings {
   readonly checkMs: number
   /** How long a server may take to respond to that check, or be silent, before it counts as slow. */
   readonly slowMs: number
-  /** How long a request waits for a connection to a silent peer. The attempt to connect goes on. */
-  readonly queueMs: number
+  /** How long a search for a current server waits for one before it also checks the next. */
+  readonly hedgeMs: number
   /** The timeout of TCP's handshake. */
   readonly connectMs: number
+  /** While no server is usable, the shortest interval of the checks that waiting requests can cause. */
+  readonly recheckMs: number
   readonly heartbeatTimeoutMs: number
   /** The longest backoff. */
   readonly maxBackoffMs: number
@@ -102,8 +107,9 @@ export function timings(leaseMs: number): Timings {
     // What remains after waiting for the check to time out, and for another server to respond.
     checkMs: failoverMs - slowMs - 1.5 * step,
     slowMs,
-    queueMs: 3 * step + slackMs,
-    connectMs: leaseMs / 2,
+    hedgeMs: 0.2 * step + slackMs / 2,
+    connectMs: 3 * (step + slackMs),
+    recheckMs: leaseMs / 8,
     heartbeatTimeoutMs: 2.5 * step + slackMs,
     maxBackoffMs: leaseMs / 3,
     deferMs: leaseMs / 4,
@@ -120,10 +126,7 @@ export const timingsOf = (members: number): Timings => timings(memberTtl(members
  * Returns the delay after consecutive failures. It is fully random, so that agents that failed together drift apart.
  * @param random in [0, 1)
  */
-export const backoffMs = ({ slackMs, maxBackoffMs }: Timings, failures: number, random: number): number =>
-  minBackoffMs + random * (Math.min(maxBackoffMs, (minBackoffMs + slackMs) * 2 ** failures) - minBackoffMs)
-
-const minBackoffMs = step / 10
-
-/** Returns the upper bound of the extra delay before retrying anything but a heartbeat. */
-export const extraBackoff = (slackMs: number, failures: number): number => slackMs * Math.min(failures, 4)
+export function backoffMs({ slackMs, maxBackoffMs }: Timings, failures: number, random: number): number {
+  const min = fixedTimings.minBackoffMs
+  return min + random * (Math.min(maxBackoffMs, (min + slackMs) * 2 ** failures) - min)
+}

@@ -11,7 +11,7 @@ import { fieldsOf } from '../lib/data/plain-data.js'
 import type { RpcClient } from '../cluster/rpc/types.js'
 import { fromWholeView, wholeViews, type WholeView } from './whole-views.js'
 
-type ViewCalls = Pick<RpcClient, 'call' | 'stream'>
+type ViewCalls = Pick<RpcClient, 'call' | 'stream' | 'health' | 'timings'>
 type Receive = (message: unknown) => void
 
 const isServed = ({ kind, fingerprint }: ViewSubscriptionRequest): boolean =>
@@ -33,14 +33,18 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
     return { stream, datacenter, add: served(add), remove: served(remove) }
   }
   return {
+    health: address => rpc.health(address),
+    get timings() {
+      return rpc.timings
+    },
     call: (address, method, body, options) => {
       const receive = method === viewMethods.update ? legacyStreams.get(fieldsOf(body).stream) : undefined
       if (receive === undefined) return rpc.call(address, method, body, options)
       return rpc.call(address, wholeViews.update, legacyRequest(body, receive), options)
     },
-    stream: async (address, method, body, receive, signal) => {
+    stream: async (address, method, body, receive, signal, options) => {
       try {
-        await rpc.stream(address, method, body, receive, signal)
+        await rpc.stream(address, method, body, receive, signal, options)
         return
       } catch (error) {
         if (!(error instanceof MusterError) || error.code !== 'CLUSTER_UNKNOWN_METHOD') throw error
@@ -55,7 +59,7 @@ export function withWholeViews(rpc: ViewCalls): ViewCalls {
       }
       legacyStreams.set(stream, receive)
       try {
-        await rpc.stream(address, wholeViews.stream, request, translate, signal)
+        await rpc.stream(address, wholeViews.stream, request, translate, signal, options)
       } finally {
         legacyStreams.delete(stream)
       }

@@ -28,8 +28,8 @@ void t.test('a server without a quorum redirects its agents, then reports stale 
 })
 
 void t.test('in a small cluster, an agent leaves a silent or stale server within 5 s', async t => {
-  const { checkMs, slowMs } = timingsOf(128)
-  const { hedgeMs, staleAfterMs } = fixedTimings
+  const { checkMs, slowMs, hedgeMs } = timingsOf(128)
+  const { staleAfterMs } = fixedTimings
   // Up to three more of five servers may not respond.
   t.ok(checkMs + Math.max(slowMs, staleAfterMs) + 3 * hedgeMs < 5000)
 })
@@ -37,14 +37,14 @@ void t.test('in a small cluster, an agent leaves a silent or stale server within
 for (const size of sizes)
   void t.test(`the timings for ${size} members let a healthy agent stay alive`, async t => {
     const { leaseMs, markerMs, groupLeaseMs, heartbeatMs, heartbeatTimeoutMs, ...timings } = timingsOf(size)
-    const { renewalMs, renewalValidMs, checkMs, slowMs, queueMs, failoverMs, maxBackoffMs, holdMs, deferMs } = timings
+    const { renewalMs, renewalValidMs, checkMs, slowMs, recheckMs, failoverMs, maxBackoffMs, holdMs, deferMs } = timings
     const beat = heartbeatMs * (1 + heartbeatJitter)
     t.equal(markerMs + fixedTimings.suspicionMs, leaseMs, 'probes do not delay a failure')
     t.ok(2 * beat < markerMs, 'a lost heartbeat raises no suspicion')
     t.ok(beat + heartbeatTimeoutMs < markerMs, 'nor does one that is repeated on another server')
     t.ok(renewalMs + beat + heartbeatTimeoutMs < groupLeaseMs, 'the agents of a failed server move in time')
     t.strictSame(ascending({ renewalMs, renewalValidMs, heartbeatMs }), [])
-    t.strictSame(ascending({ slowMs, heartbeatTimeoutMs, queueMs, failoverMs }), [], 'the check decides first')
+    t.strictSame(ascending({ recheckMs, slowMs, heartbeatTimeoutMs, failoverMs }), [], 'the check decides first')
     t.ok(checkMs > 0 && checkMs + slowMs < failoverMs)
     t.ok(Math.max(beat, maxBackoffMs) < holdMs, 'a hold lasts until every agent has tried again')
     t.ok(maxBackoffMs + 2 * deferMs < leaseMs, 'an agent that a busy server defers twice returns within a lease')

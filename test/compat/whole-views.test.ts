@@ -7,6 +7,7 @@ import type { WholeView } from '../../src/compat/whole-views.js'
 import { createRpcClient, type RpcServer } from '../../src/cluster/rpc/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { RecordingLog } from '../support/recording-log.js'
+import { testSelector } from '../support/selector.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
 
@@ -76,7 +77,7 @@ t.test(
     const { address, rpc, add } = await legacyServer(t)
     const views = openViews({
       rpc: withWholeViews(rpc),
-      servers: { addresses: () => [address] },
+      servers: testSelector(rpc, () => [address]),
       clock,
       log: new RecordingLog(),
     })

@@ -7,6 +7,7 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { createDnsServer, type DnsServerDeps } from '../../src/dns/index.js'
 import { slowClock } from '../support/scaled-clock.js'
 import { RecordingLog } from '../support/recording-log.js'
+import { testSelector } from '../support/selector.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
@@ -26,7 +27,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
   let addresses = [`127.0.0.1:${cluster.ports.lan}`]
   const views = openViews({
     rpc,
-    servers: { addresses: () => addresses },
+    servers: testSelector(rpc, () => addresses),
     clock: slowClock,
     log: new RecordingLog(),
   })

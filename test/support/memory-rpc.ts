@@ -1,14 +1,16 @@
+import { PeerHealth } from '../../src/cluster/rpc/peer-health.js'
 import { decodeError, encodeError } from '../../src/cluster/rpc/protocol.js'
 import type { RpcCallOptions, RpcClient, RpcHandler, RpcServer, RpcStreamHandler } from '../../src/cluster/rpc/types.js'
-import { unreachable } from '../../src/cluster/rpc/unreachable.js'
+import { canceledError, isTimeout, isUnreachable, unreachable } from '../../src/cluster/rpc/unreachable.js'
+import { shortestTimings } from '../../src/cluster/timings.js'
 import type { Clock } from '../../src/lib/async/clock.js'
-import { MusterError } from '../../src/lib/errors.js'
+import { errorCode, MusterError } from '../../src/lib/errors.js'
 import { unrestrictedPeer } from './rpc-without-acls.js'
 
 /** An agent's RPC server and client on a {@link MemoryNetwork}. */
 export interface MemoryEndpoint {
-  readonly server: Pick<RpcServer, 'handle' | 'handleStream'>
-  readonly client: Pick<RpcClient, 'call' | 'stream'>
+  readonly server: Pick<RpcServer, 'handle' | 'handleStream' | 'setLoad' | 'acceptDelayMs'>
+  readonly client: Omit<RpcClient, 'proxy' | 'request' | 'close'>
   /** Makes the endpoint unreachable, as if its process had exited. */
   close(): void
 }
@@ -45,6 +47,8 @@ export class MemoryNetwork {
     this.#endpoints.set(address, registered)
     return {
       server: {
+        setLoad: () => undefined,
+        acceptDelayMs: 0,
         handle: (method, _terms, handler) => {
           registered.methods.set(method, handler)
         },
@@ -52,10 +56,7 @@ export class MemoryNetwork {
           registered.streams.set(method, handler)
         },
       },
-      client: {
-        call: (to, method, body, options) => this.#call(address, to, method, body, options),
-        stream: (to, method, body, on, signal) => this.#stream(address, to, method, body, on, signal),
-      },
+      client: this.#client(address),
       close: () => {
         registered.closed.abort()
         this.#endpoints.delete(address)
@@ -75,6 +76,53 @@ export class MemoryNetwork {
   /** Whether packets pass between two hosts. */
   connects(one: string, other: string): boolean {
     return !this.#cut.has(link(one, other))
+  }
+
+  /** Records the health of peers as the real client does. */
+  #client(from: string): MemoryEndpoint['client'] {
+    const peers = new Map<string, PeerHealth>()
+    const streams = new Map<AbortController, string>()
+    const health = (to: string): PeerHealth => {
+      const peer = peers.get(to) ?? new PeerHealth(this.#clock, () => client.timings)
+      peers.set(to, peer)
+      return peer
+    }
+    const recordError = (to: string, error: unknown): never => {
+      if (isUnreachable(error) && !isTimeout(error)) health(to).recordFailure(new Error('connection refused'))
+      else if (!isUnreachable(error) && errorCode(error) !== 'CLUSTER_ABORTED') health(to).recordContact()
+      throw error
+    }
+    const client: MemoryEndpoint['client'] = {
+      timings: shortestTimings,
+      health,
+      call: async (to, method, body, options) => {
+        health(to).recordExpectation()
+        const result = await this.#call(from, to, method, body, options).catch((error: unknown) =>
+          recordError(to, error),
+        )
+        health(to).recordContact()
+        return result
+      },
+      stream: async (to, method, body, on, signal) => {
+        const interrupted = new AbortController()
+        const receive = (value: unknown): void => {
+          health(to).recordContact()
+          on(value)
+        }
+        streams.set(interrupted, to)
+        await this.#stream(from, to, method, body, receive, AbortSignal.any([signal, interrupted.signal]))
+          .catch((error: unknown) => {
+            if (interrupted.signal.aborted) throw unreachable(to, true, new Error('interrupted'))
+            recordError(to, error)
+          })
+          .finally(() => streams.delete(interrupted))
+      },
+      longPollAddresses: () => [...streams.values()],
+      interrupt: to => {
+        for (const [stream, address] of streams) if (address === to) stream.abort()
+      },
+    }
+    return client
   }
 
   #call(
@@ -107,7 +155,7 @@ export class MemoryNetwork {
         timeout === 0
           ? undefined
           : this.#clock.after(timeout, () => {
-              fail(unreachable(to, sent, new Error(`no answer within ${timeout} ms`)))
+              fail(unreachable(to, sent, new MusterError('CLUSTER_TIMEOUT', `no answer within ${timeout} ms`)))
             })
       signal?.addEventListener('abort', onAbort)
       this.#transmit(from, to, () => {
@@ -219,7 +267,6 @@ const link = (one: string, other: string): string => [one, other].sort().join(' 
 const host = (address: string): string => address.slice(0, address.lastIndexOf(':'))
 const copy = (value: unknown): unknown =>
   value === undefined ? undefined : (JSON.parse(JSON.stringify(value)) as unknown)
-const canceledError = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
 
 const unknownMethod = (method: string): MusterError =>
   new MusterError('CLUSTER_UNKNOWN_METHOD', `there is no method "${method}"`, { status: 404 })

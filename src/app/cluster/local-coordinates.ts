@@ -1,5 +1,6 @@
 import type { CoordinateUpdate } from '../../catalog/index.js'
 import { createCoordinates, datacenterSize, type Coordinates, type Membership } from '../../cluster/index.js'
+import type { RpcClient } from '../../cluster/rpc/index.js'
 import type { RoleDeps } from '../roles/role.js'
 
 /** Opens this agent's network coordinate, which closes with the agent. `send` publishes each update. */
@@ -7,6 +8,7 @@ export function openCoordinates(
   { settings, nodeId, rpc, clock, random, log, closers }: RoleDeps,
   membership: Membership,
   send: (update: CoordinateUpdate) => Promise<void>,
+  client: Pick<RpcClient, 'call'> = rpc.agentRpc,
 ): Coordinates {
   const coordinates = createCoordinates({
     enabled: !settings.cluster.disableCoordinates,
@@ -15,7 +17,7 @@ export function openCoordinates(
     members: () => membership.members(),
     datacenterSize: () => datacenterSize(membership),
     server: rpc.server,
-    client: rpc.agentRpc,
+    client,
     send,
     clock,
     random,

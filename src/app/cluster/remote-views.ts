@@ -8,7 +8,6 @@ import {
   type ViewsOptions,
   type Wan,
 } from '../../cluster/index.js'
-import { hostPort } from '../../lib/net/host-port.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { DnsViews } from '../../dns/index.js'
 import { DeduplicatingLog } from '../../lib/telemetry/index.js'
@@ -32,7 +31,7 @@ interface DatacenterViews {
 /** Opens each datacenter's views on the first query for it. */
 function openLazily(
   { views: rateLimited, clock, log, closers }: RemoteViewsDeps,
-  connectionFor: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter'>,
+  connectionFor: (datacenter: string) => Pick<ViewsOptions, 'rpc' | 'servers' | 'datacenter' | 'mayDefer'>,
 ): DatacenterViewsCache {
   const remotes = new Map<string, DatacenterViews>()
   return {
@@ -91,12 +90,7 @@ export function serverRemoteViews(
   wan: Wan,
   hubOptions: Pick<ViewHubOptions, 'callerOf' | 'members'>,
 ): RemoteViews & { hub(datacenter: string): ViewHub | undefined } {
-  const remotes = openLazily(deps, datacenter => ({
-    rpc: deps.rpc.remote,
-    servers: {
-      addresses: () => wan.servers(datacenter).map(({ wanAddress, ports }) => hostPort(wanAddress, ports.wan)),
-    },
-  }))
+  const remotes = openLazily(deps, datacenter => ({ rpc: deps.rpc.remote, servers: wan.selector(datacenter) }))
   const hubs = new Map<string, ViewHub>()
   const isKnown = (datacenter: string): boolean => wan.servers(datacenter).length > 0
   return {
@@ -135,7 +129,12 @@ export function clientRemoteViews(
   localReady: Ready,
 ): RemoteViews & { open(datacenter: string): Views } {
   const { clock, rpc } = deps
-  const remotes = openLazily(deps, datacenter => ({ datacenter, rpc: rpc.client, servers: pool }))
+  const remotes = openLazily(deps, datacenter => ({
+    datacenter,
+    rpc: rpc.client,
+    servers: pool.selector,
+    mayDefer: true,
+  }))
   const known = new KnownDatacenters(pool, clock)
   return {
     of: datacenter => (known.has(datacenter) ? remotes.open(datacenter).catalog : undefined),

@@ -1,9 +1,8 @@
-import { Catalog } from '../../catalog/index.js'
+import { Catalog, type CoordinateUpdate } from '../../catalog/index.js'
 import {
   ClientMembership,
   coordinateUpdateMethod,
   DenialReporter,
-  extraBackoff,
   RemoteTokenResolver,
   remoteSyncTarget,
   serverFeed,
@@ -27,7 +26,11 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
   const permissions = openPermissions(deps, pool)
   const membership = openMembership(deps, pool, () => persisted?.discard())
   const views = deps.views.open('', {
-    ...{ rpc: rpc.client, servers: pool, clock, log: log.child('views') },
+    rpc: rpc.client,
+    servers: pool.selector,
+    mayDefer: true,
+    clock,
+    log: log.child('views'),
     // The server learns of a revocation before this agent's token cache does.
     onDenied: () => permissions?.refreshSoon(deps.tokens.dns),
   })
@@ -39,9 +42,10 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
     catalog.close()
   })
   const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions })
-  const coordinates = openCoordinates(deps, membership, async update => {
-    await pool.call(coordinateUpdateMethod, update, { mayRetry: true })
-  })
+  const report = async (update: CoordinateUpdate): Promise<void> => {
+    await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
+  }
+  const coordinates = openCoordinates(deps, membership, report, pool.sparing(rpc.agentRpc))
   return {
     catalog,
     membership,
@@ -51,7 +55,7 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
     isSingleServer: false,
     ...(permissions && { callers: permissions }),
     forward: {
-      servers: upstreamRoute(rpc.client, pool, clock),
+      servers: upstreamRoute(rpc.client, pool.selector, clock),
       views,
       owner: node => membership.cache.follow().then(() => nodeAgentUpstream(membership, rpc.agentRpc, node)),
     },
@@ -62,8 +66,8 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
       ofDatacenters: () => [],
     },
     eventFeed: serverFeed({
-      call: (method, body, options) => pool.call(method, body, { ...options, mayRetry: true }),
-      extraDelay: failures => deps.random() * extraBackoff(pool.extraDelayMs, failures),
+      call: (method, body, options) => pool.call(method, body, options),
+      backOff: (failures, signal) => pool.selector.backOff(failures, signal),
       node: settings.nodeName,
       clock,
       log: log.child('events'),
@@ -94,17 +98,22 @@ function openPermissions(
 }
 
 /** Opens the server pool with the servers known at the last shutdown. */
-async function openPool({ settings, nodeId, tokens, rpc, clock, log, closers }: RoleDeps): Promise<ServerPool> {
+async function openPool(deps: RoleDeps): Promise<ServerPool> {
+  const { settings, nodeId, tokens, rpc, clock, random, log, closers } = deps
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
   closers.add('list of servers', () => file.close())
+  const known = await file.read()
   return new ServerPool({
     agentId: nodeId,
-    initial: await file.read(),
+    initial: known.servers,
+    leaseMs: known.leaseMs,
     rpc: rpc.client,
     token: () => tokens.agent,
     clock,
-    changed: servers => {
-      file.write(servers)
+    random,
+    log: log.child('cluster'),
+    changed: (servers, leaseMs) => {
+      file.write({ servers, leaseMs })
     },
   })
 }
@@ -135,9 +144,5 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
   })
   closers.add('membership', () => membership.close())
   deps.problems.add(() => membership.problems())
-  const monitor = pool.monitor({ members: () => membership.cache.counts.members, log: log.child('cluster') })
-  closers.add('server monitor', () => {
-    monitor.close()
-  })
   return membership
 }

@@ -64,7 +64,6 @@ export interface ServerBackend {
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
 export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRole {
   const deps = withStallClock(roleDeps)
-  const { settings } = deps
   const { catalog } = backend
   const wan: Wan = openWan(deps, catalog, () => membership)
   const permissions = tokenPermissionsOf(deps, catalog)
@@ -108,7 +107,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     ...(callers && { callers }),
     dns: {
       ...(callers && { access: dnsPermissionsOf(deps, callers) }),
-      queries: queriesOf(settings.nodeName, () => deps.tokens.dns),
+      queries: queriesOf(deps.settings.nodeName, () => deps.tokens.dns),
       remote: datacenter => views.of(datacenter),
       views,
       ...freshnessOf(backend),

@@ -101,7 +101,7 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
     },
   })
   const others = servers.filter(({ id, datacenter }) => id !== self.id && datacenter === self.datacenter)
-  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: rpc.client, clock })
+  const pool = new ServerPool({ agentId: self.id, initial: others, rpc: rpc.client, clock, random: deps.random, log })
   await announce(self, pool, deps)
   persistClientRole(settings.dataDir, contacted)
   log.info('join requested; restarting as a client agent', { addresses: contacted })

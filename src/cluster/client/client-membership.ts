@@ -3,17 +3,14 @@ import type { Caller } from '../../model/acl/access.js'
 import type { AutoJoin } from '../../auto-join/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { shuffled } from '../../lib/data/shuffled.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
-import { extraBackoff } from '../timings.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
 import { memberMethods } from '../membership/types.js'
-import { hostPort } from '../../lib/net/host-port.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
 import { encodeHelloResponse, methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
@@ -31,6 +28,7 @@ import type {
 import { HeartbeatSender } from './heartbeats.js'
 import { MemberListCache } from './member-list.js'
 import type { ServerPool } from './server-pool.js'
+import { ServerSearch } from './server-search.js'
 import { asServer, lanMember, memberCounts } from '../member-entries.js'
 
 export interface ClientMembershipOptions {
@@ -65,10 +63,6 @@ export interface ClientMembershipOptions {
   readonly log: Logger
 }
 
-/** Consecutive missed heartbeats (about five seconds) before querying other agents for new server addresses. */
-const missesBeforeSearch = 4
-/** How many members a search queries: fewer in a large cluster, where thousands of agents search at once. */
-const searchedMembers = { all: 16, sample: 3 }
 /** Timeout in ms for a server's status, which it reports from local state. */
 const statusTimeoutMs = 2000
 const handshakeAccess: RpcRequirements = {
@@ -95,8 +89,6 @@ export class ClientMembership implements Membership, ReadinessSource {
   #leader = ''
   #peers: readonly string[] = []
   #datacenters: readonly string[] = []
-  /** When the next search for servers may start, in monotonic ms; Infinity during one. */
-  #nextSearchAt = -Infinity
   #isLeaving = false
   readonly #ignoredServersLog: DeduplicatingLog
 
@@ -106,6 +98,8 @@ export class ClientMembership implements Membership, ReadinessSource {
     this.#ignoredServersLog = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
     this.cache = new MemberListCache({ pool, clock, random, self: () => lanMember(self(), tags(), 'alive') })
+    const join = (addresses: readonly string[]) => this.#joinThrough(addresses, pool.sparing(agentRpc))
+    const search = new ServerSearch({ ...options, cache: this.cache, join })
     this.#heartbeats = new HeartbeatSender({
       pool,
       message: () => ({ info: self(), tags: tags(), probeKey }),
@@ -119,12 +113,12 @@ export class ClientMembership implements Membership, ReadinessSource {
         this.cache.onHeartbeat(response)
         if (reconnected) options.onConnected()
       },
-      onFailure: failures => {
+      onFailure: failingMs => {
         this.#leader = ''
-        if (failures >= missesBeforeSearch) void this.#searchForServers()
+        if (failingMs >= pool.timings.failoverMs) void search.run()
       },
     })
-    pool.onFailure(() => {
+    pool.onDisconnect(() => {
       this.#heartbeats.sendAfterDisconnect()
     })
     server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
@@ -216,10 +210,7 @@ export class ClientMembership implements Membership, ReadinessSource {
         status: 500,
         hint: 'join -wan on a server',
       })
-    const joined = await this.#handshakeAll(addresses)
-    // Send a heartbeat now: operators check the list of members after a join.
-    await this.#heartbeats.sendNow()
-    return joined
+    return this.#joinThrough(addresses, this.#options.agentRpc)
   }
 
   async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
@@ -233,9 +224,10 @@ export class ClientMembership implements Membership, ReadinessSource {
    * @throws MusterError a server's rejection of this agent, or CLUSTER_JOIN_FAILED if no `startJoin` address responded
    */
   async start(): Promise<void> {
-    const { startJoin, log } = this.#options
-    if (startJoin.length > 0) log.info('joined', { agents: await this.#handshakeAll(startJoin) })
+    const { startJoin, agentRpc, pool, log } = this.#options
+    if (startJoin.length > 0) log.info('joined', { agents: await this.#handshakeAll(startJoin, agentRpc) })
     void this.#retryJoin()
+    pool.selector.start()
     await this.#heartbeats.start()
   }
 
@@ -262,23 +254,30 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   async close(): Promise<void> {
     this.#closing.abort()
+    this.#options.pool.selector.close()
     await this.#heartbeats.stop()
   }
 
-  #handshakeAll(addresses: readonly string[]): Promise<number> {
-    return joinAddresses(addresses, { port: this.#options.port, handshake: address => this.#handshake(address) })
+  async #joinThrough(addresses: readonly string[], rpc: Pick<RpcClient, 'call'>): Promise<number> {
+    const joined = await this.#handshakeAll(addresses, rpc)
+    // Send a heartbeat now: operators check the list of members after a join.
+    await this.#heartbeats.sendNow()
+    return joined
   }
 
-  async #handshake(address: string): Promise<void> {
-    const { agentRpc, pool, self } = this.#options
+  #handshakeAll(addresses: readonly string[], rpc: Pick<RpcClient, 'call'>): Promise<number> {
+    return joinAddresses(addresses, { port: this.#options.port, handshake: address => this.#handshake(address, rpc) })
+  }
+
+  async #handshake(address: string, rpc: Pick<RpcClient, 'call'>): Promise<void> {
+    const { pool, self } = this.#options
     const local = self()
-    const response = readHelloResponse(
-      await agentRpc.call(address, methods.hello, { from: local, known: pool.servers() }, { timeout: 5000 }),
-    )
+    const response = readHelloResponse(await rpc.call(address, methods.hello, { from: local, known: pool.servers() }))
     if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
     pool.add(
       [...response.servers, ...asServer(response.self)].filter(({ datacenter }) => datacenter === local.datacenter),
     )
+    if (response.self.server) pool.selector.checkNow()
   }
 
   /** Handles the handshake of an agent that joins through this one. */
@@ -294,7 +293,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
     if (newServers.length > 0) this.#addServersIfTrusted(newServers, authorize)
     // Client agents send handshakes while they search for servers, which is no reason to retry early.
-    if (from?.server === true) this.#heartbeats.sendSoon()
+    if (from?.server === true) this.#retryNow()
     // `expect` and `hasCatalog` matter only to servers that bootstrap a cluster.
     return { self: local, datacenter: local.datacenter, expect: 0, hasCatalog: false, servers: pool.servers() }
   }
@@ -308,7 +307,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const { pool, self, startJoin, retryJoin: configured, autoJoin } = this.#options
     const addServers = (): void => {
       pool.add(servers)
-      this.#heartbeats.sendSoon()
+      this.#retryNow()
     }
     const ignore = (error: unknown): void => {
       const [why, addresses] = [errorMessage(error), servers.slice(0, 3).map(lanAddress).join(', ')]
@@ -333,6 +332,11 @@ export class ClientMembership implements Membership, ReadinessSource {
     } catch (error) {
       ignore(error)
     }
+  }
+
+  #retryNow(): void {
+    this.#options.pool.selector.checkNow()
+    this.#heartbeats.sendSoon()
   }
 
   async #retryJoin(): Promise<void> {
@@ -361,29 +365,6 @@ export class ClientMembership implements Membership, ReadinessSource {
           ? error
           : new MusterError('CLUSTER_JOIN_EXHAUSTED', errorMessage(error), { cause: error }),
       )
-    }
-  }
-
-  /**
-   * Queries the last known members, the configured addresses and auto-join for servers, which may have changed
-   * addresses while they were unreachable.
-   */
-  async #searchForServers(): Promise<void> {
-    this.#options.autoJoin?.rejoin(found => this.join(found, false))
-    const { startJoin, retryJoin: configured, pool, self, clock, random, log } = this.#options
-    if (clock.monotonic() < this.#nextSearchAt) return
-    this.#nextSearchAt = Infinity
-    const others = shuffled(this.members(), random)
-      .filter(({ id, status }) => id !== self().id && status === 'alive')
-      .slice(0, this.cache.isSample ? searchedMembers.sample : searchedMembers.all)
-      .map(({ address, port }) => hostPort(address, port))
-    try {
-      const addresses = [...new Set([...startJoin, ...configured, ...others])]
-      if (addresses.length > 0) await this.join(addresses, false)
-    } catch (error) {
-      log.debug('no agent knows of a server', { error: errorMessage(error) })
-    } finally {
-      this.#nextSearchAt = clock.monotonic() + extraBackoff(pool.extraDelayMs, missesBeforeSearch)
     }
   }
 }

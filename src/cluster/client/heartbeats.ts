@@ -1,10 +1,10 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
-import { retryDelay } from '../../lib/async/retry-delay.js'
+import { LightSignal } from '../../lib/async/light-signal.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { heartbeatJitter, timings } from '../timings.js'
+import { heartbeatJitter, shortestTimings } from '../timings.js'
 import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
@@ -22,16 +22,9 @@ export interface HeartbeatSenderOptions {
   readonly log: Logger
   /** Called for each response. `reconnected` is true for the first one and after a failure. */
   readonly onResponse: (response: HeartbeatResponse, reconnected: boolean) => void
-  /** Called after each failure with the number of consecutive failures. */
-  readonly onFailure: (failures: number) => void
+  /** Called after each failure with the milliseconds for which heartbeats have been failing. */
+  readonly onFailure: (failingMs: number) => void
 }
-
-/** Heartbeat timeout in ms: short enough for two more attempts before the shortest lease expires. */
-const timeoutMs = 2500
-/** Backoff between attempts while no server responds. */
-const retryMs = { min: 250, max: 3000 }
-/** Bounds on the jitter after a disconnect, in ms. A server that has lost the connection waits six seconds. */
-const disconnectJitterMs = { min: 1000, max: 3000 }
 
 /**
  * Sends a client agent's periodic heartbeats to a server, which renew the lease that makes it count as alive. The first
@@ -39,8 +32,10 @@ const disconnectJitterMs = { min: 1000, max: 3000 }
  */
 export class HeartbeatSender {
   readonly #options: HeartbeatSenderOptions
+  /** The wait for the next heartbeat. */
   #timer: Timer | undefined
   #consecutiveFailures = 0
+  #failingSince = 0
   #lastFailure: HeartbeatSender['failure']
   #responseCount = 0
   #lastResponseAt: number | undefined
@@ -95,8 +90,8 @@ export class HeartbeatSender {
    */
   sendAfterDisconnect(): void {
     const { pool, random } = this.#options
-    const { min, max } = disconnectJitterMs
-    if (this.connected) this.#schedule(random() * Math.min(max, min + pool.extraDelayMs))
+    const spreadMs = Math.min(pool.timings.recheckMs, shortestTimings.markerMs / 2)
+    if (this.connected) this.#schedule(random() * spreadMs)
   }
 
   /**
@@ -115,25 +110,25 @@ export class HeartbeatSender {
   async stop(): Promise<void> {
     this.#stopped = true
     this.#timer?.cancel()
-    await waitAtMost(this.#options.clock, timeoutMs, this.#pendingBeat)
+    await waitAtMost(this.#options.clock, shortestTimings.heartbeatTimeoutMs, this.#pendingBeat)
     this.#abort.abort()
     await this.#pendingBeat
   }
 
   /** Sends one heartbeat and schedules the next. Resolves to the error, or to undefined on success. */
   async #beat(): Promise<unknown> {
-    const { pool, message, onResponse, random } = this.#options
+    const { pool, message, onResponse, clock, random } = this.#options
+    if (this.#consecutiveFailures === 0) this.#failingSince = clock.monotonic()
     let failure: unknown
     try {
       const response = await heartbeat(pool, message(), this.#membersRevision, this.#abort.signal)
       const reconnected = this.#consecutiveFailures > 0 || this.#responseCount === 0
       this.#consecutiveFailures = 0
       this.#responseCount++
-      this.#lastResponseAt = this.#options.clock.now()
+      this.#lastResponseAt = clock.now()
       this.#failureLog.reset()
       this.#membersRevision = response.membersRevision
-      pool.replace(response.servers)
-      pool.extraDelayMs = timings(response.ttl).slackMs
+      pool.replace(response.servers, response.ttl)
       if (!this.#stopped) onResponse(response, reconnected)
       // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
       this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
@@ -145,7 +140,7 @@ export class HeartbeatSender {
   }
 
   #handleFailure(error: unknown): void {
-    const { pool, onFailure, random } = this.#options
+    const { pool, onFailure, clock } = this.#options
     this.#consecutiveFailures++
     const text = errorMessage(error)
     const { status, hint: errorHint } = error instanceof MusterError ? error : {}
@@ -158,9 +153,17 @@ export class HeartbeatSender {
       ...(hint !== undefined && { hint }),
     })
     if (this.#stopped) return
-    onFailure(this.#consecutiveFailures)
-    const delay = jittered(retryDelay(retryMs, this.#consecutiveFailures + 1), 0.25, random())
-    this.#schedule(delay + random() * pool.extraDelayMs)
+    onFailure(clock.monotonic() - this.#failingSince)
+    const canceled = new LightSignal()
+    this.#timer?.cancel()
+    this.#timer = {
+      cancel: () => {
+        canceled.abort()
+      },
+    }
+    void pool.selector.backOff(this.#consecutiveFailures + 1, canceled, { isUrgent: true }).then(() => {
+      if (!canceled.aborted) this.#schedule(0)
+    })
   }
 
   #schedule(ms: number): void {
@@ -187,11 +190,13 @@ export async function heartbeat(
   membersRevision = 0,
   signal?: AbortSignal,
 ): Promise<HeartbeatResponse> {
+  // Repeating the heartbeat would only add to the work that delays it.
+  const timeout = pool.expectsDelay ? pool.timings.leaseMs : pool.timings.heartbeatTimeoutMs
   return readHeartbeatResponse(
     await pool.call(
       memberMethods.heartbeat,
       { ...message, members: membersRevision },
-      { timeout: timeoutMs + pool.extraDelayMs, mayRetry: true, ...(signal && { signal }) },
+      { timeout, mayRetry: true, ...(signal && { signal }) },
     ),
   )
 }

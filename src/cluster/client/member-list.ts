@@ -83,7 +83,7 @@ export class MemberListCache implements CachedMembers {
   /** Returns at least the members with these IDs, unless no server responds. */
   async find(ids: readonly string[]): Promise<readonly Member[]> {
     if (!this.isSample) return this.members
-    return (await this.#request({ ids }).catch(() => this)).members
+    return (await this.#request({ ids }, false).catch(() => this)).members
   }
 
   /** Concurrent callers share one fetch. */
@@ -107,6 +107,7 @@ export class MemberListCache implements CachedMembers {
     const since = this.#revision
     const { revision, members, names, isPartial } = await this.#request(
       this.#needsAll() ? { since } : { ids: this.#retainedIds(), sample: sampling.size },
+      true,
     )
     const replaced = new Set(names)
     const retained = (names === undefined ? [] : this.members).filter(({ name }) => !replaced.has(name.toLowerCase()))
@@ -123,10 +124,10 @@ export class MemberListCache implements CachedMembers {
     return [self().id, ...retained.map(({ id }) => id)]
   }
 
-  async #request(request: MemberListRequest): Promise<MemberListResponse> {
+  async #request(request: MemberListRequest, mayDefer: boolean): Promise<MemberListResponse> {
     const { pool, self } = this.#deps
     const response = new MessageReader(
-      await pool.call(memberMethods.list, { node: self().name, ...request }, { mayRetry: true }),
+      await pool.call(memberMethods.list, { node: self().name, ...request }, { mayRetry: true, mayDefer }),
       'the list of members',
     )
     return {

@@ -1,16 +1,12 @@
 import type { Clock } from '../../lib/async/clock.js'
-import { MusterError } from '../../lib/errors.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import { isUnreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
+import { isTimeout, isUnreachable, unreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
+import { ServerSelector } from '../server-selector.js'
+import { timings, type Timings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
-import { timingsOf } from '../timings.js'
-import { ServerMonitor } from '../server-monitor.js'
 
-/**
- * How long an unreachable server is tried last, in ms. Long enough for it to recover, short enough to rebalance load.
- */
-const failedPenaltyMs = 30_000
 /** Far above any real cluster. Prevents an untrusted response from growing the pool. */
 const maxServers = 64
 
@@ -18,157 +14,145 @@ export interface ServerPoolOptions {
   /** This agent's node ID, which determines its preferred server. */
   readonly agentId: string
   readonly initial: readonly ServerInfo[]
+  /** The lease that a server last granted, in ms, which tells how large the cluster is. */
+  readonly leaseMs?: number | undefined
   readonly rpc: RpcClient
   /** Returns the agent token, or '' if there is none. Used for RPCs that specify no token. */
   readonly token?: () => string
   readonly clock: Clock
-  /** Called when the servers change, so that they can be persisted. */
-  readonly changed?: (servers: readonly ServerInfo[]) => void
-}
-
-interface PoolEntry {
-  readonly info: ServerInfo
-  readonly address: string
-  readonly rank: number
-  /** When the server was last unreachable, in monotonic ms; -Infinity if it has not failed, or has responded since. */
-  failedAt: number
+  /** Returns a number in [0, 1). */
+  readonly random: () => number
+  readonly log: Logger
+  /** Called when the servers or the lease change, so that they can be persisted. */
+  readonly changed?: (servers: readonly ServerInfo[], leaseMs: number) => void
 }
 
 /**
- * The datacenter's servers as known to a client agent. Each agent orders them by a hash of its ID and theirs
- * (rendezvous hashing). Agents therefore spread evenly without coordination, a new server gets its share immediately,
- * and losing a server moves only its own agents.
+ * The datacenter's servers as known to a client agent. Each agent ranks them by a hash of its ID and theirs (rendezvous
+ * hashing). Agents therefore spread evenly without coordination, and adding or losing a server moves only its own
+ * agents.
  */
 export class ServerPool {
-  /** The `extraDelay` for the size of this cluster, as of the last heartbeat. */
-  extraDelayMs = 0
+  readonly selector: ServerSelector
   readonly #options: ServerPoolOptions
-  #known = new Map<string, PoolEntry>()
-  #onFailure: () => void = () => undefined
-  #monitor: ServerMonitor | undefined
+  /** Sorted by ID. */
+  #servers: readonly ServerInfo[] = []
+  #ranked: readonly string[] = []
+  #onDisconnect: () => void = () => undefined
 
   constructor(options: ServerPoolOptions) {
+    const { initial, leaseMs, rpc, clock, random, log } = options
     this.#options = options
-    this.#known = this.#rankAll(options.initial)
+    this.selector = new ServerSelector({ ranked: () => this.#ranked, rpc, clock, random, log })
+    this.#set(initial)
+    if (leaseMs !== undefined) rpc.timings = timings(leaseMs)
   }
 
   servers(): readonly ServerInfo[] {
-    return [...this.#known.values()].map(({ info }) => info)
+    return this.#servers
   }
 
-  /**
-   * Whether all servers are unresponsive. Requests that the agent can serve from its caches then do not wait for one.
-   */
+  get timings(): Timings {
+    return this.#options.rpc.timings
+  }
+
+  /** See {@link ServerSelector.isDown}. */
   get isDown(): boolean {
-    return this.#monitor?.isDown === true
+    return this.selector.isDown
   }
 
-  /**
-   * Starts periodic checks that move requests away from a server that is unreachable or cut off from the majority.
-   * `members` returns the number of agents in the datacenter.
-   */
-  monitor({ members, log }: { readonly members: () => number; readonly log: Logger }): { close(): void } {
-    const { rpc, clock } = this.#options
-    const interval = (): number => timingsOf(members()).checkMs
-    this.#monitor = new ServerMonitor({ interval, log, rpc, clock, ranked: () => this.#ranked() })
-    this.#monitor.start()
-    return this.#monitor
+  /** Whether the selected server has reported that its responses will take a while. */
+  get expectsDelay(): boolean {
+    const [selected = ''] = this.selector.addresses()
+    const { isInContact, isBusy, hasQuorum } = this.#options.rpc.health(selected)
+    return isInContact && (isBusy || !hasQuorum)
   }
 
-  /** Returns addresses in order of preference. */
-  addresses(): readonly string[] {
-    return this.#monitor?.addresses() ?? this.#ranked()
-  }
-
-  /** Recently failed servers come last. */
-  #ranked(): readonly string[] {
-    const now = this.#options.clock.monotonic()
-    const penalty = ({ failedAt }: PoolEntry): number => (now - failedAt < failedPenaltyMs ? failedAt : -Infinity)
-    return [...this.#known.values()]
-      .sort((a, b) => compare(penalty(a), penalty(b)) || a.rank - b.rank)
-      .map(({ address }) => address)
-  }
-
-  /** Replaces the list of servers. An empty list is ignored. */
-  replace(servers: readonly ServerInfo[]): void {
-    if (servers.length > 0) this.#set(this.#rankAll(servers))
+  /** Applies a heartbeat's response. An empty list of servers is ignored. */
+  replace(servers: readonly ServerInfo[], leaseMs: number): void {
+    const { rpc, changed } = this.#options
+    const isNewLease = leaseMs !== rpc.timings.leaseMs
+    if (isNewLease) rpc.timings = timings(leaseMs)
+    if ((servers.length > 0 && this.#set(servers)) || isNewLease) changed?.(this.#servers, leaseMs)
   }
 
   add(servers: readonly ServerInfo[]): void {
-    if (servers.length > 0) this.#set(new Map([...this.#known, ...this.#rankAll(servers)].slice(-maxServers)))
+    if (!this.#set([...this.#servers, ...servers])) return
+    this.#options.changed?.(this.#servers, this.timings.leaseMs)
+    this.selector.checkNow()
   }
 
-  /** Records that a server was unreachable, which moves it to the end of the order for a while. */
-  failed(address: string): void {
-    for (const one of this.#known.values()) if (one.address === address) one.failedAt = this.#options.clock.monotonic()
-    this.#monitor?.observe(address, false)
-    this.#onFailure()
-  }
-
-  /** Sets the callback for when a server is unreachable or disconnects before responding. */
-  onFailure(listener: () => void): void {
-    this.#onFailure = listener
-  }
-
-  /** Records that a server responded, which restores its position in the order. */
-  succeeded(address: string): void {
-    for (const one of this.#known.values()) if (one.address === address) one.failedAt = -Infinity
-    this.#monitor?.observe(address, true)
+  /** Sets the callback for when a connection to a server fails or is given up. */
+  onDisconnect(listener: () => void): void {
+    this.#onDisconnect = listener
   }
 
   /**
-   * Calls the first reachable server. Fails over only if the request was definitely not sent, or if `mayRetry` marks
-   * it as idempotent.
+   * Wraps a client for any agent, so that background work does not connect to a server that is slow or unreachable. An
+   * address that has failed the TLS handshake may belong to a client agent by now.
+   */
+  sparing(rpc: Pick<RpcClient, 'call'>): Pick<RpcClient, 'call'> {
+    return {
+      call: (address, ...rest) => {
+        const { isInContact, isBusy, failure } = this.#options.rpc.health(address)
+        if ((isInContact && !isBusy) || errorCode(failure) === 'PEER_CLIENT') return rpc.call(address, ...rest)
+        return Promise.reject(unreachable(address, false, failure ?? new Error('the server is slow')))
+      },
+    }
+  }
+
+  /**
+   * Calls the selected server. Fails over only if the request was definitely not sent, or if `mayRetry` marks it as
+   * idempotent. After a timeout it tries only responsive servers, and none if the server was merely busy.
    * @throws MusterError CLUSTER_NO_SERVERS, the last CLUSTER_UNREACHABLE, or the server's error
    */
-  async call(
-    method: string,
-    body: unknown,
-    {
-      mayRetry = false,
-      token = this.#options.token?.() ?? '',
-      ...options
-    }: RpcCallOptions & { readonly mayRetry?: boolean } = {},
-  ): Promise<unknown> {
-    let lastError: unknown = new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
-    for (const address of this.addresses()) {
+  async call(method: string, body: unknown, options: RpcCallOptions = {}): Promise<unknown> {
+    const { rpc, token = () => '' } = this.#options
+    const tried: string[] = []
+    let lastError: Error | undefined
+    const next = (): string | undefined =>
+      this.selector
+        .addresses()
+        .find(one => !tried.includes(one) && (!isTimeout(lastError) || rpc.health(one).state === 'responsive'))
+    for (;;) {
+      if (next() === undefined && !isTimeout(lastError)) await this.selector.recheck(tried)
+      const address = next()
+      if (address === undefined) throw lastError ?? this.#unavailableError()
       try {
-        const response = await this.#options.rpc.call(address, method, body, { ...options, token })
-        this.succeeded(address)
-        return response
+        return await rpc.call(address, method, body, { token: token(), ...options })
       } catch (error) {
         if (!isUnreachable(error)) throw error
-        this.failed(address)
+        this.selector.failed()
+        const { isInContact, isBusy } = rpc.health(address)
+        if (!isTimeout(error)) this.#onDisconnect()
+        if ((options.mayRetry !== true && !wasNotSent(error)) || (isTimeout(error) && isInContact && isBusy))
+          throw error
         lastError = error
-        if (!mayRetry && !wasNotSent(error)) break
+        tried.push(address)
       }
     }
-    throw lastError
   }
 
-  #set(known: Map<string, PoolEntry>): void {
-    for (const [id, one] of known) {
-      const before = this.#known.get(id)
-      if (before?.address === one.address) one.failedAt = before.failedAt
-    }
-    const text = (from: Map<string, PoolEntry>): string => JSON.stringify([...from.values()].map(({ info }) => info))
-    const same = text(this.#known) === text(known)
-    this.#known = known
-    if (!same) this.#options.changed?.(this.servers())
+  #unavailableError(): MusterError {
+    const [address] = this.#ranked
+    return address === undefined
+      ? new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
+      : unreachable(address, false, this.#options.rpc.health(address).failure)
   }
 
-  #rankAll(servers: readonly ServerInfo[]): Map<string, PoolEntry> {
-    const sorted = [...servers].slice(0, maxServers).sort((a, b) => compare(a.id, b.id))
-    return new Map(
-      sorted.map(info => [
-        info.id,
-        { info, address: lanAddress(info), rank: hash(`${this.#options.agentId} ${info.id}`), failedAt: -Infinity },
-      ]),
-    )
+  /** Returns whether the servers have changed. Of two entries with the same ID, the later one applies. */
+  #set(servers: readonly ServerInfo[]): boolean {
+    const unique = [...new Map(servers.map(info => [info.id, info])).values()].slice(-maxServers)
+    const sorted = unique.sort((a, b) => compare(a.id, b.id))
+    if (JSON.stringify(sorted) === JSON.stringify(this.#servers)) return false
+    const rank = ({ id }: ServerInfo): number => hash(`${this.#options.agentId} ${id}`)
+    this.#servers = sorted
+    this.#ranked = [...new Set(sorted.toSorted((a, b) => rank(a) - rank(b)).map(lanAddress))]
+    return true
   }
 }
 
-const compare = <Value extends string | number>(a: Value, b: Value): number => (a < b ? -1 : a > b ? 1 : 0)
+const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0)
 
 /** FNV-1a with a finalizer, so that similar strings get very different hashes. */
 function hash(text: string): number {

@@ -1,18 +1,26 @@
 import path from 'node:path'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { replaceFile } from '../../lib/fs/durable-files.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { readServer } from '../server-messages.js'
+import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
+
+export interface KnownCluster {
+  readonly servers: readonly ServerInfo[]
+  /** The last lease, so that an agent that starts during an outage has the timings of its cluster's size. */
+  readonly leaseMs: number | undefined
+}
 
 /** Persists a client agent's known servers in its data directory, so that it can rejoin after a restart. */
 export interface ServersFile {
-  /** Returns an empty list if the file is missing or unreadable. Read errors are logged. */
-  read(): Promise<readonly ServerInfo[]>
+  /** Returns no servers if the file is missing or unreadable. Read errors are logged. */
+  read(): Promise<KnownCluster>
   /** Writes in the background. Failures are logged and retried. */
-  write(servers: readonly ServerInfo[]): void
+  write(cluster: KnownCluster): void
   /** Waits for pending writes. */
   close(): Promise<void>
 }
@@ -24,13 +32,15 @@ const retryMs = 10_000
 export function serversFile(directory: string, clock: Clock, log: Logger): ServersFile {
   const file = path.join(directory, 'known-servers.json')
   let writing: Promise<void> = Promise.resolve()
-  let next: readonly ServerInfo[] | undefined
+  let next: KnownCluster | undefined
   let isFailing = false
   let retry: Timer | undefined
   const writeNext = async (): Promise<void> => {
-    const servers = next
+    const cluster = next
     next = undefined
-    if (servers === undefined) return
+    if (cluster === undefined) return
+    // The file is a list, which earlier releases read too.
+    const servers = cluster.servers.map(server => ({ ...server, leaseMs: cluster.leaseMs }))
     try {
       await replaceFile(file, `${JSON.stringify(servers, null, 2)}\n`)
       isFailing = false
@@ -44,14 +54,14 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
       // A newer list, if one arrived meanwhile, replaces the retry.
       if (next === undefined)
         retry = clock.after(retryMs, () => {
-          write(servers)
+          write(cluster)
         })
     }
   }
-  const write = (servers: readonly ServerInfo[]): void => {
+  const write = (cluster: KnownCluster): void => {
     retry?.cancel()
     const waiting = next !== undefined
-    next = servers
+    next = cluster
     if (!waiting) writing = writing.then(writeNext)
   }
   return {
@@ -64,12 +74,15 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
   }
 }
 
-function readServers(file: string, log: Logger): readonly ServerInfo[] {
+function readServers(file: string, log: Logger): KnownCluster {
   try {
     const list: unknown = JSON.parse(readSmallFile(file) ?? '[]')
-    return Array.isArray(list) ? list.map(readServer) : []
+    const entries: readonly unknown[] = Array.isArray(list) ? list : []
+    const { leaseMs } = fieldsOf(entries[0])
+    const isValid = typeof leaseMs === 'number' && leaseMs >= shortestTimings.leaseMs
+    return { servers: entries.map(readServer), leaseMs: isValid ? leaseMs : undefined }
   } catch (error) {
     log.warn('failed to read the known servers file', { file, error: errorMessage(error) })
-    return []
+    return { servers: [], leaseMs: undefined }
   }
 }

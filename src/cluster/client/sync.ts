@@ -28,7 +28,9 @@ const timeoutMs = 15_000
 export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
   return {
     read: async (node, token) =>
-      readRemoteNode(await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRetry: true, token })),
+      readRemoteNode(
+        await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRetry: true, mayDefer: true, token }),
+      ),
     write: async (changes, token) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
       const denials: DeniedSyncEntry[] = []

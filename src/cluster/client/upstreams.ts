@@ -13,7 +13,9 @@ import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.j
 export interface UpstreamCandidates {
   addresses(): readonly string[]
   /** Called when an agent is unreachable. */
-  failed?(address: string): void
+  failed?(): void
+  /** Resolves when `addresses` may have more than those that were tried. */
+  recheck?(tried: readonly string[]): Promise<void> | undefined
   /** True if none of the agents responds, false if one is known to, and undefined if that is not tracked. */
   readonly isDown?: boolean
 }
@@ -29,19 +31,27 @@ const maxTries = 5
 const acceptedAfterMs = { up: 500, unknown: 10_000 }
 
 /**
- * Yields the best candidate that has not been tried. A blocking query may outlast a restart of each of them, so after a
- * long wait all others count as untried again.
+ * Calls `attempt` with the best candidate that has not been tried, until it has a result. A blocking query may outlast
+ * a restart of each of them, so after a long wait all others count as untried again.
  */
-function* attempts(candidates: UpstreamCandidates, clock: Clock): Iterable<string> {
+async function tryEach<Result>(
+  candidates: UpstreamCandidates,
+  clock: Clock,
+  attempt: (address: string) => Promise<Result | undefined | false>,
+): Promise<Result | undefined> {
   let tried: readonly string[] = []
+  const next = (): string | undefined => candidates.addresses().find(one => !tried.includes(one))
   for (let count = 0; count < maxTries; count++) {
-    const address = candidates.addresses().find(one => !tried.includes(one))
-    if (address === undefined) return
+    const address = next() ?? (await candidates.recheck?.(tried)?.then(next))
+    if (address === undefined) break
     const startedAt = clock.monotonic()
-    yield address
+    const result = await attempt(address)
+    if (result !== undefined && result !== false) return result
+    candidates.failed?.()
     const threshold = candidates.isDown === false ? acceptedAfterMs.up : acceptedAfterMs.unknown
     tried = clock.monotonic() - startedAt > threshold ? [address] : [...tried, address]
   }
+  return undefined
 }
 
 /** Forwards requests to the first reachable candidate. If none is, `proxy` returns false, `request` undefined. */
@@ -51,24 +61,15 @@ export function upstreamRoute(
   clock: Clock = systemClock,
 ): RequestRoute {
   return {
-    proxy: async (request, response, options) => {
-      for (const address of attempts(candidates, clock)) {
-        if (await rpc.proxy(address, request, response, options)) return true
-        candidates.failed?.(address)
-      }
-      return false
-    },
-    request: async (request, signal) => {
-      for (const address of attempts(candidates, clock)) {
-        try {
-          return await rpc.request(address, request, signal)
-        } catch (error) {
+    proxy: async (request, response, options) =>
+      (await tryEach(candidates, clock, address => rpc.proxy(address, request, response, options))) === true,
+    request: (request, signal) =>
+      tryEach(candidates, clock, address =>
+        rpc.request(address, request, signal).catch((error: unknown) => {
           if (!isUnreachable(error)) throw error
           if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the request was aborted', { cause: error })
-          candidates.failed?.(address)
-        }
-      }
-      return undefined
-    },
+          return undefined
+        }),
+      ),
   }
 }

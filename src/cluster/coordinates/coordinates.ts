@@ -45,7 +45,7 @@ export interface CoordinatesOptions {
   readonly members: () => readonly Member[]
   readonly datacenterSize: () => number
   readonly server: RpcServer
-  readonly client: RpcClient
+  readonly client: Pick<RpcClient, 'call'>
   /** Sends this agent's coordinate to a server. On a server, adds it to the local batch. */
   readonly send: (update: CoordinateUpdate) => Promise<void>
   readonly clock: Clock

@@ -8,7 +8,7 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { revision } from '../../store/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
-import type { RpcServer } from '../rpc/index.js'
+import type { RpcCallOptions, RpcServer } from '../rpc/index.js'
 import { delayToSlot } from '../heartbeat-slots.js'
 import type { EventFeed } from './event-log.js'
 
@@ -20,8 +20,8 @@ import type { EventFeed } from './event-log.js'
 /** The long-poll RPC that a client agent uses to get events from a server. */
 const sinceMethod = 'event/since'
 
-/** The long-poll duration, the retry delay added per failure, and the maximum retry delay. */
-const timingMs = { poll: 55_000, retry: 1000, maxRetry: 10_000 }
+/** The duration of a long poll, in ms. */
+const maxPollMs = 55_000
 /** Number of event IDs retained to detect duplicates. */
 const maxSeenIds = 2048
 
@@ -39,13 +39,13 @@ async function watchCatalog(
   closed: AbortSignal,
 ): Promise<void> {
   while (!catalog.loaded && !closed.aborted) {
-    if (!(await catalog.wait(catalog.topics.all(), catalog.revision, timingMs.poll, closed)))
+    if (!(await catalog.wait(catalog.topics.all(), catalog.revision, maxPollMs, closed)))
       await pause(clock, 100, closed)
   }
   const topic = catalog.events.topics.all()
   for (let since = catalog.revision; !closed.aborted;) {
     // Waits return immediately on a closed catalog.
-    if (!(await catalog.wait(topic, since, timingMs.poll, closed))) await pause(clock, 100, closed)
+    if (!(await catalog.wait(topic, since, maxPollMs, closed))) await pause(clock, 100, closed)
     if (isAborted(closed)) return
     const events = catalog.events.since(since)
     since = catalog.revision
@@ -88,7 +88,7 @@ export function serveEvents(
         return { revision: catalog.revision, events: [] }
       const from = revision(since)
       // In a large cluster, polls are timed to end together, so that the server wakes less often.
-      const pollMs = delayToSlot(timingMs.poll, clock.monotonic(), catalog.members.count)
+      const pollMs = delayToSlot(maxPollMs, clock.monotonic(), catalog.members.count)
       await catalog.wait(catalog.events.topics.all(), from, pollMs, aborted)
       const caller = await authorize()
       const nodeName = typeof node === 'string' ? node : ''
@@ -104,13 +104,9 @@ export function serveEvents(
 
 export interface ServerFeedDeps {
   /** Sends an RPC to any server. */
-  readonly call: (
-    method: string,
-    body: unknown,
-    options: { readonly timeout: number; readonly signal: AbortSignal; readonly isContinuous: true },
-  ) => Promise<unknown>
-  /** Returns the milliseconds to add to the retry delay after this many failures. */
-  readonly extraDelay?: (failures: number) => number
+  readonly call: (method: string, body: unknown, options: RpcCallOptions) => Promise<unknown>
+  /** Waits after this many consecutive failures. */
+  readonly backOff: (failures: number, signal: AbortSignal) => Promise<void>
   readonly node: string
   readonly clock: Clock
   readonly log: Logger
@@ -125,7 +121,7 @@ export const serverFeed = (deps: ServerFeedDeps): EventFeed => ({
 })
 
 async function pollServer(
-  { call, extraDelay, node, clock, log }: ServerFeedDeps,
+  { call, backOff, node, clock, log }: ServerFeedDeps,
   listener: (event: UserEvent) => void,
   closed: AbortSignal,
 ): Promise<void> {
@@ -134,7 +130,13 @@ async function pollServer(
   let failures = 0
   while (!closed.aborted) {
     try {
-      const options = { timeout: timingMs.poll + 10_000, signal: closed, isContinuous: true } as const
+      const options = {
+        timeout: maxPollMs + 10_000,
+        signal: closed,
+        isContinuous: true,
+        mayRetry: true,
+        mayDefer: true,
+      }
       const response = await call(sinceMethod, { since, node }, options)
       const { revision: at, events } = fieldsOf(response)
       if (typeof at !== 'number') throw new Error('the server returned an invalid response to the event poll')
@@ -153,7 +155,7 @@ async function pollServer(
       if (isAborted(closed)) return
       failures++
       log.debug('failed to poll servers for events', { failures, error: errorMessage(error) })
-      await pause(clock, Math.min(timingMs.retry * failures, timingMs.maxRetry) + (extraDelay?.(failures) ?? 0), closed)
+      await backOff(failures + 2, closed)
     }
   }
 }

@@ -63,7 +63,12 @@ export class ClusterMembership implements Membership {
     this.#catalog = catalog
     this.#lists = new MemberLists(options, () => this.#status)
     this.#refuted = new RefutedLeaves(clock)
-    this.#overload = new OverloadMonitor({ stalls, isLoaded: () => catalog.loaded, clock })
+    this.#overload = new OverloadMonitor({
+      stalls,
+      acceptDelayMs: () => options.calls?.server.acceptDelayMs ?? 0,
+      isLoaded: () => catalog.loaded,
+      clock,
+    })
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
@@ -123,6 +128,11 @@ export class ClusterMembership implements Membership {
   /** The cluster address of the server that runs the leader tasks, or '' if there is none. */
   get taskLeaderAddress(): string {
     return this.#election.leaderAddress()
+  }
+
+  /** How long this server has been overloaded, in milliseconds; 0 if it is not. */
+  get overloadedMs(): number {
+    return this.#overload.durationMs
   }
 
   /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */
@@ -281,6 +291,7 @@ export class ClusterMembership implements Membership {
 
   #registerHandlers(server: RpcServer): void {
     const { self, formation, probeKey, log } = this.#options
+    server.setLoad(() => this.#overload.retryAfterMs)
     registerProbeHandler(server, probeKey, () => this.#status !== 'alive')
     registerMembershipHandlers(server, {
       membership: this,

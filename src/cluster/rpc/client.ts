@@ -1,21 +1,32 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
+import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
+import type { Timings } from '../timings.js'
+import type { ConnectDeps } from './connect.js'
+import { laneOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
+import type { PeerHealth } from './peer-health.js'
 import { RequestBatcher } from './request-batcher.js'
-import { laneOf, Pools, type RequestKind, type PoolsDeps } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './undici-handler.js'
+import { Pools } from './pools.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
-import type { InternalResponse, RpcCallOptions, InternalRequest, ProxyOptions, RpcClient } from './types.js'
-import { unreachable } from './unreachable.js'
+import type {
+  InternalResponse,
+  RpcCallOptions,
+  RpcStreamOptions,
+  InternalRequest,
+  ProxyOptions,
+  RpcClient,
+} from './types.js'
+import { canceledError, unreachable } from './unreachable.js'
 
 /*
  * The client for RPCs (JSON over HTTP) and forwarded HTTP API requests to other agents.
  */
 
-export interface RpcClientOptions extends PoolsDeps {
+export interface RpcClientOptions extends ConnectDeps {
   /**
    * Returns the proof (an HMAC) that an RPC comes from a server of this cluster, or '' for none. Absent unless this
    * agent is a server.
@@ -24,7 +35,7 @@ export interface RpcClientOptions extends PoolsDeps {
 }
 
 const defaultTimeout = 5000
-/** RPCs with a longer timeout use separate connections. */
+/** RPCs with a longer timeout use the lane for long requests. */
 const longTimeoutThresholdMs = 10_000
 /** Maximum RPC response size; enough for a node with tens of thousands of entries. */
 const maxResponseBytes = 64 * 1024 * 1024
@@ -32,13 +43,8 @@ const maxResponseBytes = 64 * 1024 * 1024
 /** Creates an RPC client that connects to other agents on demand. */
 export const createRpcClient = (options: RpcClientOptions): RpcClient => new PooledRpcClient(options)
 
-interface BufferedRequest {
+interface BufferedRequest extends OutgoingRequest {
   readonly address: string
-  readonly method: 'GET' | 'POST' | 'PUT'
-  readonly path: string
-  readonly body?: string | Buffer | undefined
-  readonly headers?: readonly string[]
-  readonly kind: RequestKind
   /** Called with the response's Content-Length before its body is buffered. Throws to reject the response. */
   readonly reserve?: InternalRequest['reserve']
   /** Milliseconds; 0 means no timeout. */
@@ -68,19 +74,17 @@ class PooledRpcClient implements RpcClient {
   }
 
   /** Sends an RPC and resolves with its parsed response. */
-  async call(
-    address: string,
-    method: string,
-    body: unknown,
-    { signal, timeout = defaultTimeout, token = '', isContinuous = false }: RpcCallOptions = {},
-  ): Promise<unknown> {
+  async call(address: string, method: string, body: unknown, options: RpcCallOptions = {}): Promise<unknown> {
+    const { signal, timeout = defaultTimeout, token = '', isContinuous = false, mayRetry = false, mayDefer } = options
     const response = await this.#request({
       address,
       method: 'POST',
       path: methodPath + method,
       body: body === undefined ? '' : JSON.stringify(body),
-      headers: ['content-type', 'application/json', ...this.#credentials(method, body, token)],
-      kind: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
+      headers: [...protocolHeader, 'content-type', 'application/json', ...this.#credentials(method, body, token)],
+      lane: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
+      isRepeatable: mayRetry,
+      deferMs: mayDefer === true ? Math.min(this.timings.deferMs, timeout / 2) : 0,
       timeout,
       signal,
     })
@@ -110,16 +114,18 @@ class PooledRpcClient implements RpcClient {
   /** Sends an HTTP API request that this agent makes itself, and buffers the response. */
   async request(
     address: string,
-    { method, target, body, headers: extraHeaders = [], reserve }: InternalRequest,
+    { method, target, body, headers: extraHeaders = [], reserve, mayDefer }: InternalRequest,
     signal: AbortSignal,
   ): Promise<InternalResponse> {
     const response = await this.#request({
       address,
       method,
       path: target,
-      body,
-      headers: [headers.hops, '1', ...extraHeaders],
-      kind: laneOf(target),
+      body: body ?? null,
+      headers: [...protocolHeader, headers.hops, '1', ...extraHeaders],
+      lane: laneOf(method, target),
+      isRepeatable: method === 'GET',
+      deferMs: mayDefer === true ? this.timings.deferMs : 0,
       reserve,
       timeout: 0,
       signal,
@@ -144,15 +150,18 @@ class PooledRpcClient implements RpcClient {
     body: unknown,
     on: (value: unknown) => void,
     signal: AbortSignal,
-    token = '',
+    { token = '', mayRetry = false, mayDefer }: RpcStreamOptions = {},
   ): Promise<void> {
     return readLines(
       this.#pools,
       address,
       {
+        lane: 'continuous',
+        isRepeatable: mayRetry,
+        deferMs: mayDefer === true ? this.timings.deferMs : 0,
         method: 'POST',
         path: methodPath + method,
-        headers: [headers.protocol, protocolRange, ...this.#credentials(method, body, token)],
+        headers: [...protocolHeader, ...this.#credentials(method, body, token)],
         body: JSON.stringify(body),
       },
       on,
@@ -164,8 +173,19 @@ class PooledRpcClient implements RpcClient {
     return this.#pools.longPollAddresses()
   }
 
-  interruptLongPolls(address: string): void {
-    this.#pools.interruptLongPolls(address)
+  interrupt(address: string, all: boolean): void {
+    this.#pools.interrupt(address, all)
+  }
+
+  health(address: string): PeerHealth {
+    return this.#pools.health(address)
+  }
+
+  get timings(): Timings {
+    return this.#pools.timings
+  }
+  set timings(timings: Timings) {
+    this.#pools.timings = timings
   }
 
   close(): void {
@@ -182,63 +202,44 @@ class PooledRpcClient implements RpcClient {
   }
 
   #request(request: BufferedRequest): Promise<BufferedResponse> {
-    const { address, method, path, body, headers: extraHeaders = [], kind, timeout, signal } = request
+    const { address, lane, timeout, signal } = request
     return new Promise((resolve, reject) => {
-      let inFlight: InFlightRequest | undefined
-      let isSettled = false
-      const finish = (settle: () => void): void => {
-        if (isSettled) return
-        isSettled = true
+      const finish = (): void => {
         timer?.cancel()
         signal?.removeEventListener('abort', onAbort)
-        settle()
       }
-      const stop = (error: Error): void => {
-        finish(() => {
-          reject(error)
-        })
-        inFlight?.cancel()
+      const fail = (error: Error, retainsConnection: boolean): void => {
+        finish()
+        if (retainsConnection) inFlight.abandon()
+        else inFlight.cancel()
+        reject(error)
       }
       const onAbort = (): void => {
-        stop(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
+        fail(canceledError(), lane === 'short')
       }
-      const timer =
-        timeout === 0
-          ? undefined
-          : this.#clock.after(timeout, () => {
-              this.#pools.reportTimeout(address)
-              stop(unreachable(address, inFlight?.hasConnection === true, new Error(`no answer within ${timeout} ms`)))
-            })
-      if (signal?.aborted === true) {
-        onAbort()
-        return
+      const onTimeout = (): void => {
+        const reason = new MusterError('CLUSTER_TIMEOUT', `no answer within ${timeout} ms`)
+        fail(unreachable(address, inFlight.hasConnection, reason), lane !== 'continuous')
       }
+      if (signal?.aborted === true) throw canceledError()
+      const timer = timeout === 0 ? undefined : afterInput(this.#clock, timeout, onTimeout)
       signal?.addEventListener('abort', onAbort)
       const collector = new ResponseCollector(
         response => {
-          finish(() => {
-            resolve(response)
-          })
+          finish()
+          resolve(response)
         },
         (error, mayHaveBeenSent) => {
-          stop(isTooLarge(error) ? error : unreachable(address, mayHaveBeenSent, error))
+          fail(isTooLarge(error) ? error : unreachable(address, mayHaveBeenSent, error), !isTooLarge(error))
         },
         request.reserve,
       )
-      void this.#pools
-        .send(
-          address,
-          kind,
-          { method, path, headers: [headers.protocol, protocolRange, ...extraHeaders], body: body ?? null },
-          collector,
-        )
-        .then(started => {
-          inFlight = started
-          if (isSettled) started.cancel()
-        })
+      const inFlight = this.#pools.send(address, request, collector)
     })
   }
 }
+
+const protocolHeader = [headers.protocol, protocolRange]
 
 const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 

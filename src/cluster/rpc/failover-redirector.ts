@@ -1,6 +1,7 @@
 import type { ServerResponse } from 'node:http'
 import { MusterError } from '../../lib/errors.js'
 import { headers } from './protocol.js'
+import { respondUnprocessed } from './respond.js'
 import type { Failover } from './types.js'
 
 /**
@@ -22,7 +23,7 @@ export class FailoverRedirector {
   /** Runs `serve` for a forwarded API request, or during a failover responds that another server should be tried. */
   serveOrRedirect(response: ServerResponse, isWrite: boolean, serve: () => void): void {
     const decide = (isFailoverActive: boolean): void => {
-      if (isFailoverActive) redirectElsewhere(response)
+      if (isFailoverActive) respondUnprocessed(response, headers.elsewhere)
       else if (!response.destroyed) {
         if (!isWrite) this.#track(response)
         serve()
@@ -48,15 +49,4 @@ export class FailoverRedirector {
     this.#reads.add(response)
     response.once('close', () => this.#reads.delete(response))
   }
-}
-
-/**
- * Redirects the caller to another agent. Waits for the end of the request, since its sender reads no response until
- * then.
- */
-export function redirectElsewhere(response: ServerResponse): void {
-  response.req.resume().once('end', () => {
-    response.setHeader(headers.elsewhere, '1')
-    response.writeHead(503, { 'content-length': 0 }).end()
-  })
 }

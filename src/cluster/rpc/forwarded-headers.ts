@@ -20,7 +20,14 @@ const hopByHopHeaders = new Set([
   'expect',
   'host',
 ])
-const protocolHeaders = new Set<string>([headers.protocol, headers.hops, headers.error, headers.proof])
+const protocolHeaders = new Set<string>([
+  headers.protocol,
+  headers.hops,
+  headers.error,
+  headers.proof,
+  headers.busy,
+  headers.deferrable,
+])
 
 /** Headers that identify the caller. They are forwarded even if the Connection header lists them. */
 const credentialHeaders = new Set([tokenHeader, 'authorization'])

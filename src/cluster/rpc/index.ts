@@ -22,6 +22,6 @@ export type {
 } from './types.js'
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
 export { createRpcClient } from './client.js'
-export { isPortClosed, isUnreachable, wasNotSent } from './unreachable.js'
+export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from './unreachable.js'
 export { invalidMessage, MessageReader } from './message-reader.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'

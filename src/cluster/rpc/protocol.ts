@@ -24,6 +24,12 @@ export const headers = {
   proof: 'muster-proof',
   /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
   elsewhere: 'muster-elsewhere',
+  /** On every response of an overloaded server: the milliseconds for which it does not want work that can wait. */
+  busy: 'muster-busy',
+  /** Marks a request that can wait. No other request gets `deferred`, which older agents do not understand. */
+  deferrable: 'muster-deferrable',
+  /** The server was busy and has done nothing. The sender repeats the request there. */
+  deferred: 'muster-deferred',
 } as const
 
 /** This agent's value for {@link headers.protocol}. */

@@ -2,8 +2,8 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
-import { laneOf, type Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './undici-handler.js'
+import { laneOf, type ResponseListener } from './outgoing-request.js'
+import type { Pools } from './pools.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
@@ -23,11 +23,8 @@ export function proxy(
 ): Promise<boolean> {
   return new Promise(resolve => {
     const body = options.body === undefined && hasBody(request) ? bodyOf(request) : undefined
-    let inFlight: InFlightRequest | undefined
-    let clientGone = false
     const onClientClose = (): void => {
-      clientGone = true
-      inFlight?.cancel()
+      inFlight.cancel()
       resolve(true)
     }
     const settle = (value: boolean): void => {
@@ -54,22 +51,21 @@ export function proxy(
       settle(true)
     })
     const path = options.target ?? request.url ?? '/'
-    void pools
-      .send(
-        address,
-        laneOf(path),
-        {
-          path,
-          method: request.method ?? 'GET',
-          headers: forwardedHeaders(request, options.requestHeaders ?? []),
-          body: body?.read() ?? options.body ?? null,
-        },
-        relay,
-      )
-      .then(sent => {
-        inFlight = sent
-        if (clientGone) sent.cancel()
-      })
+    const { method = 'GET' } = request
+    const isRepeatable = method === 'GET' && body === undefined
+    const inFlight = pools.send(
+      address,
+      {
+        lane: laneOf(method, path),
+        path,
+        method,
+        headers: forwardedHeaders(request, options.requestHeaders ?? []),
+        body: body?.read() ?? options.body ?? null,
+        isRepeatable,
+        deferMs: isRepeatable && options.mayDefer === true ? pools.timings.deferMs : 0,
+      },
+      relay,
+    )
   })
 }
 

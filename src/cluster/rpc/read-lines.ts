@@ -1,8 +1,8 @@
 import { MusterError } from '../../lib/errors.js'
-import type { PoolRequest, Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './undici-handler.js'
+import type { OutgoingRequest, ResponseListener } from './outgoing-request.js'
+import type { Pools } from './pools.js'
 import { decodeError, headers } from './protocol.js'
-import { unreachable } from './unreachable.js'
+import { canceledError, unreachable } from './unreachable.js'
 
 /** Maximum line length in characters; many times the largest service of a large cluster. */
 const maxLineLength = 64 * 1024 * 1024
@@ -14,46 +14,29 @@ const maxLineLength = 64 * 1024 * 1024
 export function readLines(
   pools: Pools,
   address: string,
-  request: PoolRequest,
+  request: OutgoingRequest,
   onValue: (value: unknown) => void,
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    let inFlight: InFlightRequest | undefined
+    if (signal.aborted) throw canceledError()
     let isSettled = false
     const finish = (error?: Error): void => {
       if (isSettled) return
       isSettled = true
       signal.removeEventListener('abort', onAbort)
-      inFlight?.cancel()
+      inFlight.cancel()
       if (error === undefined) resolve()
       else reject(error)
     }
     const onAbort = (): void => {
-      finish(new MusterError('CLUSTER_ABORTED', 'the RPC was canceled'))
+      finish(canceledError())
     }
-    if (signal.aborted) {
-      onAbort()
-      return
+    const receive = (value: unknown): void => {
+      if (!isSettled) onValue(value)
     }
     signal.addEventListener('abort', onAbort)
-    void pools
-      .send(
-        address,
-        'long',
-        request,
-        new LineReader(
-          address,
-          value => {
-            if (!isSettled) onValue(value)
-          },
-          finish,
-        ),
-      )
-      .then(started => {
-        inFlight = started
-        if (isSettled) started.cancel()
-      })
+    const inFlight = pools.send(address, request, new LineReader(address, receive, finish))
   })
 }
 

@@ -7,7 +7,7 @@ import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { batchedHeaders } from './forwarded-headers.js'
 import { encodeBatch, maxBatchSize, PartReader } from './batch-format.js'
 import type { Pools } from './pools.js'
-import type { ResponseListener, InFlightRequest } from './undici-handler.js'
+import type { ResponseListener, InFlightRequest } from './outgoing-request.js'
 import { batchPaths, headers, protocolRange } from './protocol.js'
 import { respondConnectionLost } from './proxy.js'
 import type { BatchedRequest, ProxyOptions, CompleteResponse } from './types.js'
@@ -88,12 +88,9 @@ export class RequestBatcher {
         else entries.push(entry)
       }
       for (let from = 0; from < entries.length; from += maxBatchSize)
-        void new InFlightBatch(
-          this.#kind,
-          address,
-          entries.slice(from, from + maxBatchSize),
-          this.#markUnbatchable,
-        ).start(this.#pools)
+        new InFlightBatch(this.#kind, address, entries.slice(from, from + maxBatchSize), this.#markUnbatchable).start(
+          this.#pools,
+        )
     }
   }
 
@@ -151,7 +148,7 @@ class InFlightBatch implements ResponseListener {
     this.#onUnbatchable = onUnbatchable
   }
 
-  async start(pools: Pools): Promise<void> {
+  start(pools: Pools): void {
     const entries = this.#entries.filter(entry => entry !== undefined)
     for (const { response } of entries)
       response.once('close', () => {
@@ -159,13 +156,15 @@ class InFlightBatch implements ResponseListener {
         if (this.#openClients === 0) this.#abandon()
       })
     const request = {
+      lane: 'long',
       method: 'POST',
       path: batchPaths[this.#kind],
       headers: [headers.protocol, protocolRange],
       body: encodeBatch(entries),
-    }
-    this.#request = await pools.send(this.#address, 'long', request, this)
-    if (this.#openClients === 0) this.#abandon()
+      isRepeatable: this.#kind === 'reads',
+      deferMs: entries.every(({ options }) => options.mayDefer === true) ? pools.timings.deferMs : 0,
+    } as const
+    this.#request = pools.send(this.#address, request, this)
   }
 
   head(status: number, rawHeaders: readonly string[]): void {

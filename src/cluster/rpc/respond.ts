@@ -36,3 +36,13 @@ export function respondTextError(response: ServerResponse, error: unknown): void
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'content-length': bytes.length })
   response.end(bytes)
 }
+
+/**
+ * Responds that the request has had no effect, for the reason that `header` names. Waits for the end of the request,
+ * since its sender reads no response until then.
+ */
+export function respondUnprocessed(response: ServerResponse, header: string): void {
+  response.req.resume().once('end', () => {
+    response.writeHead(503, { [header]: '1', 'content-length': 0 }).end()
+  })
+}

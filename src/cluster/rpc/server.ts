@@ -7,11 +7,12 @@ import { LightSignal } from '../../lib/async/light-signal.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { containExceptions } from '../../lib/net/contain-exceptions.js'
 import { networks } from '../../lib/net/networks.js'
-import { DeduplicatingLog, type Logger, type Metrics } from '../../lib/telemetry/index.js'
+import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
+import { AcceptQueue } from './accept-queue.js'
 import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
 import { ConnectionLimit } from './connection-limit.js'
-import { FailoverRedirector, redirectElsewhere } from './failover-redirector.js'
+import { FailoverRedirector } from './failover-redirector.js'
 import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import { checkProtocol, batchPaths, headers, methodPath, maxHops, pingPath, protocolRange } from './protocol.js'
 import { readJson } from './read-json.js'
@@ -31,7 +32,7 @@ import type {
 import { writeLines } from './write-lines.js'
 import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/reject-connection.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
-import { respond, respondError, respondTextError } from './respond.js'
+import { respond, respondError, respondTextError, respondUnprocessed } from './respond.js'
 
 /*
  * The HTTP server on the LAN and WAN ports. It serves RPCs from other agents and the HTTP API requests they forward.
@@ -103,11 +104,16 @@ class HttpRpcServer implements RpcServer {
   readonly #readsInFlight = new Set<ServerResponse>()
   #redirector: FailoverRedirector | undefined
   #perClient: number
+  readonly #acceptQueue: AcceptQueue
+  #retryAfterMs = (): number => 0
+  readonly #deferrals: Counter
 
   constructor(options: RpcServerOptions) {
     this.#options = options
     this.#perClient = options.connectionsPerClient
     this.#rejectionLog = new DeduplicatingLog(options.log, options.clock)
+    this.#acceptQueue = new AcceptQueue(options.clock)
+    this.#deferrals = options.metrics.counter('cluster.deferred_requests', 'Requests deferred because of an overload')
     options.metrics.counter('cluster.calls', 'RPCs received from other agents', () => this.#calls)
   }
 
@@ -130,6 +136,14 @@ class HttpRpcServer implements RpcServer {
 
   setFailover(failover: Failover): void {
     this.#redirector = new FailoverRedirector(failover)
+  }
+
+  setLoad(retryAfterMs: () => number): void {
+    this.#retryAfterMs = retryAfterMs
+  }
+
+  get acceptDelayMs(): number {
+    return this.#acceptQueue.delayMs
   }
 
   setConnectionLimit(connectionsPerClient: number): void {
@@ -208,7 +222,7 @@ class HttpRpcServer implements RpcServer {
     const { admit } = new ConnectionLimit(networks(allowed), () => this.#perClient)
     const acceptor = this.#createAcceptor(server, portName, admit)
     if (acceptor === undefined) server.on('connection', admit)
-    server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
+    server.on('connection', this.#acceptQueue.onAccepted).on('clientError', (error: NodeJS.ErrnoException, socket) => {
       if (isRejected(socket)) return
       if (error.code === 'HPE_HEADER_OVERFLOW' && socket.writable) rejectConnection(socket, headerOverflow)
       else socket.destroy()
@@ -263,13 +277,18 @@ class HttpRpcServer implements RpcServer {
   #receive(portName: RpcPort, request: IncomingMessage, response: ServerResponse): void {
     const path = request.url ?? '/'
     const isForApi = path.startsWith('/v1/') || isBatch(path)
+    const retryAfterMs = this.#retryAfterMs()
     response.setHeader(headers.protocol, protocolRange)
+    if (retryAfterMs > 0) response.setHeader(headers.busy, retryAfterMs)
     try {
       checkProtocol(
         request.headers[headers.protocol]?.toString(),
         `the caller at ${request.socket.remoteAddress ?? ''}`,
       )
-      if (path === pingPath) respond(response, 204)
+      if (retryAfterMs > 0 && request.headers[headers.deferrable] !== undefined) {
+        this.#deferrals.add()
+        respondUnprocessed(response, headers.deferred)
+      } else if (path === pingPath) respond(response, 204)
       else if (isForApi) this.#serveApi(request, response, portName)
       else void this.#serveRpc(portName, path, request, response)
     } catch (error) {
@@ -281,7 +300,7 @@ class HttpRpcServer implements RpcServer {
   #serveApi(request: IncomingMessage, response: ServerResponse, portName: RpcPort): void {
     this.#requireCertificate(portName, request)
     if (this.#isDraining) {
-      redirectElsewhere(response)
+      respondUnprocessed(response, headers.elsewhere)
       return
     }
     if (this.#api === undefined) throw new MusterError('NOT_READY', 'the agent is starting', { status: 503 })

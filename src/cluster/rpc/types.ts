@@ -1,6 +1,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Caller, Requirements, ResultFilter } from '../../model/acl/access.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
+import type { Timings } from '../timings.js'
+import type { PeerHealth } from './peer-health.js'
 
 /*
  * The interfaces of the transport between agents, which carries RPCs (JSON over HTTP) and forwarded HTTP API requests.
@@ -141,6 +143,13 @@ export interface RpcServer {
   /** While the failover is active, rejects forwarded requests and RPCs with `rejectDuringFailover`. */
   setFailover(failover: Failover): void
   /**
+   * Makes this server report an overload to its callers, and defer the requests that can wait.
+   * @param retryAfterMs returns for how long it is busy; 0 if it is not
+   */
+  setLoad(retryAfterMs: () => number): void
+  /** Milliseconds for which connections have been waiting to be accepted; 0 if none is. */
+  readonly acceptDelayMs: number
+  /**
    * Stops accepting API requests before shutdown, so that senders try another agent. Resolves when in-flight writes
    * finish or time out, and then interrupts in-flight reads.
    */
@@ -157,14 +166,20 @@ export interface RpcServer {
   close(): Promise<void>
 }
 
-/**
- * `timeout` is in milliseconds and defaults to 5000. `token` identifies the caller and is never logged. `isContinuous`
- * marks a long poll that is repeated for the life of the agent.
- */
-export interface RpcCallOptions {
+export interface RpcStreamOptions {
+  /** Identifies the caller. Never logged. */
   readonly token?: string
+  /** Whether the RPC is idempotent, so that it can be repeated on another agent after it was sent. */
+  readonly mayRetry?: boolean
+  /** Whether a busy server may defer it, for a quarter of the lease at most. */
+  readonly mayDefer?: boolean
+}
+
+export interface RpcCallOptions extends RpcStreamOptions {
   readonly signal?: AbortSignal
+  /** In milliseconds. Default: 5000. The peer may still run the RPC afterward. */
   readonly timeout?: number
+  /** Marks a long poll that is repeated for the life of the agent. */
   readonly isContinuous?: boolean
 }
 
@@ -173,7 +188,7 @@ export interface RpcCallOptions {
  * read. Headers are flat lists of names and values, added to the request and prepended to the response. `mayBatch`
  * marks a non-blocking request with a small response.
  */
-export interface ProxyOptions {
+export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'> {
   readonly mayBatch?: boolean
   readonly target?: string
   readonly body?: Buffer
@@ -185,7 +200,7 @@ export interface ProxyOptions {
  * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
  * idempotent.
  */
-export interface InternalRequest {
+export interface InternalRequest extends Pick<RpcStreamOptions, 'mayDefer'> {
   readonly method: 'GET' | 'PUT'
   readonly target: string
   readonly body?: Buffer
@@ -245,11 +260,18 @@ export interface RpcClient {
     body: unknown,
     on: (value: unknown) => void,
     signal: AbortSignal,
-    token?: string,
+    options?: RpcStreamOptions,
   ): Promise<void>
-  /** The addresses at which blocking queries or continuous RPCs are waiting. */
+  /** Those of a small cluster, until they are set. */
+  timings: Timings
+  /** Returns what the requests to an address have shown about that agent. */
+  health(address: string): PeerHealth
+  /** The addresses at which blocking queries, streams or continuous RPCs are waiting. */
   longPollAddresses(): readonly string[]
-  /** Fails those requests as unreachable, so that their callers repeat them on another agent. Writes continue. */
-  interruptLongPolls(address: string): void
+  /**
+   * Fails the requests to an address that their callers can repeat on another agent. With `all`, it also fails the
+   * others, whose outcome is then unknown.
+   */
+  interrupt(address: string, all: boolean): void
   close(): void
 }

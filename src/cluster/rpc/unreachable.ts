@@ -31,9 +31,16 @@ export function wasNotSent(thrown: unknown): boolean {
   return isUnreachable(thrown) && thrown.cause instanceof MusterError && thrown.cause.code === 'CLUSTER_NOT_SENT'
 }
 
+export const canceledError = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
+
+/** Whether this agent gave up waiting for a connection or a response. */
+export const isTimeout = (thrown: unknown): boolean => reasonCode(thrown) === 'CLUSTER_TIMEOUT'
+
 /** Whether the peer's host reported that nothing listens on the port. */
-export const isPortClosed = (thrown: unknown): boolean =>
-  isUnreachable(thrown) && thrown.cause instanceof Error && errorCode(thrown.cause.cause) === 'ECONNREFUSED'
+export const isPortClosed = (thrown: unknown): boolean => reasonCode(thrown) === 'ECONNREFUSED'
+
+const reasonCode = (thrown: unknown): string | undefined =>
+  isUnreachable(thrown) && thrown.cause instanceof Error ? errorCode(thrown.cause.cause) : undefined
 
 /** Whether the RPC got no response. */
 export const isUnreachable = (thrown: unknown): thrown is MusterError =>

@@ -120,6 +120,7 @@ export class Pings {
       server.due = clock.monotonic() + (failed ? this.#interval() : fixedTimings.wanPingRetryMs)
       if (!failed || server.status !== 'alive') return
       known.setStatus(server, 'failed', clock.monotonic())
+      client.interrupt(wanAddress(info), true)
       log.warn('WAN server is not responding', {
         server: wanName(info),
         address: wanAddress(info),

@@ -4,7 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { hedged } from '../../lib/async/hedged.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
-import { ServerMonitor } from '../server-monitor.js'
+import { ServerSelector } from '../server-selector.js'
 import type { ServerInfo } from '../types.js'
 import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
@@ -18,9 +18,6 @@ const stickyMs = 120_000
 const maxTries = 4
 /** How long a non-blocking read waits for one server before it is also sent to the next, in ms. */
 const hedgeMs = 300
-
-/** Milliseconds between checks of the servers that requests go to. */
-const monitorMs = 1000
 
 interface RoutesDeps {
   readonly known: KnownServers
@@ -40,7 +37,7 @@ export class Routes {
   readonly #orders = new Map<string, { readonly ranks: Map<string, number>; readonly until: number }>()
 
   /** For each datacenter that has had a request. */
-  readonly #monitors = new Map<string, ServerMonitor>()
+  readonly #selectors = new Map<string, ServerSelector>()
   #closed = false
 
   constructor(deps: RoutesDeps) {
@@ -49,28 +46,35 @@ export class Routes {
 
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
-    const [preferred] = this.#monitors.get(datacenter.toLowerCase())?.addresses() ?? []
+    const [preferred] = this.#selectors.get(datacenter.toLowerCase())?.addresses() ?? []
     const isFirst = ({ info }: KnownServer): number => Number(wanAddress(info) === preferred)
     return this.#ranked(datacenter).toSorted((a, b) => isFirst(b) - isFirst(a))
   }
 
   close(): void {
     this.#closed = true
-    for (const monitor of this.#monitors.values()) monitor.close()
+    for (const selector of this.#selectors.values()) selector.close()
   }
 
   /**
-   * Starts monitoring a datacenter's servers, to move requests away from one that is cut off from its leader. Pings
+   * Starts checking a datacenter's servers, to move requests away from one that is cut off from its leader. Pings
    * cannot detect that, because such a server still responds to them.
    */
-  #monitor(datacenter: string): void {
-    if (this.#closed || this.#monitors.has(datacenter)) return
-    const { client: rpc, clock, log } = this.#deps
-    const ranked = (): readonly string[] =>
-      this.#ranked(datacenter).flatMap(({ info, status }) => (status === 'alive' ? wanAddress(info) : []))
-    const monitor = new ServerMonitor({ ranked, rpc, interval: () => monitorMs, clock, log })
-    this.#monitors.set(datacenter, monitor)
-    monitor.start()
+  selector(name: string): ServerSelector {
+    const datacenter = name.toLowerCase()
+    const known = this.#selectors.get(datacenter)
+    if (known !== undefined) return known
+    const { client: rpc, clock, random, log } = this.#deps
+    const ranked = (): readonly string[] => {
+      const all = this.#ranked(datacenter)
+      const alive = all.filter(({ status }) => status === 'alive')
+      return (alive.length > 0 ? alive : all).map(({ info }) => wanAddress(info))
+    }
+    const selector = new ServerSelector({ ranked, rpc, clock, random, log })
+    this.#selectors.set(datacenter, selector)
+    if (this.#closed) selector.close()
+    else selector.start()
+    return selector
   }
 
   #ranked(datacenter: string): readonly KnownServer[] {
@@ -88,7 +92,7 @@ export class Routes {
   /** See {@link Wan.route}. */
   route(datacenter: string): RequestRoute | undefined {
     if (this.servers(datacenter).length === 0) return undefined
-    this.#monitor(datacenter.toLowerCase())
+    this.selector(datacenter)
     const { client, pings } = this.#deps
     return {
       proxy: async (request, response, options) => {

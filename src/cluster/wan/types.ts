@@ -9,6 +9,7 @@ import type { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
 import type { RequestRoute, RpcClient, RpcServer } from '../rpc/index.js'
+import type { ServerSelector } from '../server-selector.js'
 import type { Member, MemberStatus, ServerInfo } from '../types.js'
 
 /** The stored list of other datacenters' servers. All servers of this datacenter share it, and it survives restarts. */
@@ -78,6 +79,8 @@ export interface Wan {
   join(addresses: readonly string[]): Promise<number>
   /** Returns the route to a datacenter's live servers, or undefined if it is unknown. Names are case-insensitive. */
   route(datacenter: string): RequestRoute | undefined
+  /** Returns what decides which of a datacenter's servers gets this server's requests. */
+  selector(datacenter: string): ServerSelector
   /** Returns a datacenter's servers in order of preference, with unresponsive and then failed ones last. */
   servers(datacenter: string): readonly ServerInfo[]
   /** Failover for prepared queries with no local results. */

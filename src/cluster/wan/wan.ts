@@ -16,6 +16,7 @@ import { Pings } from './pings.js'
 import { wanQueries } from './remote-queries.js'
 import { Routes, infoOf } from './routes.js'
 import type { RequestRoute } from '../rpc/index.js'
+import type { ServerSelector } from '../server-selector.js'
 import type { Wan, WanOptions } from './types.js'
 
 /**
@@ -182,6 +183,9 @@ class WanNode implements Wan {
 
   route(datacenter: string): RequestRoute | undefined {
     return this.#routes.route(datacenter)
+  }
+  selector(datacenter: string): ServerSelector {
+    return this.#routes.selector(datacenter)
   }
   servers(datacenter: string): readonly ServerInfo[] {
     return this.#routes.servers(datacenter).map(infoOf)

@@ -38,6 +38,7 @@ import {
 import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
 import { RequestQuery } from '../request/query.js'
+import { isEssential } from '../middleware/essential-requests.js'
 import { ReadinessGate } from '../middleware/readiness.js'
 import type { RequestLimiter } from '../middleware/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
@@ -330,6 +331,7 @@ export class Endpoints {
     const response = await exchange.forward(upstreams, {
       target: forwardedTarget(url, settings, !isFirstHop, home),
       mayBatch: isFirstHop && isBatchable(exchange.method, parsed),
+      mayDefer: upstreams === this.#deps.forwarding.servers && exchange.method === 'GET' && !isEssential(parsed.path),
       requestHeaders: [
         ...(isFirstHop
           ? [agentHeader, headerText(settings.nodeName), consulVersionHeader, settings.consulVersion]

@@ -90,9 +90,9 @@ export const inProcessExchange = (
   header: name => headerValue(callerHeaders, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
-  forward: async (upstreams, { target, requestHeaders: headers }) => {
+  forward: async (upstreams, { target, mayDefer, requestHeaders: headers }) => {
     const response = await upstreams.request(
-      { method, target, headers: [...callerHeaders, ...headers], reserve, ...(method === 'PUT' && { body }) },
+      { method, target, mayDefer, headers: [...callerHeaders, ...headers], reserve, ...(method === 'PUT' && { body }) },
       signal,
     )
     return response === undefined

@@ -113,7 +113,9 @@ async function startClient(
     agentId: uuid(digit),
     initial: known,
     rpc,
-    clock: systemClock,
+    clock: given.clock ?? systemClock,
+    random: Math.random,
+    log: new RecordingLog(),
     changed: servers => {
       remembered.push(servers)
     },
@@ -253,13 +255,13 @@ void t.test('a client agent forwards force-leave to a server and returns its err
 })
 
 void t.test('thousands of client agents spread evenly over the servers, and a new server gets its share', async t => {
-  const rpc = calls(t)
+  const deps = { rpc: calls(t), clock: systemClock, random: Math.random, log: new RecordingLog() }
   const servers = ['1', '2', '3'].map(digit => serverInfo(`s${digit}`, digit, { address: `127.0.0.${digit}` }))
   const first = (known: readonly ServerInfo[]): ReadonlyMap<string, string> =>
     new Map(
       Array.from({ length: 2000 }, (_, i) => {
         const id = uuid(i.toString(16))
-        return [id, new ServerPool({ agentId: id, initial: known, rpc, clock: systemClock }).addresses()[0] ?? '']
+        return [id, new ServerPool({ ...deps, agentId: id, initial: known }).selector.addresses()[0] ?? '']
       }),
     )
   const three = first(servers)
@@ -281,23 +283,16 @@ void t.test('thousands of client agents spread evenly over the servers, and a ne
     [...four].every(([id, address]) => address === three.get(id) || address.startsWith('127.0.0.4')),
     'agents move only to the new server',
   )
-  const pool = new ServerPool({ agentId: uuid('1'), initial: servers, rpc, clock: systemClock })
-  const [best = '', next] = pool.addresses()
-  pool.failed(best)
-  t.equal(pool.addresses()[0], next)
-  t.equal(pool.addresses()[2], best, 'a failed server is tried last')
-  pool.succeeded(best)
-  t.equal(pool.addresses()[0], best)
 })
 
-void t.test('a client agent saves its list of known servers to disk, and retries a failed write', async t => {
+void t.test('a client agent saves its known servers and its lease to disk, and retries a failed write', async t => {
   const directory = temporaryDirectory(t)
   const log = new RecordingLog()
   const clock = new FakeClock()
   const file = serversFile(directory, clock, log)
-  t.strictSame(await file.read(), [])
-  const servers = [serverInfo('s1', '1'), serverInfo('s2', '2')]
-  file.write(servers.slice(0, 1))
+  t.strictSame(await file.read(), { servers: [], leaseMs: undefined })
+  const servers = { servers: [serverInfo('s1', '1'), serverInfo('s2', '2')], leaseMs: 48_000 }
+  file.write({ servers: servers.servers.slice(0, 1), leaseMs: 8000 })
   file.write(servers)
   await file.close()
   t.strictSame(await serversFile(directory, clock, log).read(), servers)

@@ -7,6 +7,8 @@ import { MemoryNetwork } from '../../support/memory-rpc.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { agentInfo, serverInfo } from '../membership/samples.js'
 
+const access = { from: 'anyone', requires: 'server', filtersBy: 'nothing' } as const
+
 /**
  * Starts a client agent with three servers that grant leases of `ttl`, among `others` more agents. `sent` counts its
  * RPCs by method.
@@ -20,9 +22,9 @@ async function connected(t: Test, ttl: number, others = 0) {
   )
   const memberCounts = countMembers(members)
   const response = { ttl, every: ttl / 3, servers, datacenters: [], membersRevision: 0, memberCounts, peers: [] }
-  const access = { from: 'anyone', requires: 'server', filtersBy: 'nothing' } as const
   const ends = servers.map(({ address }) => network.open(`${address}:8301`))
   for (const { server } of ends) {
+    server.handle('join/hello', access, () => Promise.resolve({ self: servers[0], datacenter: 'dc1', servers }))
     server.handle('member/heartbeat', access, () => Promise.resolve(response))
     server.handle('member/list', access, body => {
       const { sample } = body as { sample?: number }
@@ -36,11 +38,20 @@ async function connected(t: Test, ttl: number, others = 0) {
     sent[method] = (sent[method] ?? 0) + 1
     return client.call(to, method, ...rest)
   }
+  const rpc = Object.assign(Object.create(client) as RpcClient, { call })
+  const pool = new ServerPool({
+    agentId: self.id,
+    initial: servers,
+    rpc,
+    clock,
+    random: () => 0.5,
+    log: new RecordingLog(),
+  })
   const membership = new ClientMembership({
     ...{ self: () => self, probeKey: 'key', agentRpc: { call }, server: server as RpcServer, port: 8301, clock },
     ...{ startJoin: [], retryJoin: ['10.0.0.1'], retryInterval: 3_600_000, retryMax: 0, log: new RecordingLog() },
     ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5 },
-    pool: new ServerPool({ agentId: self.id, initial: servers, rpc: { call } as RpcClient, clock }),
+    pool,
   })
   await Promise.all([membership.start(), clock.advance(100)])
   t.ok(membership.connected)
@@ -55,7 +66,7 @@ async function connected(t: Test, ttl: number, others = 0) {
   const killServers = (): void => {
     for (const end of ends) end.close()
   }
-  return { clock, network, membership, countWithin, silenceServers, killServers }
+  return { clock, network, rpc, servers, ends, membership, countWithin, silenceServers, killServers }
 }
 
 t.test('heartbeats that timed out are not made up for when the servers respond again', async t => {
@@ -68,18 +79,37 @@ t.test('heartbeats that timed out are not made up for when the servers respond a
   t.ok(heartbeats <= 6, `${heartbeats} heartbeats`)
 })
 
-t.test('without servers, the agents of a large cluster retry and search less often', async t => {
-  for (const [ttl, heartbeats, handshakes] of [
-    [8000, 300, 100],
-    [64_000, 138, 9],
+t.test('without servers, an agent only checks them, and less often in a large cluster', async t => {
+  for (const [ttl, maxChecks] of [
+    [8000, 900],
+    [64_000, 130],
   ] as const) {
     const { clock, countWithin, killServers } = await connected(t, ttl)
     killServers()
     await clock.advance(120_000)
-    const sent = await countWithin(300_000)
-    t.ok(Math.abs((sent['member/heartbeat'] ?? 0) - heartbeats) <= 6, `${sent['member/heartbeat']} heartbeats`)
-    t.ok(Math.abs((sent['join/hello'] ?? 0) - handshakes) <= 2, `${sent['join/hello']} handshakes`)
+    const { 'server/age': checks = 0, ...others } = await countWithin(300_000)
+    t.ok(checks > maxChecks / 2 && checks <= maxChecks, `${checks} checks`)
+    t.strictSame(
+      Object.entries(others).filter(([, count]) => count > 0),
+      [],
+    )
   }
+})
+
+t.test('an agent whose servers have gone silent searches for others within 8 s', async t => {
+  const { countWithin, silenceServers } = await connected(t, 8000, 2)
+  silenceServers()
+  t.ok(((await countWithin(8000))['join/hello'] ?? 0) >= 2, 'it queries both other members')
+})
+
+t.test('a heartbeat waits for a busy server instead of being repeated', async t => {
+  const { network, rpc, servers, ends, membership, countWithin } = await connected(t, 8000)
+  const heartbeats = { count: 0 }
+  for (const { address } of servers) rpc.health(`${address}:8301`).recordLoad(250)
+  network.delay = 600
+  for (const { server } of ends) server.handle('member/heartbeat', access, () => new Promise(() => heartbeats.count++))
+  await countWithin(9000)
+  t.strictSame([heartbeats.count, membership.connected], [1, true])
 })
 
 t.test('a search for servers queries fewer members in a large cluster', async t => {
@@ -92,18 +122,19 @@ t.test('a search for servers queries fewer members in a large cluster', async t 
     killServers()
     // A search sends its handshakes at once.
     const bursts = []
-    for (let step = 0; step < 120; step++) bursts.push((await countWithin(500))['join/hello'] ?? 0)
-    t.equal(Math.max(...bursts), queried + 1, `${others} members and the address in retry_join`)
+    for (let step = 0; step < 180; step++) bursts.push((await countWithin(500))['join/hello'] ?? 0)
+    t.equal(Math.max(...bursts), queried, `${others} members`)
   }
 })
 
-t.test("only a server's handshake makes a client agent retry its heartbeat early", async t => {
+t.test("only a server's handshake makes a client agent check its servers early", async t => {
   const { clock, network, countWithin, killServers } = await connected(t, 64_000)
   killServers()
-  while ((await countWithin(100))['member/heartbeat'] === 0);
+  await clock.advance(60_000)
+  while ((await countWithin(100))['server/age'] === 0);
   await clock.advance(100)
   const { client } = network.open('10.0.1.2:8301')
-  for (const [from, heartbeats] of [
+  for (const [from, checks] of [
     [agentInfo('c2', 'c2', { address: '10.0.1.2' }), 0],
     [serverInfo('s1', 'a1', { address: '10.0.0.1' }), 3],
   ] as const) {
@@ -111,7 +142,7 @@ t.test("only a server's handshake makes a client agent retry its heartbeat early
       countWithin(100),
       client.call('10.0.1.1:8301', 'join/hello', { from, known: [] }),
     ])
-    t.equal(sent['member/heartbeat'], heartbeats, from.name)
+    t.equal(sent['server/age'], checks, from.name)
   }
 })
 

@@ -5,6 +5,7 @@ import { EventLog, catalogFeed, newEvent, serveEvents, serverFeed, type EventFee
 import { createRpcClient } from '../../../src/cluster/rpc/index.js'
 import { acceptsEvent } from '../../../src/cluster/events/filters.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import { pause } from '../../../src/lib/async/pause.js'
 import { openMemoryStore, revision, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { slowClock } from '../../support/scaled-clock.js'
@@ -153,6 +154,7 @@ void t.test('a client agent receives each event once, including those fired whil
     serverFeed({
       node: 'n1',
       call: (method, body, options) => client.call(`127.0.0.1:${port}`, method, body, options),
+      backOff: (_failures, signal) => pause(systemClock, 100, signal),
       clock: systemClock,
       log: new RecordingLog(),
     }),
@@ -173,17 +175,14 @@ void t.test('a client agent receives each event once, including those fired whil
   t.equal(lost.at(-1), 'n1')
 })
 
-void t.test('a client agent in a large cluster waits longer between failed polls for user events', async t => {
-  const pollsInOneMinute = async (extraMs: number): Promise<number> => {
-    const clock = new FakeClock()
-    let polls = 0
-    const call = (): Promise<unknown> => Promise.reject(new Error(`poll ${++polls} failed`))
-    collectNames(t, serverFeed({ node: 'n1', call, extraDelay: () => extraMs, clock, log: new RecordingLog() }))
-    await clock.advance(60_000)
-    return polls
-  }
-  t.ok((await pollsInOneMinute(0)) > 10)
-  t.equal(await pollsInOneMinute(20_000), 3)
+void t.test('a client agent backs off between failed polls for user events', async t => {
+  const clock = new FakeClock()
+  let polls = 0
+  const call = (): Promise<unknown> => Promise.reject(new Error(`poll ${++polls} failed`))
+  const backOff = (failures: number) => pause(clock, 1000 * 2 ** failures)
+  collectNames(t, serverFeed({ node: 'n1', call, backOff, clock, log: new RecordingLog() }))
+  await clock.advance(60_000)
+  t.equal(polls, 4)
 })
 
 void t.test('a client agent neither repeats nor loses user events when it switches to a lagging server', async t => {
@@ -213,11 +212,12 @@ void t.test('a client agent neither repeats nor loses user events when it switch
         return responses.length > 0
           ? Promise.resolve(responses.shift())
           : new Promise((_resolve, reject) => {
-              signal.addEventListener('abort', () => {
+              signal?.addEventListener('abort', () => {
                 reject(new Error('aborted'))
               })
             })
       },
+      backOff: () => Promise.resolve(),
       clock: hurried,
       log: new RecordingLog(),
     }),

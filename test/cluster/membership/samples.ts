@@ -14,6 +14,8 @@ import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import type { RpcRequirements, RpcHandler } from '../../../src/cluster/rpc/index.js'
+import { PeerHealth } from '../../../src/cluster/rpc/peer-health.js'
+import { shortestTimings } from '../../../src/cluster/timings.js'
 import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { unrestrictedPeer } from '../../support/rpc-without-acls.js'
 
@@ -63,6 +65,8 @@ export function fakeRpcServer() {
       setConnectionLimit: () => undefined,
       serveApi: () => undefined,
       setFailover: () => undefined,
+      setLoad: () => undefined,
+      acceptDelayMs: 0,
       drain: () => Promise.resolve(),
       start: () => Promise.resolve(),
       ports: { lan: 0, wan: 0 },
@@ -86,7 +90,9 @@ export function fakeRpcNetwork() {
     stream: () => Promise.reject(new Error('no streams')),
     request: () => Promise.reject(new Error('no answers')),
     longPollAddresses: () => [],
-    interruptLongPolls: () => undefined,
+    interrupt: () => undefined,
+    timings: shortestTimings,
+    health: () => new PeerHealth(new FakeClock(), () => shortestTimings),
     close: () => undefined,
   }
   return { endpoints, cut, client }

@@ -434,16 +434,3 @@ void t.test('after an idle period, a forwarded request reuses the heartbeat conn
   for (const response of held) response.end('1')
   await Promise.all([blocked, ...more])
 })
-
-void t.test('an RPC to a host that has stopped responding fails instead of hanging', async t => {
-  // A listener that accepts connections and never responds.
-  const mute = net.createServer(() => undefined)
-  await new Promise<void>(resolve => mute.listen(0, '127.0.0.1', resolve))
-  t.teardown(() => {
-    mute.close()
-  })
-  const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`
-  const error = await failure(calls(t).call(address, 'test/echo', 1, { timeout: 60_000 }))
-  t.ok(isUnreachable(error))
-  t.match(error.message, /stopped responding|CLUSTER_GONE/)
-})

@@ -21,7 +21,7 @@ import {
   type Keyring,
   type Trusted,
 } from '../../../src/lib/tls/index.js'
-import { secureConnector } from '../../../src/cluster/rpc/secure-connector.js'
+import { connect } from '../../../src/cluster/rpc/connect.js'
 import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
@@ -193,18 +193,17 @@ void t.test('the TLS handshake of an RPC connection has a longer timeout than it
   t.teardown(() => busy.close())
   await once(busy, 'listening')
   const clock = new FakeClock()
-  const connector = secureConnector({ identity: testIdentity(), trusted: 'agents', timeout: 3000, clock })
-  let ended: Error | null | undefined
+  let ended: unknown
   const { port } = busy.address() as AddressInfo
-  connector({ hostname: '127.0.0.1', port: String(port), protocol: 'http:' }, (...[error]) => {
-    ended = error
+  connect({ secured: { identity: testIdentity(), trusted: 'agents' }, clock }, `127.0.0.1:${port}`, 3000, outcome => {
+    ended = outcome
   })
   const [socket] = (await once(busy, 'connection')) as [net.Socket]
   await once(socket, 'data')
-  await clock.advance(9999)
+  await clock.advance(19_999)
   t.equal(ended, undefined)
   await clock.advance(1)
-  t.match(ended, { code: 'CLUSTER_TIMEOUT', message: 'no handshake within 10000 ms' })
+  t.match(ended, { code: 'CLUSTER_TIMEOUT', message: 'no handshake within 20000 ms' })
 })
 
 void t.test('a cluster can migrate to encrypted RPCs one agent at a time', async t => {
@@ -225,7 +224,7 @@ void t.test('RPCs continue during a key rotation, and connections that use a rem
   const clock: Clock = {
     now: () => systemClock.now(),
     monotonic: () => systemClock.monotonic(),
-    after: (delay, run) => systemClock.after(delay < 10_000 ? delay : delay / 10, run),
+    after: (delay, run) => systemClock.after(delay === 10_000 ? 1000 : delay, run),
   }
   const called = testIdentity()
   const { server, lan } = await open(t, called, 5000, clock)

@@ -50,7 +50,7 @@ void t.test(
     const write = client.request(address, { method: 'PUT', target: '/v1/kv/a?index=1' }, signal)
     await until('both have arrived', () => held.length === 2)
     t.strictSame(client.longPollAddresses(), [address])
-    client.interruptLongPolls(address)
+    client.interrupt(address, false)
     await t.rejects(query, { code: 'CLUSTER_UNREACHABLE' })
     t.strictSame(client.longPollAddresses(), [])
     for (const response of held) response.end('true')

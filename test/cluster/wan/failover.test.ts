@@ -31,7 +31,9 @@ async function federation(t: Test) {
     proxy: (...args) => real.proxy(...args),
     stream: (...args) => real.stream(...args),
     longPollAddresses: () => real.longPollAddresses(),
-    interruptLongPolls: () => undefined,
+    interrupt: () => undefined,
+    timings: real.timings,
+    health: address => real.health(address),
     close: () => undefined,
     call: (address, method, ...rest) => {
       if (method === 'wan/query') sent.push(address)

@@ -4,6 +4,7 @@ import { systemClock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import { createRpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import { testSelector } from '../../support/selector.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { serve, type Served } from './serve.js'
 
@@ -62,7 +63,8 @@ export async function client(
   }: Partial<Settings> & Partial<Pick<ViewsOptions, 'maxExactViews' | 'rateLimit' | 'clock'>> = {},
 ): Promise<Served & { readonly views: Views }> {
   const rpc = createRpcClient({ clock: systemClock })
-  const servers = { addresses: () => addresses }
+  const servers = testSelector(rpc, () => addresses)
+  servers.start()
   const views = openViews({
     rpc,
     servers,
@@ -78,6 +80,7 @@ export async function client(
   )
   t.teardown(() => {
     views.close()
+    servers.close()
     rpc.close()
   })
   return { ...served, views }

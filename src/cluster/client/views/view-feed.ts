@@ -1,15 +1,13 @@
 import { randomUUID } from 'node:crypto'
-import type { Timer } from '../../../lib/async/clock.js'
 import { closingController } from '../../../lib/async/closing-controller.js'
 import { deferred, type Deferred } from '../../../lib/async/deferred.js'
-import { pause } from '../../../lib/async/pause.js'
-import { extraBackoff, fixedTimings } from '../../timings.js'
-import { retryDelay } from '../../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { isUnreachable } from '../../rpc/index.js'
 import { findCurrentServer } from '../../server-age.js'
+import { fixedTimings } from '../../timings.js'
+import { StreamWatchdog, type WatchedStream } from './stream-watchdog.js'
 import {
   encodeViewStreamRequest,
   readStatus,
@@ -20,7 +18,6 @@ import {
   type ViewSubscriptionRequest,
   type ViewUpdate,
 } from './view-messages.js'
-import { StreamRebalancer } from './stream-rebalancer.js'
 import type { ViewsOptions } from './views-types.js'
 
 /*
@@ -30,14 +27,8 @@ import type { ViewsOptions } from './views-types.js'
  * that the server confirms on the stream once it has sent all earlier changes.
  */
 
-/** How long a stream may take to open, and a query waits for a server, in ms. Shorter than resolver timeouts. */
-export const timeoutMs = 2000
-const retryMs = { min: 100, max: 3000 }
-/**
- * A stream is closed after this many status intervals without a line. The limit doubles if a stream stalls within its
- * first three status lines, because a large view on a slow link takes longer, and is reset by a fourth.
- */
-const silenceLimit = { min: 2.5, max: 40 }
+/** How long a barrier may take, in ms. Shorter than resolver timeouts. */
+const barrierTimeoutMs = 2000
 
 /** The cache that a feed fills. */
 export interface FeedTarget {
@@ -46,35 +37,30 @@ export interface FeedTarget {
   isEmpty(): boolean
   /** Returns false if the cache ignored the update because it came from a stale server and is older than the cache. */
   apply(update: ViewUpdate, isServerStale: boolean): boolean
-  /** Called when a stream has ended or no server could be reached, before the retry delay. */
+  /** Called when a stream has ended or is overdue, or no server could be reached. */
   onDisconnected(): void
 }
 
-interface FeedStream {
+interface FeedStream extends WatchedStream {
   readonly id: string
-  readonly address: string
-  readonly controller: AbortController
-  /** The number of status lines received. */
-  statusCount: number
-  /** The last status line: the `age` of the server's data, and the time until the `next` status, both in ms. */
-  status: StreamStatus
-  lastLineAt: number
   /** Whether the cache has ignored an update. The stream is then reopened once its server is current again. */
   hasIgnoredData: boolean
   /** Whether a search for a server with current data is running. */
   isSearching: boolean
-  readonly rebalancer: StreamRebalancer
-  watchdog: Timer
+  /** When the stream may next move to the selected server, in monotonic ms. */
+  returnAt: number
   /** The barriers that await confirmation, by sequence number. */
   readonly barriers: Map<number, Deferred<boolean>>
 }
 
 /**
- * Streams views from one server at a time, moves away from a silent or stale server, and tracks the age of the data.
+ * Streams views from one server at a time, and tracks the age of the data. The selector moves the stream off a server
+ * that fails. A stream that is merely late stays open.
  */
 export class ViewFeed {
   readonly #options: ViewsOptions
   readonly #target: FeedTarget
+  readonly #watchdog: StreamWatchdog
   readonly #closing = closingController()
   readonly #pendingAdds = new Map<string, ViewSubscriptionRequest>()
   #pendingRemovals: ViewSubscriptionRequest[] = []
@@ -86,7 +72,6 @@ export class ViewFeed {
   #avoided: string | undefined
   /** Set during a planned move to another server, and resolved once the new stream has all views or none opens. */
   #move: Deferred<void> | undefined
-  #silenceLimit = silenceLimit.min
   #running = false
   #flushing = false
   #failures = 0
@@ -100,12 +85,15 @@ export class ViewFeed {
   constructor(options: ViewsOptions, target: FeedTarget) {
     this.#options = options
     this.#target = target
+    this.#watchdog = new StreamWatchdog(options, () => {
+      target.onDisconnected()
+    })
   }
 
   /** Milliseconds since the data was last known to be current; Infinity if it never was. */
   get age(): number {
     const stream = this.#stream
-    const isCurrent = stream?.status.age === 0 && this.#currentAt === stream.lastLineAt
+    const isCurrent = stream?.status.age === 0 && this.#currentAt === stream.lastLineAt && !stream.isOverdue
     return isCurrent ? 0 : Math.max(1, this.#options.clock.monotonic() - this.#currentAt)
   }
 
@@ -128,9 +116,10 @@ export class ViewFeed {
     this.#runOrFlush()
   }
 
-  /** Tries the servers before the retry delay is over, but not more often than the minimum delay. */
+  /** Ends the retry delay for a waiting query, unless no server is current. */
   retryNow(): void {
-    if (this.#options.clock.monotonic() - this.#triedAt >= retryMs.min) this.#wake.abort()
+    const { servers, clock } = this.#options
+    if (servers.hasCurrent && clock.monotonic() - this.#triedAt >= fixedTimings.minBackoffMs) this.#wake.abort()
   }
 
   /** Closes the stream. If there are views, a new one requests them again with the current tokens and rate limit. */
@@ -168,17 +157,17 @@ export class ViewFeed {
     while (!signal.aborted && !this.#target.isEmpty()) {
       const rank = (address: string): number => (address === this.#preferred ? -1 : Number(address === this.#avoided))
       const previousMove = this.#move
+      if (servers.addresses().length === 0 && !servers.isDown) await servers.recheck()
       for (const address of servers.addresses().toSorted((a, b) => rank(a) - rank(b))) {
-        if (this.#closing.signal.aborted || (await this.#runStream(address))) break
+        if (this.#closing.signal.aborted) break
+        if (servers.addresses().includes(address) && (await this.#runStream(address))) break
       }
       if (this.#move !== undefined && this.#move !== previousMove) continue
       this.#endMove()
       this.#triedAt = clock.monotonic()
       this.#target.onDisconnected()
       this.#wake = new AbortController()
-      const extra = extraBackoff(servers.extraDelayMs ?? 0, ++this.#failures)
-      const delay = retryDelay(retryMs, this.#failures) + Math.random() * extra
-      if (!this.#closing.signal.aborted) await pause(clock, delay, this.#wake.signal)
+      if (!this.#closing.signal.aborted) await servers.backOff(this.#failures++, this.#wake.signal)
     }
     this.#endMove()
     if (this.#target.isEmpty()) this.#currentAt = -Infinity
@@ -190,14 +179,20 @@ export class ViewFeed {
     const { rpc, servers, clock, log } = this.#options
     const controller = new AbortController()
     const stream: FeedStream = {
-      ...{ id: randomUUID(), address, controller, statusCount: 0, status: { age: Infinity, next: 0 }, lastLineAt: 0 },
-      ...{ hasIgnoredData: false, isSearching: false, barriers: new Map() },
-      rebalancer: new StreamRebalancer(this.#options, address, Math.random),
-      watchdog: clock.after(timeoutMs + (servers.extraDelayMs ?? 0), () => {
-        controller.abort(serverSilentError)
-      }),
+      id: randomUUID(),
+      address,
+      controller,
+      statusCount: 0,
+      status: { age: Infinity, next: rpc.timings.statusMs },
+      lastLineAt: clock.monotonic(),
+      hasIgnoredData: false,
+      isSearching: false,
+      returnAt: clock.monotonic() + fixedTimings.returnMs.min,
+      isOverdue: false,
+      barriers: new Map(),
     }
     this.#stream = stream
+    this.#watchdog.watch(stream)
     this.#pendingAdds.clear()
     this.#pendingRemovals = []
     try {
@@ -205,18 +200,21 @@ export class ViewFeed {
       const receive = (line: unknown): void => {
         this.#receive(stream, line)
       }
-      await rpc.stream(address, viewMethods.stream, request, receive, controller.signal)
+      await rpc.stream(address, viewMethods.stream, request, receive, controller.signal, {
+        mayRetry: true,
+        mayDefer: this.#options.mayDefer === true,
+      })
     } catch (error) {
       if (!this.#closing.signal.aborted) {
         log.debug('view stream closed', { server: address, error: errorMessage(error) })
-        if (!controller.signal.aborted || controller.signal.reason === serverSilentError) this.#avoided = address
-        if (isUnreachable(error) || controller.signal.reason === serverSilentError) servers.failed?.(address)
+        if (isUnreachable(error)) servers.failed()
+        else if (!controller.signal.aborted) this.#avoided = address
       }
     }
     // An older server sends no regular status (`next` is Infinity), so its data counts as current until the stream
     // ends.
     if (this.age === 0 && stream.status.next === Infinity) this.#currentAt = clock.monotonic()
-    stream.watchdog.cancel()
+    this.#watchdog.stop()
     for (const barrier of stream.barriers.values()) barrier.resolve(false)
     this.#stream = undefined
     return stream.statusCount > 0
@@ -226,6 +224,7 @@ export class ViewFeed {
     const now = this.#options.clock.monotonic()
     const wasCurrent = this.age === 0
     stream.lastLineAt = now
+    stream.isOverdue = false
     // On the wire, the field `hello` marks a status line.
     if ('hello' in fieldsOf(line)) {
       this.#onStatus(stream, readStatus(line), now)
@@ -249,55 +248,54 @@ export class ViewFeed {
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
-    if (stream.statusCount > 3) this.#silenceLimit = silenceLimit.min
     if (status.barrier !== undefined) stream.barriers.get(status.barrier)?.resolve(true)
     // After the first status, the stream is open. After the second, all views have arrived.
     if (isFirst) {
-      stream.watchdog.cancel()
-      if (!isOlderServer) this.#armWatchdog(stream)
+      this.#watchdog.watch(stream)
       this.#preferred = undefined
+      if (this.#avoided === stream.address) this.#avoided = undefined
       void this.#flush()
     } else if (stream.statusCount === 2) this.#endMove()
-    else if (status.age >= fixedTimings.staleAfterMs) void this.#findBetterServer(stream)
-    else if (stream.barriers.size === (status.barrier === undefined ? 0 : 1)) this.#moveIfDue(stream)
+    else if (status.age >= fixedTimings.staleAfterMs) void this.#leaveStaleServer(stream)
+    else if (now >= stream.returnAt) void this.#returnToSelected(stream)
   }
 
-  /** Call it right after a status, when the data is current and no barrier is pending, so that no reader notices. */
-  #moveIfDue({ rebalancer, controller }: FeedStream): void {
-    const address = rebalancer.target()
-    if (address === undefined) return
-    this.#preferred = address
-    this.#move = deferred()
-    controller.abort()
+  /** Requests follow the selector by themselves, but a stream never ends. */
+  async #returnToSelected(stream: FeedStream): Promise<void> {
+    const { servers, clock } = this.#options
+    const [selected = stream.address] = servers.addresses()
+    if (selected === stream.address) return
+    stream.returnAt = clock.monotonic() + fixedTimings.returnMs.min
+    if ((await this.#findCurrent(stream, [selected])) === undefined) return
+    // No reader notices the move: barriers wait for it, and it starts once the last one has been confirmed.
+    const move = (this.#move ??= deferred())
+    await Promise.all([...stream.barriers.values()].map(({ promise }) => promise))
+    if (this.#stream !== stream || this.#move !== move) return
+    this.#preferred = selected
+    stream.controller.abort()
+  }
+
+  /** The selector knows whether a server has a quorum, but not whether it reaches another datacenter. */
+  async #leaveStaleServer(stream: FeedStream): Promise<void> {
+    const others = this.#options.servers.addresses().filter(address => address !== stream.address)
+    const current = await this.#findCurrent(stream, others)
+    if (current === undefined || stream.status.age === 0) return
+    this.#preferred = current
+    stream.controller.abort()
+  }
+
+  /** Returns a server that is current and not busy, unless the stream has closed in the meantime. */
+  async #findCurrent(stream: FeedStream, addresses: readonly string[]): Promise<string | undefined> {
+    if (stream.isSearching) return undefined
+    stream.isSearching = true
+    const found = await findCurrentServer(this.#options, addresses)
+    stream.isSearching = false
+    return found === undefined || this.#stream !== stream || this.#options.rpc.health(found).isBusy ? undefined : found
   }
 
   #endMove(): void {
     this.#move?.resolve()
     this.#move = undefined
-  }
-
-  #armWatchdog(stream: FeedStream): void {
-    const { clock } = this.#options
-    const remainingMs = stream.lastLineAt + stream.status.next * this.#silenceLimit - clock.monotonic()
-    if (remainingMs > 0) {
-      stream.watchdog = clock.after(remainingMs, () => {
-        this.#armWatchdog(stream)
-      })
-      return
-    }
-    if (stream.statusCount <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
-    stream.controller.abort(serverSilentError)
-  }
-
-  async #findBetterServer(stream: FeedStream): Promise<void> {
-    if (stream.isSearching) return
-    stream.isSearching = true
-    const others = this.#options.servers.addresses().filter(address => address !== stream.address)
-    const { current } = await findCurrentServer(this.#options, others)
-    stream.isSearching = false
-    if (current === undefined || this.#stream !== stream || stream.status.age === 0) return
-    this.#preferred = current
-    stream.controller.abort()
   }
 
   /** Sends pending view additions and removals to the server. */
@@ -311,7 +309,10 @@ export class ViewFeed {
       this.#pendingAdds.clear()
       this.#pendingRemovals = []
       try {
-        await this.#options.rpc.call(stream.address, viewMethods.update, request, { signal: stream.controller.signal })
+        await this.#options.rpc.call(stream.address, viewMethods.update, request, {
+          signal: stream.controller.signal,
+          timeout: fixedTimings.patienceMs,
+        })
       } catch (error) {
         this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
         // The next stream requests all views anyway.
@@ -333,11 +334,11 @@ export class ViewFeed {
     const [barrier, confirmed] = [++this.#lastBarrierId, deferred<boolean>()]
     stream.barriers.set(barrier, confirmed)
     const request = { stream: stream.id, datacenter, barrier }
-    rpc.call(stream.address, viewMethods.barrier, request, { timeout: timeoutMs }).catch((error: unknown) => {
+    rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch((error: unknown) => {
       // An older server can offer no more than an open stream.
       confirmed.resolve(errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
     })
-    const isConfirmed = await waitAtMost(clock, timeoutMs, confirmed.promise)
+    const isConfirmed = await waitAtMost(clock, barrierTimeoutMs, confirmed.promise)
     stream.barriers.delete(barrier)
     return isConfirmed === true
   }
@@ -357,6 +358,3 @@ export class ViewFeed {
     })
   }
 }
-
-/** The abort reason for a stream whose server has stopped sending. */
-const serverSilentError = new Error('the server is silent')

@@ -2,7 +2,7 @@ import type { ExactKind, ViewedCatalog, ViewKind } from '../../../catalog/index.
 import type { Clock } from '../../../lib/async/clock.js'
 import type { RpcClient } from '../../rpc/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import type { UpstreamCandidates } from '../upstreams.js'
+import type { ServerSelector } from '../../server-selector.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 import type { ViewUpdate } from './view-messages.js'
 import type { ViewStore } from './view-store.js'
@@ -20,11 +20,13 @@ export const maxRestoredAgeMs = 86_400_000
 export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows'>
 
 export interface ViewsOptions {
-  readonly rpc: Pick<RpcClient, 'call' | 'stream'>
+  readonly rpc: Pick<RpcClient, 'call' | 'stream' | 'health' | 'timings'>
   /** The servers to stream from: LAN addresses for this datacenter, WAN addresses for another. */
-  readonly servers: UpstreamCandidates & { readonly isDown?: boolean; readonly extraDelayMs?: number }
+  readonly servers: Pick<ServerSelector, 'addresses' | 'hasCurrent' | 'isDown' | 'failed' | 'recheck' | 'backOff'>
   /** The datacenter to request views of, if it is not the servers' own. */
   readonly datacenter?: string
+  /** Whether a busy server may defer a new stream. Calls between servers are never deferred. */
+  readonly mayDefer?: boolean
   /** Returns the token for the views in {@link Views.store}; '' for anonymous. Called for each view request. */
   readonly token?: () => string
   /** Called when a server rejects that token. */

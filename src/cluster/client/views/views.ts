@@ -1,7 +1,7 @@
 import { ViewedCatalog, type ExactKind, type ExactRow, type ViewKind } from '../../../catalog/index.js'
 import type { Timer } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
-import { timeoutMs, ViewFeed } from './view-feed.js'
+import { ViewFeed } from './view-feed.js'
 import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewSubscriptionRequest } from './view-messages.js'
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
@@ -20,6 +20,11 @@ import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type View
 const lifetime = { used: 600_000, empty: 120_000, sweep: 15_000 }
 /** A query requests a denied view again after this many ms, since its token may have been created by then. */
 const retryDeniedMs = 1000
+/**
+ * How long a query for a new view waits for a server, in ms. Just under the 5 s of resolvers, because over a distant
+ * link a new connection and its first response take three long round trips.
+ */
+const newViewWaitMs = 4000
 /** How long a query for a restored view waits for the first attempt to reach a server, in ms. */
 const restoredWaitMs = 500
 
@@ -83,10 +88,8 @@ class ViewCache implements Views {
       Object.assign(view, { source: undefined, empty: true })
       this.store.drop(view)
     }
-    if (view.source === undefined) return this.#wait(view, timeoutMs)
-    return (
-      view.source === 'server' || this.#hasDisconnected || servers.isDown === true || this.#wait(view, restoredWaitMs)
-    )
+    if (view.source === undefined) return this.#wait(view, newViewWaitMs)
+    return view.source === 'server' || this.#hasDisconnected || servers.isDown || this.#wait(view, restoredWaitMs)
   }
 
   /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
@@ -102,7 +105,7 @@ class ViewCache implements Views {
     view.usedAt = clock.monotonic()
     // The denied token may have been deleted, so retry at once with this one, which has the same fingerprint.
     if (view.deniedAt !== undefined && view.token !== token) Object.assign(view, { token, deniedAt: -Infinity })
-    return { catalog: view.catalog, ready: view.source === undefined ? this.#wait(view, timeoutMs) : true }
+    return { catalog: view.catalog, ready: view.source === undefined ? this.#wait(view, newViewWaitMs) : true }
   }
 
   /** Milliseconds since the views were last known to be current. */
@@ -184,7 +187,7 @@ class ViewCache implements Views {
   #wait(view: View, ms: number): Promise<boolean> {
     const { servers, clock } = this.#options
     const hasContent = (): boolean => view.source !== undefined
-    if (this.#closed || servers.addresses().length === 0) return Promise.resolve(hasContent())
+    if (this.#closed || servers.isDown) return Promise.resolve(hasContent())
     if (view.deniedAt !== undefined) {
       if (clock.monotonic() - view.deniedAt < retryDeniedMs) return Promise.resolve(false)
       view.deniedAt = undefined

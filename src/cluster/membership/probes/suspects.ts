@@ -49,8 +49,8 @@ export const newSuspect = (since: number): Suspect => ({
 
 /**
  * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a lease, like a
- * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full lease to return when the network
- * recovers.
+ * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full lease to return when the
+ * network recovers.
  */
 export function withFinding(
   suspect: Suspect,

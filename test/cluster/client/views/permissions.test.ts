@@ -9,6 +9,7 @@ import { createRpcClient } from '../../../../src/cluster/rpc/index.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
 import { slowClock } from '../../../support/scaled-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
+import { testSelector } from '../../../support/selector.js'
 import { testRpcServer } from '../../../support/rpc-server.js'
 import { until } from '../../../support/until.js'
 
@@ -47,7 +48,7 @@ async function open() {
   hub.register(server)
   await server.start()
   const rpc = createRpcClient({ clock: systemClock })
-  const servers = { addresses: () => [`127.0.0.1:${server.ports.lan}`] }
+  const servers = testSelector(rpc, () => [`127.0.0.1:${server.ports.lan}`])
   const views = openViews({ rpc, servers, clock: slowClock, log: new RecordingLog(), token: () => 'own' })
   const close = async (): Promise<void> => {
     views.close()

@@ -12,6 +12,7 @@ import { openMemoryStore } from '../../../../src/store/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { MemoryNetwork } from '../../../support/memory-rpc.js'
 import { RecordingLog } from '../../../support/recording-log.js'
+import { testSelector } from '../../../support/selector.js'
 import { pass } from '../../membership/samples.js'
 
 /** Servers `a` and `b` with a catalog each, on a fake clock and network. The test makes them lag or lose the quorum. */
@@ -40,12 +41,14 @@ export async function viewServers(t: Test, hubOptions: Partial<ViewHubOptions> =
   }
   const [a, b] = [await open('a'), await open('b')]
   const { client: rpc } = network.open('client:1')
-  const client = async (options: Partial<ViewsOptions> = {}) => {
-    const servers = { addresses: () => ['a:1', 'b:1'] }
+  const client = async (options: Partial<ViewsOptions> = {}, ranked = ['a:1', 'b:1']) => {
+    const servers = testSelector(rpc, () => ranked, clock)
+    servers.start()
     const views = openViews({ rpc, servers, clock, log: new RecordingLog(), ...options })
     const seen = await Catalog.open({ store: views.store, clock })
     t.teardown(() => {
       views.close()
+      servers.close()
       seen.close()
     })
     /** Looks `db` up as DNS does. */
@@ -56,5 +59,5 @@ export async function viewServers(t: Test, hubOptions: Partial<ViewHubOptions> =
     }
     return { views, resolveDb }
   }
-  return { clock, network, a, b, client }
+  return { clock, network, rpc, a, b, client }
 }

@@ -1,5 +1,7 @@
 import t from 'tap'
 import { Authorizer, unrestrictedCaller } from '../../../../src/policy/index.js'
+import { timingsOf } from '../../../../src/cluster/timings.js'
+import { pause } from '../../../../src/lib/async/pause.js'
 import { MusterError } from '../../../../src/lib/errors.js'
 import { pass } from '../../membership/samples.js'
 import { viewServers } from './servers.js'
@@ -121,7 +123,7 @@ void t.test(
 
 void t.test('a client agent can switch its catalog stream back to a server that was unreachable earlier', async t => {
   const { clock, network, a, b, client } = await viewServers(t)
-  const { resolveDb } = await client({ servers: { addresses: () => ['b:1', 'a:1'] } })
+  const { resolveDb } = await client({}, ['b:1', 'a:1'])
   network.cut('client', 'b')
   await resolveDb()
   network.heal()
@@ -161,10 +163,40 @@ void t.test('a catalog stream returns to the preferred server once that is curre
 })
 
 void t.test('in a large cluster, a client agent waits longer for a slow server to open its stream', async t => {
-  const { clock, network, client } = await viewServers(t)
-  network.delay = 1500
-  const { resolveDb } = await client({ servers: { addresses: () => ['a:1', 'b:1'], extraDelayMs: 6000 } })
+  const { clock, network, rpc, a, b, client } = await viewServers(t)
+  network.delay = 3000
+  rpc.timings = timingsOf(5000)
+  const { resolveDb } = await client()
   await resolveDb()
-  await pass(clock, 1000)
-  t.equal(await resolveDb(), '10.0.0.1')
+  await pass(clock, 2000)
+  t.strictSame([await resolveDb(), a.hub.size.streams, b.hub.size.streams], ['10.0.0.1', 1, 0])
+})
+
+void t.test('the first lookup waits for a stream that takes three round trips of 800 ms to open', async t => {
+  const { clock, network, rpc, client } = await viewServers(t)
+  const { stream } = rpc
+  network.delay = 400
+  rpc.stream = (...args) => pause(clock, 1600).then(() => stream(...args))
+  t.equal(await (await client()).resolveDb(), '10.0.0.1')
+})
+
+void t.test('a stream stays open while no server responds, and is replaced only if it alone stays silent', async t => {
+  const { clock, network, rpc, client } = await viewServers(t)
+  const { stream } = rpc
+  let [opened, isMuted] = [0, false]
+  rpc.stream = (to, method, body, on, signal) => {
+    const number = ++opened
+    return stream(to, method, body, line => void (isMuted && number === 1 ? undefined : on(line)), signal)
+  }
+  const { views, resolveDb } = await client({}, ['a:1'])
+  await resolveDb()
+  network.cut('client', 'a')
+  await pass(clock, 40_000)
+  t.ok(views.age() >= 40_000)
+  network.heal()
+  await pass(clock, 10_000)
+  t.strictSame([opened, views.age()], [1, 0])
+  isMuted = true
+  await pass(clock, 6000)
+  t.strictSame([opened, views.age()], [2, 0])
 })

@@ -9,6 +9,7 @@ import { openMemoryStore } from '../../../../src/store/index.js'
 import { EmptyArray } from '../../../support/empty.js'
 import { scaledClock } from '../../../support/scaled-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
+import { testSelector } from '../../../support/selector.js'
 import { testRpcServer } from '../../../support/rpc-server.js'
 import { until } from '../../../support/until.js'
 
@@ -64,9 +65,11 @@ async function client(
   { maxViews, clock = systemClock }: Partial<Pick<ViewsOptions, 'maxViews' | 'clock'>> = {},
 ): Promise<{ readonly views: Views; readonly seen: Catalog }> {
   const rpc = createRpcClient({ clock: systemClock })
+  const servers = testSelector(rpc, addresses)
+  servers.start()
   const views = openViews({
     rpc,
-    servers: { addresses },
+    servers,
     clock,
     log: new RecordingLog(),
     ...(maxViews !== undefined && { maxViews }),
@@ -75,6 +78,7 @@ async function client(
   t.teardown(() => {
     seen.close()
     views.close()
+    servers.close()
     rpc.close()
   })
   return { views, seen }

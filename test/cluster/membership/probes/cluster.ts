@@ -51,7 +51,14 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
       },
       ...{ startJoin: [], retryJoin: [], retryInterval: 1000, retryMax: 0 },
       ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5, log: new RecordingLog() },
-      pool: new ServerPool({ agentId: self.id, initial: infos, rpc: end.calls.client, clock }),
+      pool: new ServerPool({
+        agentId: self.id,
+        initial: infos,
+        rpc: end.calls.client,
+        clock,
+        random: () => 0.5,
+        log: new RecordingLog(),
+      }),
       clock,
     })
     clients.set(name, { membership, end })

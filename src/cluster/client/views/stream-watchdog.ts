@@ -1,0 +1,73 @@
+import { afterInput } from '../../../lib/async/after-input.js'
+import type { Timer } from '../../../lib/async/clock.js'
+import { fixedTimings } from '../../timings.js'
+import type { StreamStatus } from './view-messages.js'
+import type { ViewsOptions } from './views-types.js'
+
+/** After this many status intervals without a line, the selector checks its server. */
+const lateAfter = 1.5
+/**
+ * A stream is overdue after this many status intervals without a line. The limit doubles if a stream is replaced within
+ * its first three status lines, because a large view on a slow link takes longer, and is reset by a fourth.
+ */
+const silenceLimit = { min: 2.5, max: 40 }
+
+export interface WatchedStream {
+  readonly address: string
+  readonly controller: AbortController
+  /** The number of status lines received. */
+  statusCount: number
+  /** The last status line: the `age` of the server's data, and the time until the `next` status, both in ms. */
+  status: StreamStatus
+  lastLineAt: number
+  isOverdue: boolean
+}
+
+/** Detects an overdue view stream. Closes it only if its server responds, as its connection is then broken. */
+export class StreamWatchdog {
+  readonly #deps: Pick<ViewsOptions, 'rpc' | 'servers' | 'clock'>
+  readonly #onOverdue: () => void
+  #silenceLimit = silenceLimit.min
+  #timer: Timer | undefined
+
+  constructor(deps: Pick<ViewsOptions, 'rpc' | 'servers' | 'clock'>, onOverdue: () => void) {
+    this.#deps = deps
+    this.#onOverdue = onOverdue
+  }
+
+  /** Replaces the watched stream. Call it again when the stream has reported its status interval. */
+  watch(stream: WatchedStream): void {
+    this.stop()
+    this.#check(stream, false)
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+  }
+
+  /** @param wasSuspect whether the stream was overdue at the last check, although its server responded */
+  #check(stream: WatchedStream, wasSuspect: boolean): void {
+    const { rpc, servers, clock } = this.#deps
+    const { address, status, lastLineAt, statusCount } = stream
+    if (statusCount > 3) this.#silenceLimit = silenceLimit.min
+    const silentMs = clock.monotonic() - lastLineAt
+    const [lateMs, overdueMs] = [status.next * lateAfter, status.next * this.#silenceLimit]
+    const { isInContact, isBusy } = rpc.health(address)
+    stream.isOverdue = silentMs >= overdueMs
+    const isSuspect = stream.isOverdue && isInContact
+    if (wasSuspect && isSuspect && (!isBusy || silentMs >= overdueMs + fixedTimings.patienceMs)) {
+      if (statusCount <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
+      stream.controller.abort()
+      return
+    }
+    if (silentMs >= lateMs) servers.failed()
+    if (stream.isOverdue && (statusCount > 0 || servers.isDown)) this.#onOverdue()
+    // Once the stream is overdue, a check of its server has time to fail.
+    const delay = stream.isOverdue
+      ? rpc.timings.heartbeatTimeoutMs
+      : (silentMs < lateMs ? lateMs : overdueMs) - silentMs
+    this.#timer = afterInput(clock, delay, () => {
+      this.#check(stream, isSuspect)
+    })
+  }
+}

@@ -1,0 +1,152 @@
+import type { Socket } from 'node:net'
+import { afterInput } from '../../lib/async/after-input.js'
+import type { Clock, Timer } from '../../lib/async/clock.js'
+import { MusterError } from '../../lib/errors.js'
+import { dial, startTls, type DialTls } from '../../lib/net/dial.js'
+import { parseHostPort, type HostPort } from '../../lib/net/host-port.js'
+import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
+import { fixedTimings } from '../timings.js'
+
+/** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
+export interface RpcSecurity {
+  readonly identity: AgentIdentity
+  readonly trusted: Trusted
+}
+
+export interface ConnectDeps {
+  readonly clock: Clock
+  /** Absent for plaintext. */
+  readonly secured?: RpcSecurity | undefined
+}
+
+/** @param isAccepted whether the peer's host has accepted the TCP connection */
+type Connected = (outcome: Socket | Error, isAccepted: boolean) => void
+
+/**
+ * Opens a connection to another agent, with mutual TLS if `secured`. Calls `done` once, unless the returned function
+ * cancels the attempt first.
+ * @param timeoutMs for TCP's handshake. That of TLS may take much longer: the connection then waits in the peer's
+ * accept queue, and another attempt would only join the end of it.
+ */
+export function connect(deps: ConnectDeps, address: string, timeoutMs: number, done: Connected): () => void {
+  const attempt = new ConnectionAttempt(deps, done)
+  void attempt.start(address, timeoutMs)
+  return () => {
+    attempt.cancel()
+  }
+}
+
+class ConnectionAttempt {
+  readonly #deps: ConnectDeps
+  #done: Connected | undefined
+  #isAccepted = false
+  #timer: Timer | undefined
+  #hangUp: (() => void) | undefined
+
+  constructor(deps: ConnectDeps, done: Connected) {
+    this.#deps = deps
+    this.#done = done
+  }
+
+  async start(address: string, timeoutMs: number): Promise<void> {
+    try {
+      // With `auto_encrypt`, this agent may have to fetch its certificate first.
+      await this.#deps.secured?.identity.prepare?.(address)
+      const to = parseHostPort(address, 0)
+      if (to === undefined) throw new Error('not a valid ip:port')
+      if (this.#done === undefined) return
+      this.#failAfter(timeoutMs, 'connection')
+      this.#hangUp = dial(to, outcome => {
+        if (outcome instanceof Error) this.#finish(outcome)
+        else this.#secure(outcome.setKeepAlive(true, keepAliveMs), to)
+      })
+    } catch (error) {
+      this.#finish(asError(error))
+    }
+  }
+
+  cancel(): void {
+    if (this.#done === undefined) return
+    this.#done = undefined
+    this.#timer?.cancel()
+    this.#hangUp?.()
+  }
+
+  #secure(socket: Socket, to: HostPort): void {
+    const { secured } = this.#deps
+    this.#isAccepted = true
+    if (secured === undefined) {
+      this.#finish(socket)
+      return
+    }
+    const { identity, trusted } = secured
+    this.#failAfter(fixedTimings.patienceMs, 'handshake')
+    try {
+      const secure = startTls(socket, to.host, tlsOptions(identity, trusted))
+      secure.on('error', (error: Error) => {
+        this.#finish(isNoTls(error) ? noTls(error, identity) : error)
+      })
+      secure.once('secureConnect', () => {
+        try {
+          identity.peerOf(secure, trusted, 'called')
+        } catch (error) {
+          // Flush the rest of the handshake so that the peer can log who connected.
+          this.#hangUp = () => secure.end(() => secure.destroy())
+          this.#finish(asError(error))
+        }
+        this.#finish(secure)
+      })
+    } catch (error) {
+      this.#finish(asError(error))
+    }
+  }
+
+  #failAfter(ms: number, step: string): void {
+    this.#timer?.cancel()
+    this.#timer = afterInput(this.#deps.clock, ms, () => {
+      this.#finish(new MusterError('CLUSTER_TIMEOUT', `no ${step} within ${ms} ms`))
+    })
+  }
+
+  #finish(outcome: Socket | Error): void {
+    const done = this.#done
+    if (!(outcome instanceof Error)) this.#hangUp = undefined
+    this.cancel()
+    done?.(outcome, this.#isAccepted)
+  }
+}
+
+/** The idle time of a connection before TCP probes its peer. */
+const keepAliveMs = 60_000
+
+const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
+  secureContext: identity.context(trusted),
+  // Without SNI, the peer presents the certificate that it derives from the encryption key.
+  serverName: identity.serverName,
+  sendsName: identity.serverName !== undefined,
+  // `peerOf` verifies the peer instead, because it can report why verification failed.
+  rejectUnauthorized: false,
+  // An agent may be reachable at addresses that it does not know about.
+  checkServerIdentity: () => undefined,
+})
+
+const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
+
+/**
+ * Matches the handshake errors seen when the peer responds in plaintext, disconnects on TLS data or has no certificate.
+ */
+const isNoTls = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
+  // OpenSSL 3.2 renamed SSLV3_ALERT to SSL/TLS_ALERT.
+  /^ERR_SSL_(?:WRONG_VERSION_NUMBER|.*_ALERT_HANDSHAKE_FAILURE)$/.test(code)
+  || (code === 'ECONNRESET' && message.includes('before secure TLS'))
+
+const noTls = (cause: Error, { serverName }: AgentIdentity): MusterError =>
+  serverName === undefined
+    ? new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no encryption key', {
+        cause,
+        hint: 'configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
+      })
+    : new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no certificate', {
+        cause,
+        hint: 'configure it with "cert_file" and "key_file"; until all agents have them, do not set "verify_outgoing"',
+      })
