@@ -34,6 +34,14 @@ void t.test('no server lists a Raft peer after its removal', async t => {
   for (const server of [follower, leader]) t.strictSame(await listed(world, server), expected(leader, follower))
 })
 
+void t.test('two servers that remove the same Raft peer at once both succeed', async t => {
+  const [world, leader, follower, gone] = await calmCluster()
+  await gone.kill()
+  const servers = [leader, follower]
+  await world.settle(Promise.all(servers.map(({ formation }) => formation.operator.removePeer({ id: gone.id }))))
+  for (const server of servers) t.strictSame(await listed(world, server), expected(leader, follower))
+})
+
 void t.test(
   'a leadership transfer to a peer that another server has just removed fails with CLUSTER_UNKNOWN_PEER',
   async t => {

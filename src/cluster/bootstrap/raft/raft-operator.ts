@@ -66,7 +66,7 @@ export class RaftOperator implements ClusterOperator {
    * Removes a server from Raft, transferring leadership first if it is the leader. Returns false if it is not a member.
    */
   async remove(id: string): Promise<boolean> {
-    const { member, admin } = this.#options
+    const { member } = this.#options
     await member.refresh()
     const target = member.members.find(({ name }) => name === id)
     if (target === undefined || id === '') return false
@@ -84,7 +84,7 @@ export class RaftOperator implements ClusterOperator {
       // Let the new leader remove it: the leaving server could stop before the others know of the removal.
       await this.#callLeader(methods.remove, { id })
     } else {
-      await admin.remove(target.id)
+      await this.#removeMember(target.id)
     }
     member.expectChange()
     return true
@@ -148,6 +148,20 @@ export class RaftOperator implements ClusterOperator {
     await this.#catchUp()
     if (!this.#options.member.leader.isSelf) throw noLeader()
     return this.#options.autopilot.health()
+  }
+
+  /**
+   * Removes an etcd member. That can take seconds, so autopilot or a retried request may remove it first, which also
+   * counts as success.
+   */
+  async #removeMember(memberId: string): Promise<void> {
+    const { admin } = this.#options
+    try {
+      await admin.remove(memberId)
+    } catch (error) {
+      const members = await admin.members(true).catch(() => undefined)
+      if (members === undefined || members.some(({ id }) => id === memberId)) throw error
+    }
   }
 
   /**
