@@ -86,7 +86,7 @@ class EtcdSupervisor implements EtcdProcess {
       version: () => effects.version,
       directory,
     })
-    this.admin = withStreamClosing(admin, credentials)
+    this.admin = withStreamClosing(admin, { credentials, clock, log })
     const compactor = new EtcdCompactor({ admin: this.admin, quota: options.quotaBytes, clock, log, metrics })
     const probes = new EtcdProbes({
       options,

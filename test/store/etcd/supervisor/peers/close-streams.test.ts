@@ -1,5 +1,7 @@
 import { randomBytes } from 'node:crypto'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import fs from 'node:fs'
+import type { ClientRequest } from 'node:http'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { openEtcdStore } from '../../../../../src/store/index.js'
@@ -23,12 +25,24 @@ async function cluster(t: Test, key: string | undefined) {
 
 const logOf = ({ directory }: Child): string => fs.readFileSync(path.join(directory, 'etcd.log'), 'utf8')
 
+/** Blocks the event loop once, as a busy machine can, when this process requests a Raft stream. */
+function stallAtStreamRequest(t: Test, ms: number): void {
+  const channel = 'http.client.request.start'
+  const stall = (message: unknown): void => {
+    if (!(message as { request: ClientRequest }).request.path.startsWith('/raft/stream/')) return
+    unsubscribe(channel, stall)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+  }
+  subscribe(channel, stall)
+  t.teardown(() => void unsubscribe(channel, stall))
+}
+
 for (const [mode, key] of [
   ['plaintext', undefined],
   ['encrypted', randomBytes(32).toString('base64')],
 ] as const) {
   void t.test(
-    `the etcd leader closes its congested ${mode} Raft stream to a SIGSTOPped member that is being removed`,
+    `the etcd leader closes its congested ${mode} Raft stream to a SIGSTOPped member that a busy agent removes`,
     async t => {
       const { leader, follower, target } = await cluster(t, key)
       const store = openEtcdStore({ connection: { endpoints: [leader.process.endpoint] }, prefix: 'test/' })
@@ -44,6 +58,7 @@ for (const [mode, key] of [
       try {
         // More than the send and receive buffers hold.
         for (let megabytes = 0; megabytes < 16; megabytes++) await write(2 ** 20)
+        stallAtStreamRequest(t, 1200)
         await follower.child.process.admin.remove(target.id)
         await until('the leader has applied the removal', () => logOf(leader).includes('removed remote peer'))
       } finally {
