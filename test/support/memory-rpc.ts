@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { PeerHealth } from '../../src/cluster/rpc/peer-health.js'
 import { decodeError, encodeError } from '../../src/cluster/rpc/protocol.js'
 import type { RpcCallOptions, RpcClient, RpcHandler, RpcServer, RpcStreamHandler } from '../../src/cluster/rpc/types.js'
@@ -44,6 +45,7 @@ export class MemoryNetwork {
   open(address: string): MemoryEndpoint {
     if (this.#endpoints.has(address)) throw new Error(`${address} is taken`)
     const registered: Registered = { methods: new Map(), streams: new Map(), closed: new AbortController() }
+    setMaxListeners(0, registered.closed.signal)
     this.#endpoints.set(address, registered)
     return {
       server: {

@@ -16,6 +16,7 @@ import { cacheHeaders } from './cache-headers.js'
 import { readOptions, type HttpReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
 import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
+import { WatcherPacing } from './watcher-pacing.js'
 import type { ApiRequest } from '../route.js'
 
 /**
@@ -93,9 +94,11 @@ export const notFoundBody: SerializedBody = { status: 404, type: '', bytes: Buff
 export class HttpReads {
   readonly #deps: ReadsDeps
   readonly #pending = new Map<string, PendingBuild>()
+  readonly #pacing: WatcherPacing
 
   constructor(deps: ReadsDeps) {
     this.#deps = deps
+    this.#pacing = new WatcherPacing(deps.clock)
   }
 
   /**
@@ -112,7 +115,8 @@ export class HttpReads {
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
     const blocks = options.index > 0 && read.topic.index <= options.index
-    if (blocks) await this.#block(request, read, options)
+    if (options.index > 0)
+      await this.#pacing.wait(read.topic, options.index, blocks ? this.#block(request, read, options) : undefined)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
     const aclFilter = AclFilter.of(caller, request.filtersBy)

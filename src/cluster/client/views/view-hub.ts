@@ -5,6 +5,7 @@ import type { Caller } from '../../../model/acl/access.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { wholeViews } from '../../../compat/whole-views.js'
+import { FanOutPacer, minPacedReceivers } from '../../../lib/async/fan-out-pacer.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { pause } from '../../../lib/async/pause.js'
 import { MessageReader, type RpcRequirements, type RpcServer, type RpcSink } from '../../rpc/index.js'
@@ -82,6 +83,8 @@ export class ViewHub {
   readonly #options: ViewHubOptions
   readonly #sharedViews = new Map<string, SharedView>()
   readonly #streams = new Map<string, ViewStream>()
+  /** For the views that have many subscribers. */
+  readonly #pacers = new Map<SharedView, FanOutPacer<ViewStream>>()
   readonly #permissions: PermissionWatch | undefined
 
   constructor(options: ViewHubOptions) {
@@ -126,6 +129,7 @@ export class ViewHub {
     await (this.#options.barrier?.() ?? catalog.barrier())
     // Lets the views that have changed be rebuilt.
     await nextTurn()
+    for (const shared of this.#pacers.keys()) stream.sendLatest(shared)
     await stream.confirm(barrier)
   }
 
@@ -237,6 +241,7 @@ export class ViewHub {
     stream.drop(shared)
     if (shared.streams.size > 0) return
     this.#sharedViews.delete(shared.key)
+    this.#pacers.delete(shared)
     shared.closed.abort()
   }
 
@@ -322,11 +327,24 @@ export class ViewHub {
         const before = shared.view.version
         topic = shared.view.build(catalog)
         after = topic.index
-        if (shared.view.version !== before) for (const stream of shared.streams) stream.sendLatest(shared)
+        if (shared.view.version !== before) this.#sendChange(shared)
       }
       // Pause, since waits return immediately on a closed catalog, and a failed remote query may succeed later.
       if (!isAvailable || (!hasChanged && clock.monotonic() - startedAt < minRebuildIntervalMs))
         await pause(clock, minRebuildIntervalMs)
+    }
+  }
+
+  #sendChange(shared: SharedView): void {
+    const send = (stream: ViewStream): void => {
+      stream.sendLatest(shared)
+    }
+    if (shared.streams.size >= minPacedReceivers && !this.#pacers.has(shared))
+      this.#pacers.set(shared, new FanOutPacer(this.#options.clock, send))
+    const pacer = this.#pacers.get(shared)
+    for (const stream of shared.streams) {
+      if (pacer === undefined) send(stream)
+      else pacer.add(stream)
     }
   }
 }
