@@ -96,10 +96,11 @@ const subfolders = {
     'request': [],
     'response': ['.', 'request'],
     'middleware': ['.', 'request', 'response'],
+    'limits': ['.', 'access', 'response'],
     'serializers': ['.'],
     'reads': ['.', 'access', 'request', 'response', 'middleware', 'serializers'],
     'routes': ['.', 'access', 'request', 'response', 'middleware', 'reads', 'serializers'],
-    'server': ['.', 'access', 'request', 'response', 'middleware', 'reads', 'routes', 'serializers'],
+    'server': ['.', 'access', 'request', 'response', 'middleware', 'limits', 'reads', 'routes', 'serializers'],
   },
   config: {
     '.': ['read', 'complete', 'combine', 'fallback', 'resolve'],

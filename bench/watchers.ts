@@ -1,8 +1,8 @@
 import { program } from '../test/support/agent-process.js'
 import { Cluster, populate } from '../test/support/cluster.js'
+import { WatchingClients } from '../test/support/watching-clients.js'
 import { commandOf } from './support/launch.js'
 import { quantiles, results, row } from './support/row.js'
-import { WatchingClients } from './support/watching-clients.js'
 import { ms } from './support/wrk.js'
 import { cpuSeconds, residentMegabytes } from './support/memory.js'
 

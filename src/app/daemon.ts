@@ -1,7 +1,7 @@
 import { Agent, resolveNodeId } from '../agent/index.js'
 import { RemoteExec } from '../consumers/exec/index.js'
 import { createCheckRunner } from '../checks/index.js'
-import { logChanges, type Membership } from '../cluster/index.js'
+import { logChanges, rpcLimitOf, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
@@ -156,6 +156,7 @@ function propagateSettings(
     views.update(next)
     dns.update(next)
     http.update(next)
+    if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
   agent.onReload(({ cause }) => {
@@ -273,6 +274,7 @@ function createServers(
     problems,
     webUi: openWebUi(settings),
     lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
+    dnsQueries: () => dns.totalQueries,
     stopAgent: options.stopOnCommand,
     traceDns: name => dns.trace(name),
     internalEvents: event => {

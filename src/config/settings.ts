@@ -120,6 +120,8 @@ export interface Settings {
     readonly httpMaxResponseBytes: number
     readonly httpsHandshakeTimeout: Duration
     readonly rpcHandshakeTimeout: Duration
+    readonly rpcRate: number
+    readonly rpcMaxBurst: number
     /** Rates are per second; a negative one means no limit. */
     readonly requestLimits: {
       readonly mode: 'disabled' | 'permissive' | 'enforcing'

@@ -27,6 +27,7 @@ export class DnsCounters {
   critical = 0
   readonly #counters: Readonly<Record<Name, Counter>>
   readonly #duration: Distribution | undefined
+  #queriesBefore = 0
   #cacheHitsBefore = 0
   #timer: { cancel(): void } | undefined
 
@@ -47,6 +48,10 @@ export class DnsCounters {
       recursed: metrics.counter('dns.recursed', 'Queries forwarded to recursors'),
       critical: metrics.counter('dns.critical_answers', 'Answers with unhealthy instances, because of serve_critical'),
     }
+  }
+
+  get totalQueries(): number {
+    return this.#queriesBefore + this.queries
   }
 
   start(): void {
@@ -70,6 +75,7 @@ export class DnsCounters {
   }
 
   flush(): void {
+    this.#queriesBefore += this.queries
     this.#cacheHitsBefore += this.cacheHits
     for (const name of names) {
       if (this[name] > 0) this.#counters[name].add(this[name])

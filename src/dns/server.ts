@@ -56,6 +56,8 @@ export interface DnsServer {
   listen(address: string): Promise<void>
   /** The bound addresses; empty before `start`. */
   readonly addresses: readonly DnsAddress[]
+  /** The number of queries received since the start. */
+  readonly totalQueries: number
   /** Applies new settings immediately, except for the addresses and port. */
   update(settings: Settings): void
   /** Answers a query from within this process; undefined if it gets no response. */
@@ -112,6 +114,10 @@ class Listeners implements DnsServer {
       clock,
       random,
     })
+  }
+
+  get totalQueries(): number {
+    return this.#counts.totalQueries
   }
 
   async start(skipped: ReadonlySet<string> = new Set()): Promise<void> {

@@ -2,12 +2,14 @@ import type { Caller } from '../../model/acl/access.js'
 import { localInstances, localNode } from '../../agent/index.js'
 import {
   PersistedViews,
+  rejectingOverLimit,
   remoteQueries,
   type RemoteTokenResolver,
   type ServerPool,
   type Views,
 } from '../../cluster/index.js'
 import { DnsPermissions } from '../../dns/index.js'
+import type { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { recordDnsDenial } from '../acl/acl-denials.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
@@ -16,6 +18,7 @@ import { clientRemoteViews } from './remote-views.js'
 interface ClientDnsDeps {
   readonly pool: ServerPool
   readonly views: Views
+  readonly rpcLimiter: FairLimiter
   /** Undefined if ACLs are disabled. */
   readonly permissions: RemoteTokenResolver | undefined
 }
@@ -23,7 +26,7 @@ interface ClientDnsDeps {
 /** Opens a client agent's DNS data: live views filtered by the DNS token, and the fallbacks for an outage. */
 export function openClientDns(
   deps: RoleDeps,
-  { pool, views, permissions }: ClientDnsDeps,
+  { pool, views, permissions, rpcLimiter }: ClientDnsDeps,
 ): Pick<AgentRole, 'dns' | 'localEntries'> & { readonly persisted: PersistedViews | undefined } {
   const { settings, tokens, denials, clock } = deps
   const token = (): string => tokens.dns
@@ -46,6 +49,12 @@ export function openClientDns(
   /** Whether DNS may serve cached data while no server can resolve the token. */
   const mayUseCache = (): boolean =>
     permissions === undefined || (permissions.extendsCache && typeof permissions.lastVerdict(token()) === 'object')
+  const limitedPool = {
+    call: rejectingOverLimit(pool, rpcLimiter, 'prepared queries over DNS'),
+    get isDown() {
+      return pool.isDown
+    },
+  }
   return {
     persisted: persistViews(deps, permissions, datacenter => (datacenter === '' ? views : remote.open(datacenter))),
     dns: {
@@ -54,7 +63,7 @@ export function openClientDns(
       }),
       views: { ...remote, ready: withToken },
       remote: datacenter => remote.of(datacenter),
-      queries: remoteQueries({ pool, nodeName: settings.nodeName, token, mayUseCache, clock }),
+      queries: remoteQueries({ pool: limitedPool, nodeName: settings.nodeName, token, mayUseCache, clock }),
     },
     localEntries: agent => ({
       get isCutOff() {

@@ -1,5 +1,6 @@
 import type { Agent } from '../../agent/index.js'
 import type { DnsServer } from '../../dns/index.js'
+import type { HttpServer } from '../../http/index.js'
 import type { AgentCertificates } from '../cluster/certificates.js'
 import type { DeclaredTemplates } from '../declared-templates.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
@@ -20,6 +21,7 @@ interface AgentProblemsDeps extends Pick<RoleDeps, 'settings' | 'views' | 'previ
   readonly config: StartConfig
   readonly certificates: AgentCertificates
   readonly dns: DnsServer
+  readonly http: Pick<HttpServer, 'problems'>
   readonly templates: DeclaredTemplates
   readonly moveFailures: MoveFailures
 }
@@ -37,6 +39,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     sourceProblems(agent),
     viewProblems(deps.views.all, settings.datacenter, clock),
     dnsProblems(deps.dns),
+    () => deps.http.problems(),
     unusedCatalogProblems(deps.previousStore),
     moveProblems(deps.moveFailures, settings.nodeName),
   ]

@@ -1,5 +1,6 @@
 import type { Catalog } from '../../catalog/index.js'
 import { serverReadiness, type ServerReadinessInput } from '../../cluster/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { ProblemSource } from './problem-list.js'
 
@@ -51,4 +52,20 @@ export const replicationProblems =
     const cause = `changes to its ACLs, revocations included, do not arrive here: ${reason}`
     const remedy = 'check the connection to that datacenter, and that the replication token has acl = "write"'
     return [{ code: 'acl-replication-failing', subject: primary, cause, remedy }]
+  }
+
+/** How long an overload lasts before it is listed, in ms. */
+const lastingOverloadMs = 10_000
+
+/** @param overloadedMs returns how long the current overload has lasted */
+export const overloadProblems =
+  (overloadedMs: () => number, nodeName: string, clock: Clock): ProblemSource =>
+  () => {
+    const durationMs = overloadedMs()
+    if (durationMs < lastingOverloadMs) return []
+    const cause = 'this server cannot keep up; it defers the work that can wait, and is slow to detect silent agents'
+    const remedy = 'give it more CPU, or add servers'
+    return [
+      { code: 'server-overloaded', subject: nodeName, cause, remedy, since: Math.round(clock.now() - durationMs) },
+    ]
   }

@@ -5,11 +5,14 @@ import {
   DenialReporter,
   RemoteTokenResolver,
   remoteSyncTarget,
+  rpcLimitOf,
   serverFeed,
   ServerPool,
   serversFile,
   upstreamRoute,
+  waitingOverLimit,
 } from '../../cluster/index.js'
+import { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { savedJoinAddresses } from '../lifecycle/role-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
@@ -23,6 +26,7 @@ import { selfInfo } from '../cluster/self-info.js'
 export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
   const { settings, rpc, clock, log, closers } = deps
   const pool = await openPool(deps)
+  const rpcLimiter = new FairLimiter(clock, rpcLimitOf(settings.limits))
   const permissions = openPermissions(deps, pool)
   const membership = openMembership(deps, pool, () => persisted?.discard())
   const views = deps.views.open('', {
@@ -41,7 +45,7 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
   closers.add('catalog', () => {
     catalog.close()
   })
-  const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions })
+  const { persisted, ...dns } = openClientDns(deps, { pool, views, permissions, rpcLimiter })
   const report = async (update: CoordinateUpdate): Promise<void> => {
     await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
   }
@@ -50,12 +54,13 @@ export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
     catalog,
     membership,
     readiness: membership,
-    syncTarget: remoteSyncTarget(pool),
+    syncTarget: remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
     alwaysCurrent: true,
     isSingleServer: false,
     ...(permissions && { callers: permissions }),
     forward: {
       servers: upstreamRoute(rpc.client, pool.selector, clock),
+      rpcLimiter,
       views,
       owner: node => membership.cache.follow().then(() => nodeAgentUpstream(membership, rpc.agentRpc, node)),
     },

@@ -44,7 +44,7 @@ import { openWan, withWan } from '../cluster/server-wan.js'
 import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
-import { replicationProblems } from '../problems/server-problems.js'
+import { overloadProblems, replicationProblems } from '../problems/server-problems.js'
 import { afterDeclarations, openDeclarations } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import type { Declarations } from '../../declared/index.js'
@@ -265,6 +265,7 @@ function openClusterMembership(
     ],
   })
   closers.add('membership', () => membership.close())
+  deps.problems.add(overloadProblems(() => membership.overloadedMs, settings.nodeName, clock))
   return membership
 }
 

@@ -113,6 +113,8 @@ const resolveLimits = (reader: SettingsReader): Settings['limits'] => ({
   httpMaxResponseBytes: reader.number('limits.http_max_response_bytes'),
   httpsHandshakeTimeout: reader.duration('limits.https_handshake_timeout'),
   rpcHandshakeTimeout: reader.duration('limits.rpc_handshake_timeout'),
+  rpcRate: reader.number('limits.rpc_rate'),
+  rpcMaxBurst: reader.number('limits.rpc_max_burst'),
   requestLimits: resolveRequestLimits(reader),
 })
 

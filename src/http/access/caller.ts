@@ -158,7 +158,7 @@ const bearerIn = (authorization: string): string =>
   authorization === '' ? '' : (/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '')
 
 /** Returns the token from raw headers; undefined if a token header is duplicated. */
-function secretIn(headers: HeaderList): string | undefined {
+export function secretIn(headers: HeaderList): string | undefined {
   let headerToken: string | undefined
   let authorization: string | undefined
   for (let i = 0; i < headers.length; i += 2) {

@@ -1,3 +1,4 @@
+import type { FairLimiter } from '../../lib/async/fair-limiter.js'
 import {
   wanTranslation,
   noTranslation,
@@ -38,6 +39,8 @@ export interface Forwarding {
    * On a client agent, the servers of this datacenter, which handle all but agent-local requests. Absent on a server.
    */
   readonly servers?: RequestRoute
+  /** Limits a client agent's requests to its servers. */
+  readonly rpcLimiter?: FairLimiter
   /** Lets a client agent serve some reads locally. */
   readonly views?: LocalViews
   /** Returns the servers of another datacenter, or undefined if it is unknown. */

@@ -38,9 +38,10 @@ import {
 import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
 import { RequestQuery } from '../request/query.js'
-import { isEssential } from '../middleware/essential-requests.js'
+import { callerKey } from '../limits/caller-key.js'
+import { isEssential } from '../limits/essential-requests.js'
 import { ReadinessGate } from '../middleware/readiness.js'
-import type { RequestLimiter } from '../middleware/request-limits.js'
+import type { RequestLimiter } from '../limits/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
 import { startRequestLog, logRequest } from './request-log.js'
@@ -246,7 +247,7 @@ export class Endpoints {
     if (remote !== undefined) return this.#serveRemotely(requested, remote)
     if (isForOtherAgent(routing, settings))
       return ownerDestination(query.first('node'), this.#deps.forwarding).then(to => this.#serveRemotely(requested, to))
-    const limited = this.#deps.limiter.check(method, path, endpoint, settings)
+    const limited = this.#deps.limiter.checkHandled(method, path, endpoint, settings, () => callerOf(exchange, query))
     if (limited !== undefined) return limited
     const waiting = this.#readiness.check(endpoint, settings)
     return waiting === undefined
@@ -261,7 +262,9 @@ export class Endpoints {
       exchange.method === 'GET'
         ? await this.#viewReads?.respond(parsed.route, requestOf(requested, unrestrictedCaller))
         : undefined
-    return local ?? this.#forward(exchange, remote, parsed)
+    if (local !== undefined) return local
+    const limited = this.#deps.limiter.checkForwarded(parsed.path, () => callerOf(exchange, parsed.query))
+    return limited ?? this.#forward(exchange, remote, parsed)
   }
 
   /** Serves the request unless it turns out to belong to another datacenter. */
@@ -345,6 +348,9 @@ export class Endpoints {
     return response
   }
 }
+
+const callerOf = ({ client, header }: ApiExchange, query: RequestQuery): string =>
+  callerKey(client, secretOf(query, header))
 
 function unknownPath({ consul, path }: ParsedTarget): ApiResponse {
   const body = consul.unknownPath(path)

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Socket } from 'node:net'
 import type { BatchedRequest, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
 import type { HeaderList } from '../header-list.js'
+import type { FloodGuard } from '../limits/flood-guard.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
 import { isAcceptedOn } from '../route.js'
@@ -13,6 +14,7 @@ import type { UnreadResponses } from '../response/unread-responses.js'
 
 interface FastPathDeps {
   readonly cache: ResponseCache
+  readonly floods: Pick<FloodGuard, 'admit'>
   /** Returns the caller-specific prefix of the cache key, or undefined if it cannot be determined cheaply. */
   readonly callerKey: (headers: HeaderList, isForwarded: boolean) => string | undefined
   /** Whether cached responses may be used. False during shutdown and without a leader. */
@@ -61,8 +63,10 @@ export class FastPath {
     this.requestCount++
     if (this.#deps.wasRejected(request.socket)) return
     this.#pipeline.enqueue(request.socket, response, () => {
-      if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
-      else this.#deps.slowPath(request, response, port)
+      this.#deps.floods.admit(request, response, () => {
+        if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
+        else this.#deps.slowPath(request, response, port)
+      })
     })
   }
 

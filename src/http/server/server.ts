@@ -23,7 +23,10 @@ import {
 } from './listeners.js'
 import { ViewReads } from './view-reads.js'
 import { ReadinessGate } from '../middleware/readiness.js'
-import { RequestLimiter } from '../middleware/request-limits.js'
+import type { Problem } from '../../lib/problem.js'
+import { callerProblems } from '../limits/caller-problems.js'
+import { FloodGuard } from '../limits/flood-guard.js'
+import { RequestLimiter } from '../limits/request-limits.js'
 import { withSettledReads } from '../middleware/settled-reads.js'
 import { createFilterWork } from '../reads/item-filter.js'
 import { HttpReads } from '../reads/reads.js'
@@ -58,6 +61,9 @@ class AgentHttpServer implements HttpServer {
   readonly #fastPath: FastPath
   readonly #endpoints: Endpoints
   readonly #callers: Callers
+  readonly #floods: FloodGuard
+  readonly #limiter: RequestLimiter
+  readonly serveBatched: BatchHandler
   readonly #openListener: OpenListener
   #prepared: Prepared
   #listeners: readonly HttpListener[] = []
@@ -106,18 +112,13 @@ class AgentHttpServer implements HttpServer {
     this.#prepared = prepare(settings, this.#deps.log)
     const viewReads = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsDeps)
     const router = new Router([...allRoutes(this.#deps), ...webUiRoutes(this.#deps)])
+    this.#limiter = new RequestLimiter(this.#deps)
+    this.#floods = new FloodGuard({ clock, dnsQueries: options.dnsQueries ?? (() => 0) })
     this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, viewReads)
-    this.#fastPath = new FastPath({
-      cache: this.#cache,
-      callerKey: (headers, isForwarded) => this.#cacheKeyPrefix(headers, isForwarded),
-      fastPath: this.#cacheCondition(knownLeader, viewReads),
-      slowPath: (request, response, port) => {
-        void this.#endpoints.run(request, response, port)
-      },
-      wasRejected: socket => this.#connections.wasRejected(socket),
-      commonHeaders: () => this.#prepared.common.length,
-      unread: this.#deps.unread,
-    })
+    this.#fastPath = this.#createFastPath(this.#cacheCondition(knownLeader, viewReads))
+    this.serveBatched = this.#floods.guardBatches(
+      (request, from) => this.#fastPath.cached(request, from.port) ?? this.#endpoints.batched(request, from),
+    )
     this.#registerMetrics()
     this.#openListener = this.#listenerOpener()
   }
@@ -178,8 +179,9 @@ class AgentHttpServer implements HttpServer {
     this.#fastPath.serve(request, response, port)
   }
 
-  readonly serveBatched: BatchHandler = (request, from) =>
-    this.#fastPath.cached(request, from.port) ?? this.#endpoints.batched(request, from)
+  problems(): readonly Problem[] {
+    return callerProblems(this.#floods.floods(), this.#limiter.exceededLimits(), this.#callers)
+  }
 
   update(settings: Settings): void {
     this.#prepared = prepare(settings, this.#deps.log)
@@ -242,6 +244,21 @@ class AgentHttpServer implements HttpServer {
     }
   }
 
+  #createFastPath(fastPath: () => boolean): FastPath {
+    return new FastPath({
+      cache: this.#cache,
+      floods: this.#floods,
+      callerKey: (headers, isForwarded) => this.#cacheKeyPrefix(headers, isForwarded),
+      fastPath,
+      slowPath: (request, response, port) => {
+        void this.#endpoints.run(request, response, port)
+      },
+      wasRejected: socket => this.#connections.wasRejected(socket),
+      commonHeaders: () => this.#prepared.common.length,
+      unread: this.#deps.unread,
+    })
+  }
+
   #cacheKeyPrefix(headers: HeaderList, isForwarded: boolean): string | undefined {
     const callerKey = this.#callers.cacheKeyFromHeaders(headers, isForwarded)
     if (callerKey === undefined || !isForwarded) return callerKey
@@ -270,16 +287,10 @@ class AgentHttpServer implements HttpServer {
   }
 
   #endpointDeps(): EndpointDeps {
-    const { catalog, forwarding, metrics, settings } = this.#deps
-    const limiter = new RequestLimiter(this.#deps)
-    metrics.counter(
-      'http.rate_limited_requests',
-      'Requests over a rate of limits.request_limits',
-      () => limiter.exceeded,
-    )
+    const { catalog, forwarding, settings } = this.#deps
     const isBootstrapped = (): boolean =>
       forwarding.servers !== undefined || isSecondary(settings()) || !catalog.loaded || catalog.aclBootstrap.has('done')
-    return { ...this.#deps, requestDuration: this.#requestDuration(), limiter, isBootstrapped }
+    return { ...this.#deps, requestDuration: this.#requestDuration(), limiter: this.#limiter, isBootstrapped }
   }
 
   #requestDuration(): Distribution {
@@ -297,6 +308,16 @@ class AgentHttpServer implements HttpServer {
       'http.requests_from_cache',
       'Requests served from the response cache',
       () => this.#fastPath.cachedCount,
+    )
+    metrics.counter(
+      'http.rate_limited_requests',
+      'Requests over limits.request_limits or limits.rpc_rate',
+      () => this.#limiter.exceeded,
+    )
+    metrics.counter(
+      'http.throttled_requests',
+      'Requests of a heavy caller that gave way to other callers',
+      () => this.#floods.throttled,
     )
     metrics.gauge('http.connections', 'Open connections', () => this.#connections.open)
     metrics.gauge(

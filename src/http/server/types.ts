@@ -4,6 +4,7 @@ import type { EventFeed, Membership, ServerCoordinates, ReadinessSource, Keyring
 import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
+import type { Problem } from '../../lib/problem.js'
 import type { CertificateReloader } from '../../lib/tls/index.js'
 import type { LogHub, Metrics } from '../../lib/telemetry/index.js'
 import type { AccessDeps } from '../access/caller.js'
@@ -54,8 +55,10 @@ export interface HttpServerOptions {
   readonly certificates?: CertificateReloader | undefined
   /** Queries this agent's DNS server; absent if DNS is disabled. */
   readonly lookupDns?: DnsLookup | undefined
-  /** Looks up a name in this agent's DNS server, even if that does not listen. */
+  /** Returns the number of DNS queries so far. */
+  readonly dnsQueries?: () => number
   readonly stopAgent: RouteDeps['stopAgent']
+  /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined
   readonly declarations?: RouteDeps['declarations']
@@ -87,6 +90,8 @@ export interface HttpServer {
   readonly serve: ApiListener
   /** Like `serve`, for batched requests. */
   readonly serveBatched: BatchHandler
+  /** The callers that flood this agent or exceed a rate limit. */
+  problems(): readonly Problem[]
   /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
   get(path: string, signal: AbortSignal): Promise<InternalResponse>
   /**

@@ -3,7 +3,12 @@ import t from 'tap'
 import { unrestrictedCaller as caller } from '../../../src/policy/index.js'
 import { EtcdFailures } from '../../../src/app/problems/etcd-failures.js'
 import { moveProblems, unusedCatalogProblems } from '../../../src/app/problems/move-problems.js'
-import { etcdProcessProblems, quotaProblems, readinessProblems } from '../../../src/app/problems/server-problems.js'
+import {
+  etcdProcessProblems,
+  overloadProblems,
+  quotaProblems,
+  readinessProblems,
+} from '../../../src/app/problems/server-problems.js'
 import { syncLagProblems, unsavedProblems } from '../../../src/app/problems/sync-problems.js'
 import { viewProblems } from '../../../src/app/problems/view-problems.js'
 import { problemSeverities, type Problem } from '../../../src/lib/problem.js'
@@ -36,6 +41,8 @@ void t.test('agent problems such as a stale cache or a full etcd are listed only
   const lag = (syncLagMs: number) => syncLagProblems({ syncLagMs, settings: settingsWith({ nodeName: 'n1' }) })
   const table = [
     [server({}), []],
+    [overloadProblems(() => 9999, 's1', clock), []],
+    [overloadProblems(() => 10_000, 's1', clock), ['server-overloaded s1']],
     [server({ isQuotaExhausted: true }), ['etcd-full dc1']],
     [server({ isQuotaExhausted: true, msSinceQuorum: 5000 }), ['no-leader dc1']],
     [views(9000), []],

@@ -1,6 +1,7 @@
 import type { Test } from 'tap'
 import { openViews, upstreamRoute, ViewHub, type Views, type ViewsOptions } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import type { FairLimiter } from '../../../src/lib/async/fair-limiter.js'
 import type { Settings } from '../../../src/config/index.js'
 import { createRpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -58,9 +59,11 @@ export async function client(
   {
     maxExactViews,
     rateLimit,
+    rpcLimiter,
     clock = systemClock,
     ...overrides
-  }: Partial<Settings> & Partial<Pick<ViewsOptions, 'maxExactViews' | 'rateLimit' | 'clock'>> = {},
+  }: Partial<Settings>
+    & Partial<Pick<ViewsOptions, 'maxExactViews' | 'rateLimit' | 'clock'>> & { readonly rpcLimiter?: FairLimiter } = {},
 ): Promise<Served & { readonly views: Views }> {
   const rpc = createRpcClient({ clock: systemClock })
   const servers = testSelector(rpc, () => addresses)
@@ -76,7 +79,7 @@ export async function client(
   const served = await serve(
     t,
     { ...clientSettings, ...overrides },
-    { forward: { servers: upstreamRoute(rpc, servers), views } },
+    { forward: { servers: upstreamRoute(rpc, servers), views, ...(rpcLimiter && { rpcLimiter }) } },
   )
   t.teardown(() => {
     views.close()

@@ -102,6 +102,8 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
     httpMaxResponseBytes: 268435456,
     httpsHandshakeTimeout: seconds(5),
     rpcHandshakeTimeout: seconds(5),
+    rpcRate: -1,
+    rpcMaxBurst: 1000,
     requestLimits: { mode: 'disabled', readRate: -1, writeRate: -1 },
   },
   tls: {
