@@ -58,6 +58,23 @@ async function writeConcurrently(t: Test, agent: ReleaseAgent): Promise<void> {
   await Promise.all(keys.map(key => agent.json('DELETE', key)))
 }
 
+/** Restarts all servers at once, each with its own release, and asserts that no client agent fails. */
+async function restartServers(
+  t: Test,
+  servers: readonly (readonly [ReleaseAgent, string])[],
+  clients: readonly ReleaseAgent[],
+): Promise<void> {
+  await Promise.all(servers.map(([server]) => server.stop('SIGKILL')))
+  await Promise.all(servers.map(([server, release]) => server.start(release)))
+  for (const client of clients)
+    await until(`${client.name} has a leader again`, async () => (await client.json('GET', '/v1/status/leader')) !== '')
+  const failures = servers.flatMap(([{ output }]) => output.split('\n')).filter(line => line.includes('new=failed'))
+  t.strictSame(
+    failures.filter(line => clients.some(({ name }) => line.includes(`node=${name} `))),
+    [],
+  )
+}
+
 export function testRollingUpgrade(release: Release): void {
   void t.test(`a rolling upgrade from ${nameOf(release)} retains all data`, { timeout: 900_000 }, async t => {
     const old = await buildRelease(release)
@@ -76,6 +93,16 @@ export function testRollingUpgrade(release: Release): void {
     for (const upgraded of [early, s1, s2, s3, late]) {
       await upgraded.stop()
       await upgraded.start(program)
+      if (upgraded === s1)
+        await restartServers(
+          t,
+          [
+            [s1, program],
+            [s2, old],
+            [s3, old],
+          ],
+          [early, late],
+        )
       for (const agent of agents) {
         const port = ports.length + 1
         const Service = { ID: 'probe', Service: `probe-${upgraded.name}`, Port: port }
