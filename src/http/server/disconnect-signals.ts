@@ -7,7 +7,7 @@ import { LightSignal, type AbortSignalLike } from '../../lib/async/light-signal.
  */
 export class DisconnectSignals {
   readonly #closing: AbortSignal
-  readonly #active = new Set<LightSignal>()
+  readonly #active = new Set<{ abort(): void }>()
 
   /** @param closing aborted when the server closes */
   constructor(closing: AbortSignal) {
@@ -25,6 +25,24 @@ export class DisconnectSignals {
   of(response: ServerResponse): () => AbortSignalLike {
     let signal: AbortSignalLike | undefined
     return () => (signal ??= this.#signal(response))
+  }
+
+  /** Returns the signal of an in-process request, which `caller` cancels. Call `release` when it is complete. */
+  inProcess(caller: AbortSignal): { readonly abortSignal: AbortSignal; readonly release: () => void } {
+    const end = new AbortController()
+    const abort = (): void => {
+      end.abort()
+    }
+    if (this.#closing.aborted || caller.aborted) abort()
+    this.#active.add(end)
+    caller.addEventListener('abort', abort)
+    return {
+      abortSignal: end.signal,
+      release: () => {
+        this.#active.delete(end)
+        caller.removeEventListener('abort', abort)
+      },
+    }
   }
 
   #signal(response: ServerResponse): AbortSignalLike {

@@ -11,7 +11,6 @@ import type {
   RpcPort,
   CompleteResponse,
 } from '../../cluster/rpc/index.js'
-import { eitherSignal } from './either-signal.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAborted } from '../request/aborted.js'
 import { type Callers, secretOf } from '../access/caller.js'
@@ -157,7 +156,7 @@ export class Endpoints {
    * @throws the abort reason of `signal`
    */
   async local(own: InternalRequest, signal: AbortSignal): Promise<InternalResponse> {
-    const { abortSignal, release } = eitherSignal(signal, this.#deps.closing)
+    const { abortSignal, release } = this.#disconnects.inProcess(signal)
     const parsed = { ...this.#parseTarget(own.target, () => abortSignal), pretty: false }
     let flat: FlatResponse
     try {

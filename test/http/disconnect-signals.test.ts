@@ -1,0 +1,24 @@
+import { getEventListeners } from 'node:events'
+import t from 'tap'
+import { DisconnectSignals } from '../../src/http/server/disconnect-signals.js'
+
+void t.test('in-process requests share one listener on the closing signal, which aborts them', async t => {
+  const closing = new AbortController()
+  const signals = new DisconnectSignals(closing.signal)
+  const start = (): AbortSignal => signals.inProcess(new AbortController().signal).abortSignal
+  const running = [start(), start()]
+  t.equal(getEventListeners(closing.signal, 'abort').length, 1)
+  t.notOk(running.some(({ aborted }) => aborted))
+  closing.abort()
+  t.ok(running.every(({ aborted }) => aborted))
+  t.ok(start().aborted, 'a request that starts later')
+})
+
+void t.test('a released in-process request is retained by neither its caller nor the server', async t => {
+  const [closing, caller] = [new AbortController(), new AbortController()]
+  const { abortSignal, release } = new DisconnectSignals(closing.signal).inProcess(caller.signal)
+  release()
+  caller.abort()
+  closing.abort()
+  t.notOk(abortSignal.aborted)
+})
