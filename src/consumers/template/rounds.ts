@@ -122,7 +122,8 @@ export class Rounds {
 
   async #collect(round: Round): Promise<void> {
     const clock = this.#clock
-    const all = (work: 'rendering' | 'writing') => Promise.all([...this.#members].flatMap(one => one[work]() ?? []))
+    const all = (work: 'rendering' | 'writing') =>
+      Promise.all([...this.#members].map(one => one[work]()).filter(promise => promise !== undefined))
     if (this.#members.size > 1) {
       await pause(clock, roundMs.spread, this.#closing.signal)
       const end = clock.monotonic() + roundMs.render

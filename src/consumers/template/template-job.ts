@@ -223,6 +223,7 @@ export class TemplateJob {
     const blocked = rendering && output && this.#blockedByAcls(rendering)
     this.#isBlocked = blocked !== undefined
     const writeFailure = blocked ?? (rendering && output && (await (this.#writing = this.#write(output, rendering))))
+    this.#writing = undefined
     if (this.#stop.signal.aborted) return
     this.#writeFailures = writeFailure === undefined ? 0 : this.#writeFailures + 1
     if (writeFailure !== undefined && this.#changedAt === undefined)
