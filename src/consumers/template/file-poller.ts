@@ -7,24 +7,29 @@ const intervalMs = 500
 /** A changed file must stay the same for this long, since it may be partly written. */
 const settleMs = 100
 
+/** The metadata that shows a change; undefined if the file is missing or inaccessible. */
+type Signature = Pick<fs.Stats, 'ino' | 'size' | 'mtimeMs' | 'ctimeMs'> | undefined
+
 interface WatchedFile {
   readonly file: string
   readonly onChange: () => void
-  reported: string
-  seen: string
+  reported: Signature
+  seen: Signature
   seenAt: number
   isReplaced: boolean
   readonly editMs: number
 }
 
-export function signatureOf(file: string): string {
+export function signatureOf(file: string): Signature {
   try {
-    const stats = fs.statSync(file, { throwIfNoEntry: false })
-    return stats === undefined ? '' : `${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`
+    return fs.statSync(file, { throwIfNoEntry: false })
   } catch {
-    return ''
+    return undefined
   }
 }
+
+export const sameSignature = (a: Signature, b: Signature): boolean =>
+  a?.ino === b?.ino && a?.size === b?.size && a?.mtimeMs === b?.mtimeMs && a?.ctimeMs === b?.ctimeMs
 
 /** A change is reported only once the file can be opened, since its release is not another change. */
 function isInUse(file: string): boolean {
@@ -36,7 +41,7 @@ function isInUse(file: string): boolean {
   }
 }
 
-const isOtherFile = (a: string, b: string): boolean => a !== '' && b !== '' && a.split(' ')[0] !== b.split(' ')[0]
+const isOtherFile = (a: Signature, b: Signature): boolean => a !== undefined && b !== undefined && a.ino !== b.ino
 
 /** Reports changes to files. Polling also sees replaced symbolic links, bind mounts and missing directories. */
 export class TemplateFilePoller {
@@ -72,13 +77,13 @@ export class TemplateFilePoller {
       const changed: WatchedFile[] = []
       for (const watched of this.#watched) {
         const signature = signatureOf(watched.file)
-        if (signature !== watched.seen) {
+        const isReported = sameSignature(watched.seen, watched.reported)
+        if (!sameSignature(signature, watched.seen)) {
           isSettling = true
-          watched.isReplaced = watched.seen === watched.reported && isOtherFile(watched.seen, signature)
+          watched.isReplaced = isReported && isOtherFile(watched.seen, signature)
           watched.seen = signature
           watched.seenAt = now
-        } else if (signature !== watched.reported && (watched.isReplaced || now >= watched.seenAt + watched.editMs))
-          changed.push(watched)
+        } else if (!isReported && (watched.isReplaced || now >= watched.seenAt + watched.editMs)) changed.push(watched)
       }
       this.#schedule(isSettling ? settleMs : intervalMs)
       for (const watched of changed.filter(({ file }) => !isInUse(file))) {

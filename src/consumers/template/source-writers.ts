@@ -3,7 +3,7 @@ import path from 'node:path'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { tryListFolder } from '../../lib/fs/folder.js'
 import { platform } from '../../lib/platform/index.js'
-import { signatureOf } from './file-poller.js'
+import { sameSignature, signatureOf } from './file-poller.js'
 
 /** Descriptors that are examined in one turn of the event loop. */
 const batchSize = 500
@@ -49,7 +49,7 @@ export async function isBeingWritten(file: string, maxPause: number): Promise<bo
       const stats = fs.statSync(link, { throwIfNoEntry: false })
       return stats?.dev === dev && stats.ino === ino
     })
-    return isOpen === true || signatureOf(file) !== before
+    return isOpen === true || !sameSignature(signatureOf(file), before)
   } catch {
     // Reading the file reports the error.
     return false
