@@ -172,6 +172,8 @@ export class Inputs {
   ): Promise<void> {
     let value: unknown
     let body: string | undefined
+    // Counts changes of the body. As the query's result, it saves a second, escaped copy of the body.
+    let version = 0
     let index = ''
     let isFiltered = false
     let mustReread = false
@@ -181,8 +183,11 @@ export class Inputs {
         const response = validated(await this.#api(target, token, signal), this.#secrets)
         signal.throwIfAborted()
         const latest = response.status === 404 ? '' : response.body
-        if (latest !== body) value = parse(latest)
-        body = latest
+        if (latest !== body) {
+          value = parse(latest)
+          body = latest
+          version++
+        }
         isFiltered = response.isFiltered === true
         // New permissions end a wait on a client agent, but show only in a request that does not block.
         mustReread = isFiltered && response.index === index && target !== path && pollInterval === undefined
@@ -191,7 +196,7 @@ export class Inputs {
       },
     }
     const live = liveQuery(
-      { path, read: text => text, pick: text => text },
+      { path, read: text => text, pick: () => version },
       {
         source,
         clock: this.#clock,
