@@ -155,7 +155,6 @@ class Pass implements RenderContext {
   readonly now: number
   readonly nodeName: string | undefined
   readonly sandboxPath: string
-  readonly scratch = createScratch()
   readonly used = new Map<string, { readonly query: TemplateQuery } & Pick<Input, 'result' | 'failure'>>()
   readonly loading: Input[] = []
   readonly #deps: RendererDeps
@@ -164,6 +163,7 @@ class Pass implements RenderContext {
   #failed: { readonly query: TemplateQuery; readonly failure: QueryFailure } | undefined
   #lacksResult = false
   #readsEnv = false
+  #scratch: RenderContext['scratch'] | undefined
 
   constructor({ sandboxPath }: TemplateDefinition, deps: RendererDeps, inputOf: (query: TemplateQuery) => Input) {
     this.now = deps.clock.now()
@@ -171,6 +171,10 @@ class Pass implements RenderContext {
     this.sandboxPath = sandboxPath
     this.#deps = deps
     this.#inputOf = inputOf
+  }
+
+  get scratch(): RenderContext['scratch'] {
+    return (this.#scratch ??= createScratch())
   }
 
   read<Result>(query: TemplateQuery<Result>): Result | undefined {
