@@ -7,7 +7,7 @@ import type { SelectorTree } from '../../lib/filter/index.js'
 
 /* As in Consul, every JSON field can be selected except indexes, localities and service mesh fields. */
 
-function selectorOf({ shape, omitIf }: Field): SelectorTree[string] {
+function selectorOf({ shape, omitIf }: Pick<Field, 'shape' | 'omitIf'>): SelectorTree[string] {
   if (typeof omitIf === 'number') return { numberOr: omitIf }
   if (shape === 'object') return { struct: {} }
   if (typeof shape === 'string') return shape

@@ -38,8 +38,22 @@ export const requiredOneOf = <const Value extends string>(first: Value, ...other
   alwaysStored: true,
 })
 
-/** `configKey` is the key in a config file: `socket_path` for `socketPath`. */
-type NamedField = Field & { readonly key: string; readonly configKey: string }
+/** Sets every property: descriptions that share a hidden class are faster to read. */
+const namedField = (key: string, field: Field) =>
+  ({
+    key,
+    /** The key in a config file: `socket_path` for `socketPath`. */
+    configKey: key.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`),
+    shape: field.shape,
+    api: field.api,
+    default: field.default,
+    oneOf: field.oneOf,
+    alwaysStored: field.alwaysStored,
+    omitIf: field.omitIf,
+    unselectable: field.unselectable,
+  }) as const satisfies Record<keyof Field | 'key' | 'configKey', unknown>
+
+type NamedField = ReturnType<typeof namedField>
 
 const unchanged = (key: string): string => key
 
@@ -50,11 +64,7 @@ export class FieldTable<Data extends object> {
   readonly apiFields: readonly (NamedField & { readonly api: string })[]
 
   constructor(fields: FieldsOf<Data>) {
-    this.fields = Object.entries<Field>(fields).map(([key, field]) => ({
-      ...field,
-      key,
-      configKey: key.replace(/[A-Z]/g, letter => `_${letter.toLowerCase()}`),
-    }))
+    this.fields = Object.entries<Field>(fields).map(([key, field]) => namedField(key, field))
     this.apiFields = this.fields.flatMap(({ api, ...field }) => (api === undefined ? [] : { ...field, api }))
   }
 
