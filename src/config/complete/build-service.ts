@@ -26,7 +26,7 @@ export function buildService(
     taggedAddresses: taggedAddresses(written, port),
     meta: service.meta ?? noMeta,
     port,
-    weights: { passing: weights?.passing ?? 1, warning: weights?.warning ?? 1 },
+    weights: weights === undefined ? service.weights : { passing: weights.passing ?? 1, warning: weights.warning ?? 1 },
     token: written.token ?? '',
     checks,
     ...(tagChecks.length > 0 && { tagChecks }),

@@ -34,7 +34,7 @@ import { ProblemCollector, type DefinitionLimits } from './problem.js'
 import { tagsProblem } from '../../model/catalog/entry-limits.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
 import { buildTagChecks, possibleTags } from './tag-checks.js'
-import { optionFields, serviceFields } from '../../model/catalog/service-fields.js'
+import { optionFields, serviceFields, type Weights } from '../../model/catalog/service-fields.js'
 import type { Shape } from '../../model/catalog/shape.js'
 
 const keyReaders: Readonly<Record<Exclude<ApiKey['value'], 'object'>, ValueReader<unknown>>> = {
@@ -118,7 +118,7 @@ export function serviceFromApi(body: unknown, limits: DefinitionLimits, token = 
   if (isWildcard(address))
     throw invalidDefinition('Invalid service address', "leave Address out for the node's own address")
   // Mutate the new object: copying it would take longer than everything else here.
-  decoded.weights = weightsOf(decoded)
+  if (decoded.weights !== undefined) decoded.weights = weightsOf(decoded.weights)
   decoded.token = token
   if (decoded.tagged_addresses !== undefined) decoded.tagged_addresses = withAddresses(decoded.tagged_addresses)
   const error = meta && metaError(meta)
@@ -223,9 +223,7 @@ function checkError(written: WrittenCheck): string | undefined {
 }
 
 /** Unlike in config files, a field omitted from `Weights` is 0. */
-function weightsOf({ weights }: Partial<WrittenService>): { passing: number; warning: number } {
-  if (weights === undefined) return { passing: 1, warning: 1 }
-  const { passing = 0, warning = 0 } = weights
+function weightsOf({ passing = 0, warning = 0 }: Partial<Weights>): Weights {
   if (passing < 1) throw invalidDefinition('Invalid Weights: Passing must be greater than 0')
   if (warning < 0) throw invalidDefinition('Invalid Weights: Warning must be greater or equal than 0')
   if (passing > 65535 || warning > 65535)
