@@ -1,5 +1,10 @@
-/** Maps the values of an object. Built from entries, so that `__proto__` is an ordinary key. */
-export const mapValues = <Value, Result>(
+/** Maps the values of an object. */
+export function mapValues<Value, Result>(
   object: Readonly<Record<string, Value>>,
   map: (value: Value, key: string) => Result,
-): Record<string, Result> => Object.fromEntries(Object.entries(object).map(([key, value]) => [key, map(value, key)]))
+): Record<string, Result> {
+  // Overwrites the keys of a copy, so that `__proto__` is an ordinary key.
+  const mapped: Record<string, Value | Result> = { ...object }
+  for (const key of Object.keys(mapped)) mapped[key] = map(object[key] as Value, key)
+  return mapped as Record<string, Result>
+}

@@ -1,3 +1,4 @@
+import { mapValues } from '../data/map-values.js'
 import { isObject } from '../data/plain-data.js'
 
 /** Reads one value of a JSON document. `where` is its dotted path, for messages; '' for the whole document. */
@@ -30,8 +31,7 @@ export function valueReaders(mismatch: (where: string, expected: string, value: 
     <Value>(element: ValueReader<Value>): ValueReader<Readonly<Record<string, Value>>> =>
     (value, where) => {
       if (!isObject(value)) throw mismatch(where, 'an object', value)
-      // Built from entries, so that `__proto__` is an ordinary key.
-      return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, element(one, `${where}.${key}`)]))
+      return mapValues(value, (one, key) => element(one, `${where}.${key}`))
     }
 
   const anything: ValueReader<unknown> = value => value
