@@ -19,8 +19,8 @@ export class JournalFile {
   readonly path: string
   /** These lines are skipped. */
   readonly unreadable: Unreadable
-  /** Current JSON by key, including unwritten changes. `bytes` counts key and value. */
-  readonly #live = new Map<string, { readonly json: string; readonly bytes: number }>()
+  /** Current JSON by key, including unwritten changes. */
+  readonly #live = new Map<string, string>()
   readonly #slack: number
   #liveBytes = 0
   #fileBytes = 0
@@ -43,7 +43,7 @@ export class JournalFile {
 
   /** All values, parsed. */
   entries(): readonly (readonly [string, unknown])[] {
-    return [...this.#live].map(([key, { json }]) => [key, JSON.parse(json) as unknown] as const)
+    return [...this.#live].map(([key, json]) => [key, JSON.parse(json) as unknown] as const)
   }
 
   /** Whether all keys and values would fit in `maxBytes` with this value set. */
@@ -51,7 +51,7 @@ export class JournalFile {
     const freeBytes = maxBytes - this.#liveBytes
     // Fast path: a UTF-16 code unit takes at most three bytes.
     return (
-      3 * (key.length + json.length) <= freeBytes || bytesOf(key, json) - (this.#live.get(key)?.bytes ?? 0) <= freeBytes
+      3 * (key.length + json.length) <= freeBytes || bytesOf(key, json) - bytesOf(key, this.#live.get(key)) <= freeBytes
     )
   }
 
@@ -63,14 +63,10 @@ export class JournalFile {
   /** Sets a value, or deletes the key if `json` is undefined. Returns false if nothing changed. */
   set(key: string, json: string | undefined): boolean {
     const before = this.#live.get(key)
-    if (json === before?.json) return false
-    this.#liveBytes -= before?.bytes ?? 0
+    if (json === before) return false
+    this.#liveBytes += bytesOf(key, json) - bytesOf(key, before)
     if (json === undefined) this.#live.delete(key)
-    else {
-      const bytes = bytesOf(key, json)
-      this.#live.set(key, { json, bytes })
-      this.#liveBytes += bytes
-    }
+    else this.#live.set(key, json)
     return true
   }
 
@@ -102,8 +98,8 @@ export class JournalFile {
   #lines(keys: Iterable<string>): string {
     let text = ''
     for (const key of keys) {
-      const entry = this.#live.get(key)
-      text += entry === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${entry.json}]\n`
+      const json = this.#live.get(key)
+      text += json === undefined ? `[${JSON.stringify(key)}]\n` : `[${JSON.stringify(key)},${json}]\n`
     }
     return text
   }
@@ -142,7 +138,8 @@ export class JournalFile {
   }
 }
 
-const bytesOf = (key: string, json: string): number => Buffer.byteLength(key) + Buffer.byteLength(json)
+const bytesOf = (key: string, json: string | undefined): number =>
+  json === undefined ? 0 : Buffer.byteLength(key) + Buffer.byteLength(json)
 
 async function copyIfExists(from: string, to: string): Promise<void> {
   try {
