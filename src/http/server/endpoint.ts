@@ -289,11 +289,8 @@ export class Endpoints {
     }
     // Resolve the token again: it may have been revoked while a slow client sent the body.
     const sender = exchange.method === 'GET' || caller.unrestricted ? caller : reauthorize()
-    const response = operation.handler(
-      requestOf(requested, sender instanceof Promise ? await sender : sender, body, bodyLimit),
-    )
-    // Awaiting the promise is faster than returning it.
-    return response instanceof Promise ? await response : response
+    // Not awaited: this function would retain its variables while the handler waits.
+    return operation.handler(requestOf(requested, sender instanceof Promise ? await sender : sender, body, bodyLimit))
   }
 
   /**

@@ -1,5 +1,5 @@
 import { checkPermission, type AclFilter } from '../../../policy/index.js'
-import { originText, type LocalService } from '../../../agent/index.js'
+import { originText, type LocalService, type ServiceRegistration } from '../../../agent/index.js'
 import type { Caller } from '../../../model/acl/access.js'
 import { checkFromApi, serviceFromApi } from '../../../config/index.js'
 import type { CountedReads } from '../../../lib/data/counted-map.js'
@@ -270,7 +270,17 @@ async function registrant(
   }
 }
 
-async function register({ agent, catalog, settings }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+/** Not async: the suspended function would retain all its variables until the registration is on disk. */
+function register(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { agent } = deps
+  const registration = readRegistration(deps, request)
+  return agent
+    .registerService(registration)
+    .then(() => empty(200, warningHeader(serviceWarnings(registration.definition, agent.checks()))))
+}
+
+/** Parses and authorizes a service registration. */
+function readRegistration({ agent, catalog, settings }: RouteDeps, request: ApiRequest): ServiceRegistration {
   const { body, query, caller } = request
   const existing = (id: string) => {
     if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
@@ -289,8 +299,7 @@ async function register({ agent, catalog, settings }: RouteDeps, request: ApiReq
   const replaceExistingChecks =
     query.has('replace-existing-checks')
     && query.flag('replace-existing-checks', 'Invalid value for replace-existing-checks')
-  await agent.registerService({ definition, replaceExistingChecks })
-  return empty(200, warningHeader(serviceWarnings(definition, agent.checks())))
+  return { definition, replaceExistingChecks }
 }
 
 async function deregister({ agent }: RouteDeps, { rest: id, caller, consul }: ApiRequest): Promise<ApiResponse> {
