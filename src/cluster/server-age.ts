@@ -1,6 +1,6 @@
 import type { Clock } from '../lib/async/clock.js'
 import { hedged } from '../lib/async/hedged.js'
-import { isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
+import { isTimeout, isUnreachable, MessageReader, type RpcClient, type RpcServer } from './rpc/index.js'
 import { openToAgents } from './rpc-requirements.js'
 import { fixedTimings } from './timings.js'
 
@@ -31,17 +31,23 @@ export interface AgeQuery {
   readonly datacenter?: string
 }
 
-/** Whether a server responds in time with current data. An older one, which reports no age, counts as current. */
-export async function isCurrent({ rpc, datacenter = '' }: AgeQuery, address: string): Promise<boolean> {
+/** Checks that a server responds in time with current data. An older one reports no age, and counts as current. */
+export async function checkServer(
+  { rpc, datacenter = '' }: AgeQuery,
+  address: string,
+): Promise<'current' | 'stale' | 'slow' | 'unreachable'> {
   try {
     const response = await rpc.call(address, method, { datacenter }, { timeout: rpc.timings.slowMs })
     const hasQuorum = new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs
     if (datacenter === '') rpc.health(address).hasQuorum = hasQuorum
-    return hasQuorum
+    return hasQuorum ? 'current' : 'stale'
   } catch (error) {
-    return !isUnreachable(error)
+    return isTimeout(error) ? 'slow' : isUnreachable(error) ? 'unreachable' : 'current'
   }
 }
+
+export const isCurrent = async (query: AgeQuery, address: string): Promise<boolean> =>
+  (await checkServer(query, address)) === 'current'
 
 /** Returns the first server whose data is current, if any. */
 export function findCurrentServer(query: AgeQuery, addresses: readonly string[]): Promise<string | undefined> {

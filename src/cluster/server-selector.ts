@@ -5,7 +5,7 @@ import { pause } from '../lib/async/pause.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { RpcClient } from './rpc/index.js'
-import { findCurrentServer, isCurrent } from './server-age.js'
+import { checkServer, findCurrentServer, isCurrent } from './server-age.js'
 import { backoffMs, fixedTimings } from './timings.js'
 
 export interface ServerSelectorDeps {
@@ -30,6 +30,8 @@ export class ServerSelector {
   #failures = 0
   /** When a busy server was first found that could replace the selected one. */
   #busyAlternativeAt: number | undefined
+  /** Since when the selected server has been slow or stale without a check of the others. */
+  #graceFrom: number | undefined
   /** When the preferred server is tried again, if it is not the selected one. */
   #returnAt: number | undefined
   /** Aborted when a check finds a current server. */
@@ -57,10 +59,15 @@ export class ServerSelector {
     return this.#failures > 0 && !ranked().some(address => rpc.health(address).isInContact)
   }
 
-  /** The servers that a request may try: the selected one, the responsive ones, then the other reachable ones. */
-  addresses(): readonly string[] {
+  /**
+   * The servers that a request may try: the selected one, the responsive ones, then the other reachable ones.
+   * @param canWait in a large cluster, such a request waits for the selector rather than connect to another server
+   */
+  addresses(canWait = false): readonly string[] {
     const { rpc } = this.#deps
-    const usable = this.#all().filter(address => rpc.health(address).state !== 'unreachable')
+    const isOnlySelected = this.#graceFrom !== undefined || (canWait && rpc.timings.graceMs > 0)
+    const all = this.#all().slice(0, isOnlySelected ? 1 : undefined)
+    const usable = all.filter(address => rpc.health(address).state !== 'unreachable')
     const rank = (address: string): number =>
       address === this.#selected ? -1 : Number(rpc.health(address).state !== 'responsive')
     return usable.sort((a, b) => rank(a) - rank(b))
@@ -103,8 +110,8 @@ export class ServerSelector {
     do await pause(clock, backoffMs(rpc.timings, failures, random()), ended)
     while (!isUrgent && !ended.aborted && this.isDown)
     for (const source of [recovered, signal]) source.removeEventListener('abort', end)
-    if (!isUrgent && recovered.aborted && rpc.timings.slackMs > 0)
-      await pause(clock, random() * 2 * rpc.timings.slackMs, signal)
+    if (!isUrgent && recovered.aborted && rpc.timings.graceMs > 0)
+      await pause(clock, random() * rpc.timings.graceMs, signal)
   }
 
   /** Starts the regular checks. */
@@ -164,11 +171,16 @@ export class ServerSelector {
     const { rpc, clock, log } = this.#deps
     const [selected, ...others] = this.#all()
     if (selected === undefined) return false
-    if (await isCurrent(this.#deps, selected)) {
-      this.#busyAlternativeAt = undefined
+    const result = await checkServer(this.#deps, selected)
+    if (result === 'current') {
+      this.#busyAlternativeAt = this.#graceFrom = undefined
       await this.#returnIfDue()
       return true
     }
+    // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
+    const mayRecover = result !== 'unreachable' && (this.#failures > 0 || rpc.health(selected).isCongested)
+    if (mayRecover && clock.monotonic() - (this.#graceFrom ??= clock.monotonic()) < rpc.timings.graceMs) return false
+    this.#graceFrom = undefined
     const current = await findCurrentServer(this.#deps, others)
     const { state, silentMs } = rpc.health(selected)
     // A server without a quorum still serves stale reads, which a frozen one does not.

@@ -38,10 +38,6 @@ export const fixedTimings = {
   etcdTimeoutMs: 0.7 * step,
   /** How long a server may be silent before autopilot counts it as failed. */
   serverFailedMs: 15 * step,
-  /** How long a new connection may wait in a peer's accept queue. */
-  patienceMs: 20 * step,
-  /** How long a silent peer retains its connections, as long as its host accepts new ones. */
-  silenceMs: 60 * step,
   minBackoffMs: 0.1 * step,
   /** When an agent returns to its preferred server. The time is random, so that agents return one by one. */
   returnMs: { min: 30 * step, max: 120 * step },
@@ -87,6 +83,14 @@ export interface Timings {
   readonly maxBackoffMs: number
   /** How long an agent spares a busy server the work that can wait. */
   readonly deferMs: number
+  /** How long an agent waits for a server that is busy or starting before it also connects to the others. */
+  readonly graceMs: number
+  /** How long heartbeats fail before an agent queries other agents for servers. */
+  readonly searchMs: number
+  /** How long a new connection may wait in a peer's accept queue. */
+  readonly patienceMs: number
+  /** How long a silent peer retains its connections, as long as its host accepts new ones. */
+  readonly silenceMs: number
 }
 
 export function timings(leaseMs: number): Timings {
@@ -113,6 +117,10 @@ export function timings(leaseMs: number): Timings {
     heartbeatTimeoutMs: 2.5 * step + slackMs,
     maxBackoffMs: leaseMs / 3,
     deferMs: leaseMs / 4,
+    graceMs: 4 * slackMs,
+    searchMs: failoverMs + 8 * slackMs,
+    patienceMs: leaseMs + 12 * step,
+    silenceMs: leaseMs + 52 * step,
   }
 }
 

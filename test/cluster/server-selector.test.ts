@@ -93,6 +93,24 @@ void t.test('an agent moves to a busy server only if its own has still not respo
   t.equal(order().charAt(0), 'b')
 })
 
+void t.test('in a large cluster, an agent waits for a starting server before it connects to the others', async t => {
+  const { clock, selector, set, order } = selecting(['stopped', 'stopped', 'stopped'], 'a', 2500)
+  await clock.advance(1000)
+  set(['stale', 'current', 'current'])
+  while (order() === '') await clock.advance(100)
+  await clock.advance(timingsOf(2500).graceMs - 200)
+  t.equal(order(), 'a')
+  await clock.advance(timingsOf(2500).maxBackoffMs)
+  t.equal(order(), 'ba')
+  t.strictSame(selector.addresses(true), ['b:1'], 'a request that can wait uses only the selected server')
+})
+
+void t.test('in a large cluster, an agent does not wait for a server that fails on its own', async t => {
+  const { clock, order } = selecting(['silent', 'current', 'current'], 'a', 2500)
+  await clock.advance(timingsOf(2500).slowMs + 100)
+  t.equal(order().charAt(0), 'b')
+})
+
 void t.test('an agent leaves a frozen server for one without a quorum, but not at once', async t => {
   const { clock, selector, interrupted, order } = selecting(['silent', 'stale', 'silent'])
   await clock.advance(3900)

@@ -48,6 +48,10 @@ for (const size of sizes)
     t.ok(checkMs > 0 && checkMs + slowMs < failoverMs)
     t.ok(Math.max(beat, maxBackoffMs) < holdMs, 'a hold lasts until every agent has tried again')
     t.ok(maxBackoffMs + 2 * deferMs < leaseMs, 'an agent that a busy server defers twice returns within a lease')
+    const { graceMs, searchMs, connectMs, patienceMs, silenceMs } = timings
+    t.ok(graceMs < failoverMs, 'waiting for one server at most doubles the time to leave it')
+    t.ok(failoverMs + graceMs <= searchMs, 'an agent checks the servers that it knows before it searches for others')
+    t.strictSame(ascending({ connectMs, leaseMs, patienceMs, silenceMs }), [], 'a connection outlasts a lease')
   })
 
 void t.test('the backoff starts at a fraction of a second and grows to a third of the lease', async t => {

@@ -115,7 +115,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       },
       onFailure: failingMs => {
         this.#leader = ''
-        if (failingMs >= pool.timings.failoverMs) void search.run()
+        if (failingMs >= pool.timings.searchMs) void search.run()
       },
     })
     pool.onDisconnect(() => {

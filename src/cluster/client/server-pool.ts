@@ -112,7 +112,7 @@ export class ServerPool {
     let lastError: Error | undefined
     const next = (): string | undefined =>
       this.selector
-        .addresses()
+        .addresses(options.mayDefer)
         .find(one => !tried.includes(one) && (!isTimeout(lastError) || rpc.health(one).state === 'responsive'))
     for (;;) {
       if (next() === undefined && !isTimeout(lastError)) await this.selector.recheck(tried)

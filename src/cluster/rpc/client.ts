@@ -85,7 +85,8 @@ class PooledRpcClient implements RpcClient {
       lane: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
       isRepeatable: mayRetry,
       deferMs: mayDefer === true ? Math.min(this.timings.deferMs, timeout / 2) : 0,
-      timeout,
+      // A timeout closes the connection of a poll, which may have been deferred or have waited for that connection.
+      timeout: isContinuous && timeout > 0 ? timeout + this.timings.deferMs + this.timings.graceMs : timeout,
       signal,
     })
     checkProtocol(response.header(headers.protocol), `the agent at ${address}`)

@@ -5,7 +5,7 @@ import { MusterError } from '../../lib/errors.js'
 import { dial, startTls, type DialTls } from '../../lib/net/dial.js'
 import { parseHostPort, type HostPort } from '../../lib/net/host-port.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
-import { fixedTimings } from '../timings.js'
+import type { Timings } from '../timings.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
 export interface RpcSecurity {
@@ -19,18 +19,20 @@ export interface ConnectDeps {
   readonly secured?: RpcSecurity | undefined
 }
 
+type Timeouts = Pick<Timings, 'connectMs' | 'patienceMs'>
+
 /** @param isAccepted whether the peer's host has accepted the TCP connection */
 type Connected = (outcome: Socket | Error, isAccepted: boolean) => void
 
 /**
  * Opens a connection to another agent, with mutual TLS if `secured`. Calls `done` once, unless the returned function
  * cancels the attempt first.
- * @param timeoutMs for TCP's handshake. That of TLS may take much longer: the connection then waits in the peer's
- * accept queue, and another attempt would only join the end of it.
+ * @param timeouts `connectMs` is for TCP's handshake. That of TLS may take `patienceMs`: the connection then waits in
+ * the peer's accept queue, and another attempt would only join the end of it.
  */
-export function connect(deps: ConnectDeps, address: string, timeoutMs: number, done: Connected): () => void {
-  const attempt = new ConnectionAttempt(deps, done)
-  void attempt.start(address, timeoutMs)
+export function connect(deps: ConnectDeps, address: string, timeouts: Timeouts, done: Connected): () => void {
+  const attempt = new ConnectionAttempt(deps, timeouts, done)
+  void attempt.start(address)
   return () => {
     attempt.cancel()
   }
@@ -38,24 +40,26 @@ export function connect(deps: ConnectDeps, address: string, timeoutMs: number, d
 
 class ConnectionAttempt {
   readonly #deps: ConnectDeps
+  readonly #timeouts: Timeouts
   #done: Connected | undefined
   #isAccepted = false
   #timer: Timer | undefined
   #hangUp: (() => void) | undefined
 
-  constructor(deps: ConnectDeps, done: Connected) {
+  constructor(deps: ConnectDeps, timeouts: Timeouts, done: Connected) {
+    this.#timeouts = timeouts
     this.#deps = deps
     this.#done = done
   }
 
-  async start(address: string, timeoutMs: number): Promise<void> {
+  async start(address: string): Promise<void> {
     try {
       // With `auto_encrypt`, this agent may have to fetch its certificate first.
       await this.#deps.secured?.identity.prepare?.(address)
       const to = parseHostPort(address, 0)
       if (to === undefined) throw new Error('not a valid ip:port')
       if (this.#done === undefined) return
-      this.#failAfter(timeoutMs, 'connection')
+      this.#failAfter(this.#timeouts.connectMs, 'connection')
       this.#hangUp = dial(to, outcome => {
         if (outcome instanceof Error) this.#finish(outcome)
         else this.#secure(outcome.setKeepAlive(true, keepAliveMs), to)
@@ -80,7 +84,7 @@ class ConnectionAttempt {
       return
     }
     const { identity, trusted } = secured
-    this.#failAfter(fixedTimings.patienceMs, 'handshake')
+    this.#failAfter(this.#timeouts.patienceMs, 'handshake')
     try {
       const secure = startTls(socket, to.host, tlsOptions(identity, trusted))
       secure.on('error', (error: Error) => {

@@ -16,6 +16,7 @@ export class PeerHealth {
   readonly #timings: () => Timings
   #expectedSince = Infinity
   #failure: Error | undefined
+  #disconnectedAt = -Infinity
   #busyUntil: number | undefined
 
   constructor(clock: Clock, timings: () => Timings) {
@@ -49,6 +50,12 @@ export class PeerHealth {
     return this.#busyUntil !== undefined && this.#failure === undefined
   }
 
+  /** Whether it is busy, or has dropped a connection so recently that thousands of agents may be reconnecting. */
+  get isCongested(): boolean {
+    const { slackMs, leaseMs } = this.#timings()
+    return this.isBusy || (slackMs > 0 && this.#clock.monotonic() - this.#disconnectedAt < leaseMs)
+  }
+
   /** Milliseconds for which the peer does not want work that can wait. */
   get retryAfterMs(): number {
     return this.#busyUntil === undefined ? 0 : Math.max(0, this.#busyUntil - this.#clock.monotonic())
@@ -70,7 +77,13 @@ export class PeerHealth {
     this.#busyUntil = retryAfterMs > 0 ? this.#clock.monotonic() + retryAfterMs : undefined
   }
 
+  /** Records that the peer has closed a connection during a request. */
+  recordDisconnect(): void {
+    this.#disconnectedAt = this.#clock.monotonic()
+  }
+
   recordFailure(error: Error): void {
     this.#failure = error
+    this.recordDisconnect()
   }
 }

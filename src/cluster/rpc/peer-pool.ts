@@ -2,7 +2,7 @@ import type { Socket } from 'node:net'
 import type { Client } from 'undici'
 import type { Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { fixedTimings, type Timings } from '../timings.js'
+import type { Timings } from '../timings.js'
 import { connect, type ConnectDeps } from './connect.js'
 import { Connection, type ConnectionEvents } from './connection.js'
 import { ignoreResponse, lanes } from './outgoing-request.js'
@@ -14,6 +14,8 @@ const maxActive: Readonly<Record<Lane, number>> = { short: 32, long: 512, contin
 const maxPending = 4096
 /** Attempts to connect to a responsive peer at once: as many as there are connections, within these bounds. */
 const maxAttempts = { min: 4, max: 64 }
+/** This many quick RPCs wait for a connection in use, since a new one costs a congested peer more than they do. */
+const sharedIfCongested = 4
 /** Bounds on how long a peer may be silent before it is pinged, in milliseconds. */
 const pingAfterMs = { min: 3000, max: 15_000 }
 
@@ -129,7 +131,7 @@ export class PeerPool {
    */
   check(): void {
     const now = this.#deps.clock.monotonic()
-    const { patienceMs, silenceMs } = fixedTimings
+    const { patienceMs, silenceMs, failoverMs } = this.#deps.timings()
     const { silentMs, state } = this.health
     for (const { connection, listener, since } of [...this.#pending]) {
       if (connection === undefined || now - since < patienceMs) continue
@@ -139,7 +141,7 @@ export class PeerPool {
       else if (silentMs >= silenceMs && now - since >= silenceMs) connection.close(this.#goneError())
     }
     if (this.#pending.size === 0) return
-    if (state === 'slow' && silentMs >= this.#deps.timings().failoverMs && this.#mayConnect()) this.#connect()
+    if (state === 'slow' && silentMs >= failoverMs && this.#mayConnect()) this.#connect()
     if (now - this.#checkedAt >= pingAfterMs.min && now - this.#checkedAt >= this.#allowedSilence(now)) this.#ping()
   }
 
@@ -201,6 +203,7 @@ export class PeerPool {
         queue.delete(pending)
         this.#start(pending, connection)
       }
+      if (lane === 'short' && this.health.isCongested && queue.size <= sharedIfCongested * this.#active.short) continue
       waiting += Math.min(queue.size, maxActive[lane] - this.#active[lane])
     }
     while (this.#attempts.size < waiting && this.#mayConnect()) this.#connect()
@@ -226,11 +229,11 @@ export class PeerPool {
   #mayConnect(): boolean {
     if (!this.health.isInContact) return this.#attempts.size + this.#unconfirmed.size === 0
     const { min, max } = maxAttempts
-    return this.#attempts.size < (this.health.isBusy ? 1 : Math.min(max, Math.max(min, this.#connections.size)))
+    return this.#attempts.size < (this.health.isCongested ? 1 : Math.min(max, Math.max(min, this.#connections.size)))
   }
 
   #connect(): void {
-    const { connectMs } = this.#deps.timings()
+    const timings = this.#deps.timings()
     const attempt = { cancel: (): void => undefined }
     this.#attempts.add(attempt)
     const onFailed = (error: Error, isAccepted = true): void => {
@@ -238,13 +241,13 @@ export class PeerPool {
       this.health.recordFailure(error)
       this.#failWaiting(error)
       // A slow peer's host still accepts connections, or it sends something on the open ones.
-      if (!isAccepted && this.health.silentMs >= connectMs) this.close(this.#goneError())
+      if (!isAccepted && this.health.silentMs >= timings.connectMs) this.close(this.#goneError())
     }
     this.#deps.loadClient().then(HttpClient => {
       if (!this.#attempts.has(attempt)) return
       // Without TLS, a peer owes no response to a new connection.
       if (this.#deps.secured !== undefined || this.#queues.short.size > 0) this.health.recordExpectation()
-      attempt.cancel = connect(this.#deps, this.#address, connectMs, (outcome, isAccepted) => {
+      attempt.cancel = connect(this.#deps, this.#address, timings, (outcome, isAccepted) => {
         if (outcome instanceof Error) onFailed(outcome, isAccepted)
         else if (this.#attempts.delete(attempt)) this.#onConnected(HttpClient, outcome)
       })
@@ -290,14 +293,16 @@ export class PeerPool {
   }
 
   #onLost(pending: PendingRequest, { progress, hasResponded }: Connection, error: Error): void {
+    const isByPeer = !(error instanceof MusterError) && !isInvalidRequest(error)
     // The peer closed an idle connection just before it was used.
-    if (progress === 'unsent' && hasResponded && !(error instanceof MusterError) && !isInvalidRequest(error)) {
+    if (isByPeer && hasResponded && progress === 'unsent') {
       this.#enqueue(pending)
       return
     }
     this.#pending.delete(pending)
     // A peer that rejects this agent closes a new connection without a response.
-    if (!hasResponded && !(error instanceof MusterError) && !isInvalidRequest(error)) this.health.recordFailure(error)
+    if (isByPeer && !hasResponded) this.health.recordFailure(error)
+    else if (isByPeer) this.health.recordDisconnect()
     pending.listener.failed(error, progress !== 'unsent')
   }
 

@@ -122,7 +122,7 @@ t.test('a search for servers queries fewer members in a large cluster', async t 
     killServers()
     // A search sends its handshakes at once.
     const bursts = []
-    for (let step = 0; step < 180; step++) bursts.push((await countWithin(500))['join/hello'] ?? 0)
+    for (let step = 0; step < 300; step++) bursts.push((await countWithin(500))['join/hello'] ?? 0)
     t.equal(Math.max(...bursts), queried, `${others} members`)
   }
 })

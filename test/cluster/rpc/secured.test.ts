@@ -4,6 +4,7 @@ import net, { type AddressInfo } from 'node:net'
 import tls from 'node:tls'
 import type { Test } from 'tap'
 import t from 'tap'
+import { shortestTimings } from '../../../src/cluster/timings.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import {
@@ -195,9 +196,14 @@ void t.test('the TLS handshake of an RPC connection has a longer timeout than it
   const clock = new FakeClock()
   let ended: unknown
   const { port } = busy.address() as AddressInfo
-  connect({ secured: { identity: testIdentity(), trusted: 'agents' }, clock }, `127.0.0.1:${port}`, 3000, outcome => {
-    ended = outcome
-  })
+  connect(
+    { secured: { identity: testIdentity(), trusted: 'agents' }, clock },
+    `127.0.0.1:${port}`,
+    shortestTimings,
+    outcome => {
+      ended = outcome
+    },
+  )
   const [socket] = (await once(busy, 'connection')) as [net.Socket]
   await once(socket, 'data')
   await clock.advance(19_999)

@@ -31,9 +31,10 @@ function clientOn(t: Test, clock: FakeClock, isSecured = false): RpcClient {
 
 /** A server that holds every request with `held` in its path, or all while `isFrozen`, and a client on a fake clock. */
 async function slowServer(t: Test) {
-  const state = { pings: 0, isFrozen: false, held: [] as http.ServerResponse[] }
+  const state = { pings: 0, isFrozen: false, retryAfterMs: 0, held: [] as http.ServerResponse[] }
   const server = http.createServer((request, response) => {
     response.setHeader('muster-protocol', '1-9')
+    response.setHeader('muster-busy', state.retryAfterMs)
     state.pings += Number(request.url === '/rpc/ping')
     if (state.isFrozen || request.url?.includes('held') === true) state.held.push(response)
     else response.end('1')
@@ -118,6 +119,17 @@ void t.test('a frozen server retains its connections and gets one more every 20 
   t.strictSame([sockets.length, sockets.filter(({ closed }) => closed).length], [4, 0])
   thaw()
   t.equal((await waiting).body, '1')
+})
+
+void t.test('a few quick RPCs share a connection to a busy peer', async t => {
+  const { sockets, state, call, thaw } = await slowServer(t)
+  state.retryAfterMs = 250
+  await call('a')
+  const calls = ['held', 'b', 'c', 'd'].map(method => call(method))
+  await until('the first call has arrived', () => state.held.length === 1)
+  thaw()
+  await Promise.all(calls)
+  t.equal(sockets.length, 1)
 })
 
 void t.test('requests to a peer that never responds fail after a minute instead of hanging', async t => {

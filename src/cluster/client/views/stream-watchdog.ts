@@ -1,6 +1,5 @@
 import { afterInput } from '../../../lib/async/after-input.js'
 import type { Timer } from '../../../lib/async/clock.js'
-import { fixedTimings } from '../../timings.js'
 import type { StreamStatus } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
 
@@ -55,7 +54,9 @@ export class StreamWatchdog {
     const { isInContact, isBusy } = rpc.health(address)
     stream.isOverdue = silentMs >= overdueMs
     const isSuspect = stream.isOverdue && isInContact
-    if (wasSuspect && isSuspect && (!isBusy || silentMs >= overdueMs + fixedTimings.patienceMs)) {
+    // In a large cluster, a new stream may be waiting for its connection.
+    const mayBeQueued = isBusy || (statusCount === 0 && rpc.timings.slackMs > 0)
+    if (wasSuspect && isSuspect && (!mayBeQueued || silentMs >= overdueMs + rpc.timings.patienceMs)) {
       if (statusCount <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
       stream.controller.abort()
       return

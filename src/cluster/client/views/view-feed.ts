@@ -158,7 +158,8 @@ export class ViewFeed {
       const rank = (address: string): number => (address === this.#preferred ? -1 : Number(address === this.#avoided))
       const previousMove = this.#move
       if (servers.addresses().length === 0 && !servers.isDown) await servers.recheck()
-      for (const address of servers.addresses().toSorted((a, b) => rank(a) - rank(b))) {
+      const canWait = this.#preferred === undefined && this.#avoided === undefined && this.#options.mayDefer === true
+      for (const address of servers.addresses(canWait).toSorted((a, b) => rank(a) - rank(b))) {
         if (this.#closing.signal.aborted) break
         if (servers.addresses().includes(address) && (await this.#runStream(address))) break
       }
@@ -311,7 +312,7 @@ export class ViewFeed {
       try {
         await this.#options.rpc.call(stream.address, viewMethods.update, request, {
           signal: stream.controller.signal,
-          timeout: fixedTimings.patienceMs,
+          timeout: this.#options.rpc.timings.patienceMs,
         })
       } catch (error) {
         this.#options.log.debug('failed to request views', { server: stream.address, error: errorMessage(error) })
