@@ -1,9 +1,11 @@
 import type { Product } from '../test/drill/deployment.js'
 import { Drill } from '../test/drill/drill.js'
-import { faults } from '../test/drill/faults.js'
+import { selectedFaults } from '../test/drill/faults.js'
 import { costsOf } from '../test/drill/rules.js'
 import { commandOf } from './support/launch.js'
 import { options } from './support/options.js'
+
+const faults = selectedFaults()
 
 type Costs = ReturnType<typeof costsOf>
 
@@ -33,6 +35,7 @@ async function measure(product: Product): Promise<readonly (readonly string[])[]
 /**
  * Runs each fault of the drill alone, and prints the table of docs/clusters.md. A `*` marks a fault from which the
  * deployment did not recover in two minutes. It needs root, and about a quarter of an hour for each side.
+ * `DRILL_FAULTS=REGEX` selects faults by name.
  */
 export async function run(): Promise<void> {
   const { peer } = options

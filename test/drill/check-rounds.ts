@@ -3,7 +3,8 @@ import type { Test } from 'tap'
 import { twoEtcdVersions } from '../support/other-etcd.js'
 import type { Product } from './deployment.js'
 import { Drill } from './drill.js'
-import { faults as table, type Fault } from './faults.js'
+import type { Fault } from './fault.js'
+import { selectedFaults } from './faults.js'
 import { costsOf, violationsOf } from './rules.js'
 
 interface Options {
@@ -34,7 +35,7 @@ export const checkRounds = (t: Test, rounds: readonly (readonly Fault[])[], opti
 
 /** Runs each fault alone on the older or the newer etcd. `DRILL_FAULTS=REGEX` selects faults by name. */
 export async function checkTable(t: Test, etcd: 'older' | 'newer'): Promise<void> {
-  const { PATH: searchPath = '', DRILL_FAULTS: pattern = '' } = process.env
+  const { PATH: searchPath = '' } = process.env
   const found = (await twoEtcdVersions())?.[etcd === 'older' ? 0 : 1]
   if (found === undefined) throw new Error('there is no second version of etcd: set OTHER_ETCD')
   t.comment(`etcd ${found.version}`)
@@ -44,6 +45,6 @@ export async function checkTable(t: Test, etcd: 'older' | 'newer'): Promise<void
   })
   await checkRounds(
     t,
-    table.filter(({ name }) => new RegExp(pattern).test(name)).map(fault => [fault]),
+    selectedFaults().map(fault => [fault]),
   )
 }

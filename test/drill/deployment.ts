@@ -195,6 +195,7 @@ export class Deployment {
       ...{ ...shared, retry_join: servers.map(server => this.agent(server).address) },
       acl: { ...acl, tokens: { ...consulTokens, ...(isConsul && isServer && { master: tokens.root }) } },
       service: { name: 'web', port: 80, checks },
+      limits: { http_max_conns_per_client: 4096 },
       ...(!isConsul
         && !isServer && { templates: [{ contents, destination: this.renderedFile(name), token: tokens.app }] }),
     }

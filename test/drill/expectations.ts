@@ -13,6 +13,8 @@ export interface FaultImpact {
   readonly withoutStore?: readonly string[]
   readonly withoutToken?: readonly string[]
   readonly lossy?: readonly string[]
+  /** Slowed down, by load or by a lack of CPU. */
+  readonly loaded?: readonly string[]
   /** Packets from the first agent to the second are dropped, which breaks TCP both ways. */
   readonly cuts?: readonly (readonly [string, string])[]
   /** Each agent restarts in turn. */
@@ -64,7 +66,7 @@ export function expectationsOf(impacts: readonly FaultImpact[]): Expectations {
   return {
     staying: [...servers, ...clients].filter(stays),
     leaving: witnesses.length > 0 ? all('down').filter(name => name !== remote) : [],
-    hasServerFault: healthy.length < servers.length || spare > 0 || all('lossy').length > 0,
+    hasServerFault: healthy.length < servers.length || spare > 0 || all('lossy').length + all('loaded').length > 0,
     upToDate,
     upToDateRemote: isUp(remote) ? upToDate.filter(name => peers(name, peers(remote, working)).length > spare) : [],
     stale: clients.filter(name => peers(name, mayLead).length === 0),

@@ -6,30 +6,9 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../support/until.js'
 import type { Deployment } from './deployment.js'
-import { clients, remote, servers, type FaultImpact } from './expectations.js'
-
-/** The agents that a fault can target in this round. */
-export interface Targets {
-  readonly leader: string
-  readonly follower: string
-  readonly client: string
-}
-
-/** Ends a fault. The drill repairs the network itself. */
-type Repair = () => Promise<unknown>
-
-export interface Fault {
-  readonly name: string
-  readonly impact: (targets: Targets) => FaultImpact
-  /** Runs before the fault's time starts. */
-  readonly prepare?: (deployment: Deployment, targets: Targets) => Promise<void>
-  /** Injects the part of the fault that the drill does not apply itself. The drill applies cuts and packet loss. */
-  readonly inject?: (deployment: Deployment, targets: Targets) => Promise<Repair>
-  /** How long it lasts, unless the default applies. */
-  readonly seconds?: number
-}
-
-type TargetSelector = (targets: Targets) => readonly string[]
+import type { Fault, Targets, TargetSelector } from './fault.js'
+import { flappingService, flood, shortOfCpu } from './load-faults.js'
+import { clients, remote, servers } from './expectations.js'
 
 const leader: TargetSelector = targets => [targets.leader]
 const follower: TargetSelector = targets => [targets.follower]
@@ -198,8 +177,16 @@ export const faults: readonly Fault[] = [
   kill('the quorum is lost', targets => otherServers(targets.follower)),
   kill('all servers are killed', allServers),
   expiringToken,
+  shortOfCpu,
+  flood('an application floods a client agent', client),
+  flood('an application floods the leader', leader),
+  flappingService,
   rollingUpgrade,
 ]
+
+/** The faults whose name matches `DRILL_FAULTS`, or all. */
+export const selectedFaults = (): readonly Fault[] =>
+  faults.filter(({ name }) => new RegExp(process.env.DRILL_FAULTS ?? '').test(name))
 
 export function faultNamed(name: string): Fault {
   const fault = faults.find(one => one.name === name)
@@ -210,8 +197,15 @@ export function faultNamed(name: string): Fault {
 /** Whether two faults can be active at once, which requires that they affect different processes and disks. */
 export function canCoincide(a: Fault, b: Fault, targets: Targets): boolean {
   const handled = (fault: Fault): readonly string[] => {
-    const { down = [], restarting = [], withoutStore = [], withoutToken = [], isRolling } = fault.impact(targets)
-    return isRolling === true ? allAgents : [...down, ...restarting, ...withoutStore, ...withoutToken]
+    const {
+      down = [],
+      restarting = [],
+      withoutStore = [],
+      withoutToken = [],
+      loaded = [],
+      isRolling,
+    } = fault.impact(targets)
+    return isRolling === true ? allAgents : [...down, ...restarting, ...withoutStore, ...withoutToken, ...loaded]
   }
   return a !== b && !handled(a).some(name => handled(b).includes(name))
 }
