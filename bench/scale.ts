@@ -1,6 +1,4 @@
 import { setTimeout } from 'node:timers/promises'
-import { createRpcClient } from '../src/cluster/rpc/index.js'
-import { systemClock } from '../src/lib/async/clock.js'
 import { program } from '../test/support/agent-process.js'
 import { Cluster, populate } from '../test/support/cluster.js'
 import { falseFailuresDuring } from './scale/false-failures.js'
@@ -10,6 +8,7 @@ import { sumOf, usageDuring, type ServerUsage } from './scale/usage.js'
 import { commandOf } from './support/launch.js'
 import { cpuSeconds } from './support/memory.js'
 import { results, row } from './support/row.js'
+import { createApplicationToken, rootToken, securedRpcClient, securedSettings } from './support/secured.js'
 
 /** The idle servers are measured at these sizes, at half of the largest and at the largest. */
 const steps = [100, 1000]
@@ -17,18 +16,19 @@ const durationMs = { settle: 15_000, idle: 60_000, churnStep: 6000 }
 const churnMinutes = Number(process.env.SCALE_MINUTES ?? 10)
 
 /**
- * Runs simulated agents with ten services each against three servers: idle, with churn, and through faults. All share
- * this machine; the default size fits on two cores. SCALE_MINUTES shortens the churn.
+ * Runs simulated agents with ten services each against three servers, with encryption and ACLs: idle, with churn, and
+ * through faults. All share this machine; the default size fits on two cores. SCALE_MINUTES shortens the churn.
  */
 export async function run(agents = 5000): Promise<void> {
   const cluster = new Cluster()
   let fleet: Fleet | undefined
   try {
-    // All simulated agents connect from one address.
-    const conf = { 'limits.json': { limits: { rpc_max_conns_per_client: 0 } } }
+    // All simulated agents connect from one address. Hundreds share an event loop, which slows their handshakes.
+    const conf = {
+      'agent.json': { ...securedSettings, limits: { rpc_max_conns_per_client: 0, rpc_handshake_timeout: '30s' } },
+    }
     await populate(cluster, { servers: 3, flags: ['-log-level=warn'], conf, command: commandOf(program) })
-    const addresses = cluster.servers.map(({ address }) => address)
-    fleet = new Fleet(agents, addresses)
+    fleet = new Fleet(agents, cluster.servers, (await createApplicationToken(await cluster.leader())).SecretID)
     // Reconnecting all simulated agents at once takes much more CPU than running them, so it is done at half the size.
     const half = Math.ceil(agents / 2)
     for (const size of [...steps.filter(step => step < half), half]) await measureIdle(cluster, fleet, size)
@@ -62,12 +62,12 @@ async function measureIdle(cluster: Cluster, fleet: Fleet, agents: number): Prom
 
 /** Replaces one agent, and returns the sizes of the whole member list and of the change when the new one joined. */
 async function memberListBytes(cluster: Cluster, fleet: Fleet): Promise<{ list: number; change: number }> {
-  const rpc = createRpcClient({ clock: systemClock })
+  const rpc = securedRpcClient()
   const address = `${(await cluster.leader()).address}:8301`
   await fleet.stop(1, 'leave')
-  const list = (await rpc.call(address, 'member/list', {})) as { revision: number }
+  const list = (await rpc.call(address, 'member/list', {}, { token: rootToken })) as { revision: number }
   await fleet.start(1)
-  const change = await rpc.call(address, 'member/list', { since: list.revision })
+  const change = await rpc.call(address, 'member/list', { since: list.revision }, { token: rootToken })
   rpc.close()
   return { list: JSON.stringify(list).length, change: JSON.stringify(change).length }
 }

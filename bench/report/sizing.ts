@@ -53,7 +53,7 @@ export function sizingSection(costs: Costs, sizes: readonly MeasuredSize[]): str
     rows.push(cellsOf(extrapolated).map((cell, at) => (at === 0 ? `${cell}, **extrapolated**` : cell)))
   return `## Sizing
 
-Measured for one minute on the busiest of three servers, with its etcd, while the agents are idle. A simulated agent is a whole client agent without HTTP and DNS listeners, ACLs or encryption. It has ten services with a check each and one DNS view, and runs its heartbeats and full syncs. One in a hundred follows the whole member list. The agents do not ping each other; the benchmark reports their network coordinates at the full rate. "One join" is what an agent receives if it [follows the member list](clusters.md#member-lists).
+Measured for one minute on the busiest of three servers, with its etcd, while the agents are idle. A simulated agent is a whole client agent without HTTP and DNS listeners. It uses encryption, an agent token of its own and a shared default token. It has ten services with a check each and one DNS view, and runs its heartbeats and full syncs. One in a hundred follows the whole member list. The agents do not ping each other; the benchmark reports their network coordinates at the full rate. "One join" is what an agent receives if it [follows the member list](clusters.md#member-lists).
 
 ${rows.map(cells => `| ${cells.join(' | ')} |`).join('\n')}
 

@@ -10,7 +10,7 @@ import type { Costs } from './sizing.js'
 
 /** The benchmarks that the page needs, in its order. */
 export const published = [
-  ...['scale', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
+  ...['scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
   ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'load'],
 ]
 

@@ -58,8 +58,11 @@ function restorePriority({ pid = 0, etcd }: ClusterAgent): void {
 export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: boolean): Promise<void> {
   const starvedMs = isStarved ? 2 * memberTtl(fleet.running.size) : 0
   let [took, disconnected] = [0, 0]
+  await fleet.relapses()
   const failures = await falseFailuresDuring(servers, fleet, async () => {
     await Promise.all(servers.map(server => server.crash()))
+    // Real agents notice a crash at once. Simulated ones need seconds, in which the servers would be back.
+    await timeUntil(async () => (await fleet.disconnected()) === fleet.running.size, 500)
     const startedAt = performance.now()
     const loops = Array.from({ length: isStarved ? os.availableParallelism() : 0 }, () =>
       spawn(process.execPath, ['-e', 'for (;;);'], { timeout: starvedMs }),
@@ -67,21 +70,22 @@ export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: 
     try {
       for (const server of servers) server.command = isStarved ? ['nice', ...commandOf(program)] : commandOf(program)
       await Promise.all(servers.map(server => server.start()))
-      // By then, every agent has noticed the crash.
-      await setTimeout(Math.max(starvedMs, 10_000))
+      await setTimeout(starvedMs)
     } finally {
       for (const loop of loops) loop.kill()
     }
     if (isStarved) servers.forEach(restorePriority)
     do {
-      await setTimeout(2000)
+      await setTimeout(1000)
       disconnected = await fleet.disconnected()
       took = performance.now() - startedAt
     } while (disconnected > 0 && took < maxAbsenceMs)
     await setTimeout(verdictMs(fleet))
   })
   const starved = isStarved ? `, short of CPU for ${starvedMs / 1000} s` : ''
-  const outcome = `${disconnected === 0 ? 'all' : `${disconnected} not`} connected after ${Math.round(took / 1000)} s`
+  const outcome =
+    `${disconnected === 0 ? 'all' : `${disconnected} not`} connected ${Math.round(took / 1000)} s after the start`
+    + `, with a lease of ${memberTtl(fleet.running.size) / 1000} s; ${await fleet.relapses()} lost their server again`
   row(
     'scale',
     `${sizeOf(fleet)}, all servers killed and started${starved}: agents marked as failed`,

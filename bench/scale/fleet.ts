@@ -2,8 +2,9 @@ import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import fs from 'node:fs'
 import { builtProgram } from '../../test/support/built-program.js'
+import type { ClusterAgent } from '../../test/support/cluster-agent.js'
 import { reportCoordinates } from './coordinate-reports.js'
-import { agentName, type FleetCommand, type FleetResponse } from './fleet-messages.js'
+import { agentName, agentToken, type FleetCommand, type FleetResponse } from './fleet-messages.js'
 
 /** An agent has about ten open files, and a process may be limited to 20,000. */
 const agentsPerProcess = 1000
@@ -18,18 +19,21 @@ export class Fleet {
   readonly stopped = new Set<string>()
   // In memory, because each real agent has its own disk.
   readonly #directory = fs.mkdtempSync('/dev/shm/muster-fleet-')
+  readonly #servers: readonly ClusterAgent[]
   readonly #processes: readonly ChildProcess[]
   readonly #stopReports: () => void
   #started = 0
   #lastId = 0
 
-  constructor(size: number, servers: readonly string[]) {
+  /** @param defaultToken the token that all agents share for their services and DNS */
+  constructor(size: number, servers: readonly ClusterAgent[], defaultToken: string) {
+    const addresses = servers.map(({ address }) => address)
+    const args = [this.#directory, defaultToken, ...addresses]
+    this.#servers = servers
     this.#processes = Array.from({ length: Math.ceil(size / agentsPerProcess) }, () =>
-      fork(builtProgram('bench/scale/simulated-agents'), [this.#directory, ...servers], { execArgv }).setMaxListeners(
-        0,
-      ),
+      fork(builtProgram('bench/scale/simulated-agents'), args, { execArgv }).setMaxListeners(0),
     )
-    this.#stopReports = reportCoordinates(this.running, servers)
+    this.#stopReports = reportCoordinates(this.running, addresses)
   }
 
   get pids(): readonly number[] {
@@ -39,6 +43,10 @@ export class Fleet {
   /** Resolves when the new agents have synced their services. */
   async start(count: number): Promise<void> {
     const agents = Array.from({ length: count }, () => this.#started++)
+    for (const number of agents) {
+      const NodeIdentities = [{ NodeName: agentName(number), Datacenter: 'dc1' }]
+      await this.#servers[0]?.put('/v1/acl/token', { SecretID: agentToken(number), NodeIdentities })
+    }
     await this.#distribute('start', agents)
     for (const number of agents) this.running.add(number)
   }
@@ -63,6 +71,11 @@ export class Fleet {
     return this.#count('status')
   }
 
+  /** Returns how many agents have been disconnected more than once since the last call. */
+  relapses(): Promise<number> {
+    return this.#count('relapses')
+  }
+
   async close(): Promise<void> {
     this.#stopReports()
     const running = this.#processes.filter(child => child.kill('SIGKILL'))
@@ -70,7 +83,7 @@ export class Fleet {
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  async #count(type: 'query' | 'status'): Promise<number> {
+  async #count(type: 'query' | 'status' | 'relapses'): Promise<number> {
     const failures = await Promise.all(this.#processes.map(child => this.#send(child, { type })))
     return failures.reduce((sum, one) => sum + one, 0)
   }

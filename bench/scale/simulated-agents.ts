@@ -1,6 +1,6 @@
 // Runs many client agents in one process. Each is a whole agent with its own cluster port, connections and data
 // directory; only its HTTP and DNS listeners and its coordinates are off. The parent sends commands over IPC.
-//   simulated-agents DIRECTORY SERVER...
+//   simulated-agents DIRECTORY DEFAULT_TOKEN SERVER...
 import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { startDaemon, type Daemon } from '../../src/app/daemon.js'
@@ -11,9 +11,10 @@ import { lookup } from '../../src/dns/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
 import { createLogHub } from '../../src/lib/telemetry/index.js'
-import { agentName, servicesPerAgent, type FleetCommand, type FleetResponse } from './fleet-messages.js'
+import { securedWith } from '../support/secured.js'
+import { agentName, agentToken, servicesPerAgent, type FleetCommand, type FleetResponse } from './fleet-messages.js'
 
-const [directory = '', ...servers] = process.argv.slice(2)
+const [directory = '', defaultToken = '', ...servers] = process.argv.slice(2)
 const logs = createLogHub({ level: 'error', json: false, stream: process.stderr, colors: false, clock: systemClock })
 const agents = new Map<number, Daemon>()
 const ignore = (): void => undefined
@@ -23,6 +24,7 @@ const serviceName = (agent: number, at: number): string => `service-${(agent * s
 
 async function start(number: number): Promise<void> {
   const config = {
+    ...securedWith({ agent: agentToken(number), default: defaultToken }),
     node_name: agentName(number),
     data_dir: path.join(directory, agentName(number)),
     bind_addr: `127.${200 + (number >> 16)}.${(number >> 8) & 255}.${number & 255}`,
@@ -66,8 +68,29 @@ async function stop(number: number, leaves: boolean): Promise<void> {
   await daemon?.close()
 }
 
+const isConnected = ({ membership }: Daemon): boolean => membership.leader() !== ''
+
+/** Per agent, whether it was connected at the last sample, and how often it has been disconnected. */
+let samples = new WeakMap<Daemon, { wasConnected: boolean; drops: number }>()
+setInterval(() => {
+  for (const daemon of agents.values()) {
+    const { wasConnected = false, drops = 0 } = samples.get(daemon) ?? {}
+    samples.set(daemon, {
+      wasConnected: isConnected(daemon),
+      drops: drops + Number(wasConnected && !isConnected(daemon)),
+    })
+  }
+}, 250)
+
+function takeRelapses(): number {
+  const count = [...agents.values()].filter(daemon => (samples.get(daemon)?.drops ?? 0) > 1).length
+  samples = new WeakMap([...agents.values()].map(daemon => [daemon, { wasConnected: isConnected(daemon), drops: 0 }]))
+  return count
+}
+
 async function run(command: FleetCommand): Promise<number> {
-  if (command.type === 'status') return [...agents.values()].filter(one => one.membership.leader() === '').length
+  if (command.type === 'status') return [...agents.values()].filter(one => !isConnected(one)).length
+  if (command.type === 'relapses') return takeRelapses()
   if (command.type === 'query') {
     let failures = 0
     for (const [number, daemon] of [...agents]) if (!(await resolves(number, daemon)) && agents.has(number)) failures++
