@@ -40,7 +40,7 @@ export async function checkServer(
     const response = await rpc.call(address, method, { datacenter }, { timeout: rpc.timings.slowMs })
     const hasQuorum = new MessageReader(response, "a server's age").number('age') < fixedTimings.staleAfterMs
     if (datacenter === '') rpc.health(address).hasQuorum = hasQuorum
-    return hasQuorum ? 'current' : 'stale'
+    return hasQuorum && !rpc.health(address).isRedirecting ? 'current' : 'stale'
   } catch (error) {
     return isTimeout(error) ? 'slow' : isUnreachable(error) ? 'unreachable' : 'current'
   }

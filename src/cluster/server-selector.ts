@@ -32,6 +32,8 @@ export class ServerSelector {
   #busyAlternativeAt: number | undefined
   /** Since when the selected server has been slow or stale without a check of the others. */
   #graceFrom: number | undefined
+  /** Whether a request waits because it has failed on all servers that are not marked as unreachable. */
+  #isExhausted = false
   /** When the preferred server is tried again, if it is not the selected one. */
   #returnAt: number | undefined
   /** Aborted when a check finds a current server. */
@@ -68,8 +70,11 @@ export class ServerSelector {
     const isOnlySelected = this.#graceFrom !== undefined || (canWait && rpc.timings.graceMs > 0)
     const all = this.#all().slice(0, isOnlySelected ? 1 : undefined)
     const usable = all.filter(address => rpc.health(address).state !== 'unreachable')
-    const rank = (address: string): number =>
-      address === this.#selected ? -1 : Number(rpc.health(address).state !== 'responsive')
+    const rank = (address: string): number => {
+      const { state, isRedirecting } = rpc.health(address)
+      // A stopping server is about to close its connections, which would leave the outcome of a write unknown.
+      return isRedirecting ? 2 : address === this.#selected ? -1 : Number(state !== 'responsive')
+    }
     return usable.sort((a, b) => rank(a) - rank(b))
   }
 
@@ -85,6 +90,7 @@ export class ServerSelector {
   recheck(tried: readonly string[] = []): Promise<void> | undefined {
     const { ranked, rpc, clock } = this.#deps
     if (this.#phase === 'closed' || ranked().every(address => tried.includes(address))) return undefined
+    this.#isExhausted = true
     this.failed()
     if (!this.#isChecking) this.#checkBy(this.#checkedAt + rpc.timings.recheckMs)
     return waitAtMost(clock, rpc.timings.slowMs, this.#checked.promise)
@@ -158,7 +164,7 @@ export class ServerSelector {
     this.#failures = hasCurrent ? 0 : this.#failures + 1
     const delay = hasCurrent ? rpc.timings.checkMs : backoffMs(rpc.timings, this.#failures, random())
     const at = Math.min(this.#nextCheckAt, this.#phase === 'started' ? this.#checkedAt + delay : Infinity)
-    this.#isChecking = false
+    this.#isChecking = this.#isExhausted = false
     this.#nextCheckAt = Infinity
     this.#checkBy(at)
     this.#checked.resolve()
@@ -174,11 +180,14 @@ export class ServerSelector {
     const result = await checkServer(this.#deps, selected)
     if (result === 'current') {
       this.#busyAlternativeAt = this.#graceFrom = undefined
-      await this.#returnIfDue()
+      // They may have restarted since they were last tried.
+      const unreachable = others.filter(address => rpc.health(address).state === 'unreachable')
+      await (this.#isExhausted ? findCurrentServer(this.#deps, unreachable) : this.#returnIfDue())
       return true
     }
     // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
-    const mayRecover = result !== 'unreachable' && (this.#failures > 0 || rpc.health(selected).isCongested)
+    const { isRedirecting, isCongested } = rpc.health(selected)
+    const mayRecover = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
     if (mayRecover && clock.monotonic() - (this.#graceFrom ??= clock.monotonic()) < rpc.timings.graceMs) return false
     this.#graceFrom = undefined
     const current = await findCurrentServer(this.#deps, others)

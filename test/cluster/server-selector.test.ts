@@ -50,7 +50,7 @@ function selecting(initial: readonly State[], waiting = 'a', members = 3) {
       .addresses()
       .map(address => address.charAt(0))
       .join('')
-  return { clock, selector, interrupted, checks, set, order }
+  return { clock, selector, interrupted, checks, set, order, health: (address: string) => client.health(address) }
 }
 
 const cases: readonly [states: readonly State[], waiting: string, order: string, moved: string][] = [
@@ -110,6 +110,28 @@ void t.test('in a large cluster, an agent does not wait for a server that fails 
   await clock.advance(timingsOf(2500).slowMs + 100)
   t.equal(order().charAt(0), 'b')
 })
+
+void t.test('a request that has failed on the selected server finds those that have restarted meanwhile', async t => {
+  const { clock, selector, set, order } = selecting(['stopped', 'stopped', 'current'], '')
+  await clock.advance(1000)
+  set(['current', 'current', 'current'])
+  await clock.advance(10_000)
+  t.equal(order(), 'c')
+  const [seen] = await Promise.all([selector.recheck(['c:1'])?.then(order), clock.advance(500)])
+  t.equal(seen, 'ca')
+})
+
+for (const members of [3, 2500])
+  void t.test(`among ${members} members, an agent leaves a server that redirects it at once`, async t => {
+    const { clock, selector, order, health } = selecting(['current', 'current', 'current'], 'a', members)
+    await clock.advance(1000)
+    health('a:1').recordDisconnect()
+    health('a:1').recordRedirect()
+    selector.failed()
+    t.equal(order(), 'bca')
+    await clock.advance(timingsOf(members).failoverMs + 1000)
+    t.equal(order(), 'bac')
+  })
 
 void t.test('an agent leaves a frozen server for one without a quorum, but not at once', async t => {
   const { clock, selector, interrupted, order } = selecting(['silent', 'stale', 'silent'])

@@ -11,6 +11,8 @@ const idleMs = 30_000
 export interface ConnectionEvents {
   /** Bytes have arrived. With the head of a response, `retryAfterMs` is what it reports about the peer's load. */
   onContact(retryAfterMs?: number): void
+  /** The peer has not run the request, and tells this agent to use another server. */
+  onRedirect(): void
   /** The response is complete. `isDeferred` means that the peer was too busy and has not run the request. */
   onDone(connection: Connection, isDeferred: boolean): void
   /** Called once. `error` is the reason, if a request was in progress. */
@@ -81,6 +83,7 @@ export class Connection implements Dispatcher.DispatchHandler {
     this.hasResponded = true
     this.#isDeferred = head[headers.deferred] !== undefined
     this.#events.onContact(Number(head[headers.busy] ?? 0))
+    if (head[headers.elsewhere] !== undefined) this.#events.onRedirect()
     if (this.#isDeferred) return
     this.progress = 'responding'
     this.listener.head?.(status, headerStrings(control.rawHeaders), control)

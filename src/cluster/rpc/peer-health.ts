@@ -17,6 +17,7 @@ export class PeerHealth {
   #expectedSince = Infinity
   #failure: Error | undefined
   #disconnectedAt = -Infinity
+  #redirectedAt = -Infinity
   #busyUntil: number | undefined
 
   constructor(clock: Clock, timings: () => Timings) {
@@ -56,6 +57,11 @@ export class PeerHealth {
     return this.isBusy || (slackMs > 0 && this.#clock.monotonic() - this.#disconnectedAt < leaseMs)
   }
 
+  /** Whether it has just sent a request to the other servers, because it is stopping or has lost its etcd. */
+  get isRedirecting(): boolean {
+    return this.#clock.monotonic() - this.#redirectedAt < this.#timings().failoverMs
+  }
+
   /** Milliseconds for which the peer does not want work that can wait. */
   get retryAfterMs(): number {
     return this.#busyUntil === undefined ? 0 : Math.max(0, this.#busyUntil - this.#clock.monotonic())
@@ -77,6 +83,10 @@ export class PeerHealth {
     this.#busyUntil = retryAfterMs > 0 ? this.#clock.monotonic() + retryAfterMs : undefined
   }
 
+  recordRedirect(): void {
+    this.#redirectedAt = this.#clock.monotonic()
+  }
+
   /** Records that the peer has closed a connection during a request. */
   recordDisconnect(): void {
     this.#disconnectedAt = this.#clock.monotonic()
@@ -84,6 +94,7 @@ export class PeerHealth {
 
   recordFailure(error: Error): void {
     this.#failure = error
+    this.#redirectedAt = -Infinity
     this.recordDisconnect()
   }
 }

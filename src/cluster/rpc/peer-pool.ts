@@ -272,6 +272,9 @@ export class PeerPool {
       if (this.#unconfirmed.size > 0) this.#unconfirmed.clear()
       if (retryAfterMs !== undefined) this.health.recordLoad(retryAfterMs)
     },
+    onRedirect: () => {
+      this.health.recordRedirect()
+    },
     onDone: (connection, isDeferred) => {
       const pending = this.#detach(connection)
       // By then undici has closed the connection if it cannot be used again.

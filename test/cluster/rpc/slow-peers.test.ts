@@ -2,6 +2,7 @@ import http from 'node:http'
 import net, { type AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
 import { createRpcClient, isTimeout, wasNotSent, type RpcClient } from '../../../src/cluster/rpc/index.js'
+import { headers } from '../../../src/cluster/rpc/protocol.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity } from '../../support/identity.js'
 import { until } from '../../support/until.js'
@@ -34,7 +35,7 @@ async function slowServer(t: Test) {
   const state = { pings: 0, isFrozen: false, retryAfterMs: 0, held: [] as http.ServerResponse[] }
   const server = http.createServer((request, response) => {
     response.setHeader('muster-protocol', '1-9')
-    response.setHeader('muster-busy', state.retryAfterMs)
+    response.setHeader(headers.busy, state.retryAfterMs)
     state.pings += Number(request.url === '/rpc/ping')
     if (state.isFrozen || request.url?.includes('held') === true) state.held.push(response)
     else response.end('1')
@@ -130,6 +131,16 @@ void t.test('a few quick RPCs share a connection to a busy peer', async t => {
   thaw()
   await Promise.all(calls)
   t.equal(sockets.length, 1)
+})
+
+void t.test('a redirect is recorded in the health of its server', async t => {
+  const { address, state, client, get } = await slowServer(t)
+  const failed = failure(get('/v1/held'))
+  await until('the request has arrived', () => state.held.length === 1)
+  t.notOk(client.health(address).isRedirecting)
+  state.held[0]?.writeHead(503, { [headers.elsewhere]: '1' }).end()
+  await failed
+  t.ok(client.health(address).isRedirecting)
 })
 
 void t.test('requests to a peer that never responds fail after a minute instead of hanging', async t => {
