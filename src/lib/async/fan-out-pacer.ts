@@ -4,8 +4,11 @@ import { pause } from './pause.js'
 
 /** A smaller fan-out costs too little to be paced. */
 export const minPacedReceivers = 64
-/** Receivers per turn of the event loop: a few milliseconds of work. */
-const sliceSize = 32
+/**
+ * Receivers per turn of the event loop. Small slices let other requests through, but also the next requests of the
+ * receivers, which doubles the time of a round. So a single change uses large ones.
+ */
+const sliceSizes = { firstRound: 1024, laterRounds: 32 }
 /** The time from one round to the next, as a multiple of the round's duration, and its limit in ms. */
 const interval = { factor: 3, maxMs: 500 }
 
@@ -34,7 +37,7 @@ export class FanOutPacer<Receiver> {
   async #run(): Promise<void> {
     this.#isRunning = true
     await nextTurn()
-    while (this.#next.size > 0) {
+    for (let sliceSize = sliceSizes.firstRound; this.#next.size > 0; sliceSize = sliceSizes.laterRounds) {
       const [round, startedAt] = [this.#next, this.#clock.monotonic()]
       this.#next = new Set()
       let count = 0

@@ -17,12 +17,15 @@ function pacing(costMs: number) {
   return { clock, times, change }
 }
 
-void t.test('a fan-out starts at once, and yields to the event loop between slices', async t => {
+void t.test('a fan-out starts at once, and its later rounds yield to the event loop between small slices', async t => {
   const { times, change } = pacing(0)
   change()
+  await nextTurn()
+  t.strictSame([times.length, times.at(-1)], [320, 0])
+  change()
   const counts = []
-  while (times.length < 320) counts.push(await nextTurn().then(() => times.length))
-  t.strictSame([counts.slice(0, 3), times.at(-1)], [[32, 64, 96], 0])
+  while (times.length < 640) counts.push(await nextTurn().then(() => times.length - 320))
+  t.strictSame(counts.slice(0, 3), [32, 64, 96])
 })
 
 for (const [costMs, nextRoundAt] of [
