@@ -5,7 +5,7 @@ import { costsOf } from '../test/drill/rules.js'
 import { commandOf } from './support/launch.js'
 import { options } from './support/options.js'
 
-const faults = selectedFaults()
+const selected = selectedFaults()
 
 type Costs = ReturnType<typeof costsOf>
 
@@ -18,9 +18,9 @@ const cells = ({ lookupsLost, lookups, staleMs, sessionsLost }: Costs): readonly
 /** Returns each fault's cells. A deployment that does not recover from one is replaced. */
 async function measure(product: Product): Promise<readonly (readonly string[])[]> {
   const rows: (readonly string[])[] = []
-  while (rows.length < faults.length) {
+  while (rows.length < selected.length) {
     await Drill.with(product, async drill => {
-      for (const scenario of faults.slice(rows.length)) {
+      for (const scenario of selected.slice(rows.length)) {
         const round = await drill.run([scenario])
         const mark = round.recoveredAt === undefined ? '*' : ''
         rows.push(cells(costsOf(round)).map(cell => cell + mark))
@@ -42,7 +42,7 @@ export async function run(): Promise<void> {
   const ours = await measure({})
   const theirs = peer === undefined ? [] : await measure({ command: commandOf(peer), isConsul: !peer.endsWith('.js') })
   console.log('| Fault | Lookups lost | Seconds stale | Sessions lost |\n| --- | --- | --- | --- |')
-  for (const [at, { name }] of faults.entries()) {
+  for (const [at, { name }] of selected.entries()) {
     const both = ours[at]?.map((cell, column) => [cell, theirs[at]?.[column] ?? []].flat().join(' / ')) ?? []
     console.log(`| ${[name.charAt(0).toUpperCase() + name.slice(1), ...both].join(' | ')} |`)
   }
