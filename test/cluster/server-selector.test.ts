@@ -191,7 +191,7 @@ void t.test(
     for (const [wait, isDown, expected] of [
       [60_000, true, 'a b a b a'],
       [3000, true, 'a b'],
-      [3000, false, 'a b a b a'],
+      [3000, false, `${'a b '.repeat(18)}a`],
       [10, false, 'a b'],
     ] as const) {
       const clock = new FakeClock()

@@ -22,6 +22,8 @@ export interface UpstreamCandidates {
 
 /** Maximum agents tried per request. Each unreachable one delays the client by seconds. */
 const maxTries = 5
+/** A blocking query that moves between working agents may use more, since a key rotation restarts each etcd in turn. */
+const maxMoves = 32
 
 /**
  * If an attempt fails after more than this many ms, it counts as a blocking query that was accepted and later broke.
@@ -41,7 +43,7 @@ async function tryEach<Result>(
 ): Promise<Result | undefined> {
   let tried: readonly string[] = []
   const next = (): string | undefined => candidates.addresses().find(one => !tried.includes(one))
-  for (let count = 0; count < maxTries; count++) {
+  for (let count = 0, moves = 0; count < maxTries + moves; count++) {
     const address = next() ?? (await candidates.recheck?.(tried)?.then(next))
     if (address === undefined) break
     const startedAt = clock.monotonic()
@@ -49,7 +51,9 @@ async function tryEach<Result>(
     if (result !== undefined && result !== false) return result
     candidates.failed?.()
     const threshold = candidates.isDown === false ? acceptedAfterMs.up : acceptedAfterMs.unknown
-    tried = clock.monotonic() - startedAt > threshold ? [address] : [...tried, address]
+    const wasAccepted = clock.monotonic() - startedAt > threshold
+    if (wasAccepted && candidates.isDown === false && moves < maxMoves) moves++
+    tried = wasAccepted ? [address] : [...tried, address]
   }
   return undefined
 }

@@ -303,8 +303,10 @@ export class PeerPool {
       return
     }
     this.#pending.delete(pending)
-    // A peer that rejects this agent closes a new connection without a response.
-    if (isByPeer && !hasResponded) this.health.recordFailure(error)
+    // A peer that rejects this agent closes a new connection without a response, but does not hold a query first.
+    const waitedMs = this.#deps.clock.monotonic() - pending.since
+    const wasHeld = pending.request.lane === 'blocking' && waitedMs >= this.#deps.timings().slowMs
+    if (isByPeer && !hasResponded && !wasHeld) this.health.recordFailure(error)
     else if (isByPeer) this.health.recordDisconnect()
     pending.listener.failed(error, progress !== 'unsent')
   }

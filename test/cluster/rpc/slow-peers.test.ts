@@ -143,6 +143,21 @@ void t.test('a redirect is recorded in the health of its server', async t => {
   t.ok(client.health(address).isRedirecting)
 })
 
+void t.test('a peer that breaks off a blocking query is unreachable only if it did so at once', async t => {
+  const { address, state, clock, client, get } = await slowServer(t)
+  for (const [heldMs, expected] of [
+    [2000, 'responsive'],
+    [0, 'unreachable'],
+  ] as const) {
+    const failed = failure(get('/v1/held?index=1'))
+    await until('the query has arrived', () => state.held.length === 1)
+    await clock.advance(heldMs)
+    state.held.pop()?.destroy()
+    await failed
+    t.equal(client.health(address).state, expected)
+  }
+})
+
 void t.test('requests to a peer that never responds fail after a minute instead of hanging', async t => {
   const { state, clock, get } = await slowServer(t)
   state.isFrozen = true
