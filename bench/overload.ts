@@ -10,16 +10,16 @@ const parts = { floods: measureFloods, flapping: measureFlapping, restart: measu
 
 /**
  * Overloads three servers and a client agent that use encryption and ACLs. OVERLOAD=REGEX selects parts by name, and
- * OVERLOAD_PROGRAM runs the muster.js of another build.
+ * MUSTER_PROGRAM runs the muster.js of another build.
  */
 export async function run(): Promise<void> {
-  const { OVERLOAD: pattern = '', OVERLOAD_PROGRAM: measured = program } = process.env
+  const { OVERLOAD: pattern = '' } = process.env
   const conf = { 'agent.json': { ...securedSettings, limits: { http_max_conns_per_client: 4096 } } }
   for (const [name, measure] of Object.entries(parts)) {
     if (!new RegExp(pattern).test(name)) continue
     const cluster = new Cluster()
     try {
-      await populate(cluster, { servers: 3, clients: 1, conf, command: commandOf(measured) })
+      await populate(cluster, { servers: 3, clients: 1, conf, command: commandOf(program) })
       await measure(cluster)
     } finally {
       await cluster.close()

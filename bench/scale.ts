@@ -17,7 +17,7 @@ const churnMinutes = Number(process.env.SCALE_MINUTES ?? 10)
 
 /**
  * Runs simulated agents with ten services each against three servers, with encryption and ACLs: idle, with churn, and
- * through faults. All share this machine; the default size fits on two cores. SCALE_MINUTES shortens the churn.
+ * through faults. All share this machine (two slow cores hold half the default). SCALE_MINUTES shortens the churn.
  */
 export async function run(agents = 5000): Promise<void> {
   const cluster = new Cluster()

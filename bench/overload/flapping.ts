@@ -36,7 +36,8 @@ export async function measureFlapping(cluster: Cluster): Promise<void> {
         if (Number(/"Port":\s*(\d+)/.exec(body)?.[1]) === port) current++
       },
     )
-    const lastMs = [await timeUntil(async () => current === watchers)].slice(1)
+    await timeUntil(async () => current === watchers)
+    const lastMs: number[] = []
     const writeMs: number[] = []
     const [cpuBefore, startedAt] = [cpuSeconds(agent.pid ?? 0), performance.now()]
     for (const roundMs of roundsMs) {
