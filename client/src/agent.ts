@@ -52,8 +52,9 @@ export class Agent {
     // Agents add up to 1/16 of the wait time as jitter.
     const limit = new TimeLimit(wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1, signal)
     try {
-      // Following a redirect would leak the token.
-      const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'error' } as const
+      // Following a redirect would leak the token. With 'error', Node.js 20 ignores the signal while it reads the body,
+      // once a garbage collection has run.
+      const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'manual' } as const
       const response = await (this.#ca === undefined
         ? fetch(url, body === undefined ? init : { ...init, body })
         : fetchWithCa(url, { ...init, body }, this.#ca))
