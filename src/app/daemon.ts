@@ -114,7 +114,8 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
-  const role = await (server?.openRole(deps, options, singleServerStore) ?? clientRole(deps))
+  const role = await (server?.openRole(deps, options, singleServerStore)
+    ?? clientRole({ ...deps, persistence: config.persistence, restart: options.restart }))
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()

@@ -1,7 +1,7 @@
 import type { AgentInfo } from '../catalog/index.js'
 import { lanAddress } from '../cluster/addresses.js'
+import { agentAt } from '../cluster/agent-at.js'
 import type { RpcClient } from '../cluster/rpc/types.js'
-import { methods, readHelloResponse } from '../cluster/server-messages.js'
 
 /**
  * Probes an agent of release 0.2.0 or earlier, which has no probe key. Its handshake proves nothing to a third party,
@@ -11,7 +11,4 @@ export const respondsToHandshake = (
   rpc: Pick<RpcClient, 'call'>,
   agent: AgentInfo,
   timeout: number,
-): Promise<boolean> =>
-  rpc
-    .call(lanAddress(agent), methods.hello, { known: [] }, { timeout })
-    .then(response => readHelloResponse(response).self.id === agent.id)
+): Promise<boolean> => agentAt(rpc, lanAddress(agent), timeout).then(({ id }) => id === agent.id)

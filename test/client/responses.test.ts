@@ -29,6 +29,6 @@ t.test('the client library does not follow a redirect', async t => {
     'GET /v1/kv/a': { status: 307, headers: { Location: '/v1/kv/b' } },
     'GET /v1/kv/b': { body: [] },
   })
-  await t.rejects(new Agent(`http://127.0.0.1:${stub.port}`, 'secret').request('kv/a'), { status: 307 })
+  await t.rejects(new Agent(`http://127.0.0.1:${stub.port}`, 'secret').request('kv/a'), /kv\/a: 307/)
   t.strictSame(stub.requests, ['GET /v1/kv/a'])
 })

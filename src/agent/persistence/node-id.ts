@@ -51,3 +51,10 @@ export function resolveNodeId(settings: {
   replaceFileSync(path, generated)
   return generated
 }
+
+/** Persists a new node ID for the next start. It is random, because a clone may have its original's machine ID too. */
+export function replaceNodeId(dataDir: string): string {
+  const id = randomUUID()
+  replaceFileSync(join(dataDir, 'node-id'), id)
+  return id
+}

@@ -2,6 +2,8 @@ import { join } from 'node:path'
 import type { Clock } from '../../lib/async/clock.js'
 import { legacyRegistrations } from '../../compat/registration-files.js'
 import type { CheckDefinition, LastGoodStore, ServiceDefinition } from '../../config/index.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { EntryLog } from './entry-log.js'
 import { Journal } from './journal.js'
@@ -31,6 +33,10 @@ export interface Persistence {
   readonly templateSources: LastGoodStore
   readonly templateBaselines: LastGoodStore
   restore(): Restored
+  /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
+  setNodeName(name: string): void
+  /** Moves the registrations that were not made under this node name to a file. Resolves with their number. */
+  moveInheritedTo(file: string): Promise<number>
   putService(definition: ServiceDefinition): Promise<void>
   deleteService(id: string): Promise<void>
   putCheck(definition: CheckDefinition): Promise<void>
@@ -80,31 +86,27 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     services: parseEntries(stored, servicePrefix, parsePersistedService, log),
     checks: parseEntries(stored, checkPrefix, parsePersistedCheck, log),
   }
+  let Node = ''
+  const put = (key: string, entry: PersistedService | PersistedCheck): Promise<void> =>
+    registered.put(key, { Node, ...entry })
   return {
     lastGood: journalStore(texts),
     templateSources: journalStore(sources),
     templateBaselines: journalStore(baselines),
-    restore: () => ({
-      ...found,
-      statuses: new Map(
-        statuses.entries().flatMap(([id, value]) => {
-          const status = parsePersistedStatus(value)
-          return status === undefined ? [] : [[id, status] as const]
-        }),
-      ),
-    }),
-    putService: Service =>
-      registered.put(servicePrefix + Service.id, { Source: 'remote', Service } satisfies PersistedService),
+    restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
+    setNodeName: name => (Node = name),
+    moveInheritedTo: file => moveInherited(registered, Node, file),
+    putService: Service => put(servicePrefix + Service.id, { Source: 'remote', Service }),
     deleteService: id => registered.delete(servicePrefix + id),
-    putCheck: Check => registered.put(checkPrefix + Check.id, { Source: 'remote', Check } satisfies PersistedCheck),
+    putCheck: Check => put(checkPrefix + Check.id, { Source: 'remote', Check }),
     putMarker: (markerId, ServiceID, Reason, Since, Container) =>
-      registered.put(checkPrefix + markerId, {
+      put(checkPrefix + markerId, {
         Source: 'maintenance',
         ServiceID,
         Reason,
         ...(Since !== undefined && { Since }),
         ...(Container !== undefined && { Container }),
-      } satisfies PersistedCheck),
+      }),
     deleteCheck: id => registered.delete(checkPrefix + id),
     flush: () => registered.flush(),
     setStatus: (checkId, status) => {
@@ -118,6 +120,21 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
       await Promise.all(files.map(file => file.discard()))
     },
   }
+}
+
+const parseStatuses = (journal: Journal): Restored['statuses'] =>
+  new Map(
+    journal.entries().flatMap(([id, value]) => {
+      const status = parsePersistedStatus(value)
+      return status === undefined ? [] : [[id, status] as const]
+    }),
+  )
+
+async function moveInherited(registered: EntryLog, nodeName: string, file: string): Promise<number> {
+  const inherited = registered.entries().filter(([, entry]) => fieldsOf(entry).Node !== nodeName)
+  if (inherited.length > 0) replaceFileSync(file, `${JSON.stringify(Object.fromEntries(inherited), undefined, 2)}\n`)
+  await Promise.all([...inherited.map(([key]) => registered.delete(key)), registered.flush()])
+  return inherited.length
 }
 
 const journalStore = (journal: Journal): LastGoodStore => ({
@@ -166,6 +183,8 @@ export function noPersistence(): Persistence {
     templateSources: inMemoryStore(),
     templateBaselines: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
+    setNodeName: () => undefined,
+    moveInheritedTo: () => Promise.resolve(0),
     putService: done,
     deleteService: done,
     putCheck: done,

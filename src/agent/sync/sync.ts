@@ -3,7 +3,7 @@ import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import type { SyncDenial } from '../api.js'
@@ -255,7 +255,7 @@ export class Sync {
       for (const id of checks) this.#checks.add(id)
       this.#failures.add()
       this.#failureLog.log(
-        isNoServerError(error) ? 'warn' : 'error',
+        isJoinPending(error) ? 'warn' : 'error',
         'failed to sync local state to the catalog; retrying',
         errorMessage(error),
         { full, error: errorMessage(error) },
@@ -392,8 +392,6 @@ const isLocalChange = (entry: string, services: ReadonlySet<string>, checks: Rea
 /** Interval multiplier: adds 1 for each doubling of the cluster above 128 members, to limit the total load. */
 const scale = (members: number): number => (members <= 128 ? 1 : Math.ceil(Math.log2(members) - 7) + 1)
 
-/**
- * Whether no server is available yet: the cluster is forming or electing a leader, or no server has been discovered.
- */
-const isNoServerError = (error: unknown): boolean =>
-  error instanceof MusterError && (error.code === 'STORE_NO_LEADER' || error.code === 'CLUSTER_NO_SERVERS')
+/** Whether the cluster has no leader yet, this agent knows no server, or no server has accepted it as a member. */
+const isJoinPending = (error: unknown): boolean =>
+  ['STORE_NO_LEADER', 'CLUSTER_NO_SERVERS', 'CLUSTER_ID_IN_USE'].includes(errorCode(error) ?? '')

@@ -5,6 +5,8 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import type { RoleDeps } from '../roles/role.js'
 
+export const probeKeyFile = (dataDir: string): string => path.join(dataDir, 'probe-key')
+
 /**
  * Returns the secret with which this agent responds to probes. It is persisted, because an agent that restarts during a
  * partition cannot give the servers a new one.
@@ -12,7 +14,7 @@ import type { RoleDeps } from '../roles/role.js'
 export function openProbeKey({ settings: { dataDir }, log }: Pick<RoleDeps, 'settings' | 'log'>): string {
   const created = randomBytes(32).toString('base64url')
   if (dataDir === '') return created
-  const file = path.join(dataDir, 'probe-key')
+  const file = probeKeyFile(dataDir)
   const persisted = tryReadFile(file)?.trim() ?? ''
   if (/^[\w-]{43}$/.test(persisted)) return persisted
   try {

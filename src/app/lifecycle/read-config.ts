@@ -78,6 +78,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const { dataDir } = load.settings
   const persistence =
     restored?.persistence ?? (isDev || dataDir === '' ? noPersistence() : openDataDir(dataDir, clock, log))
+  persistence.setNodeName(load.settings.nodeName)
   return {
     source,
     settings: load.settings,

@@ -17,13 +17,14 @@ import { savedJoinAddresses } from '../lifecycle/role-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { takeNewNodeId, type NewNodeIdDeps } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from '../cluster/client-dns.js'
 import type { AgentRole, RoleDeps } from './role.js'
 import { selfInfo } from '../cluster/self-info.js'
 
 /** Opens the role of a client agent, which stores no catalog and queries the servers. */
-export async function clientRole(deps: RoleDeps): Promise<AgentRole> {
+export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentRole> {
   const { settings, rpc, clock, log, closers } = deps
   const pool = await openPool(deps)
   const rpcLimiter = new FairLimiter(clock, rpcLimitOf(settings.limits))
@@ -123,7 +124,7 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
   })
 }
 
-function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
+function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
   const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal } = deps
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, rpc.server)
@@ -142,6 +143,7 @@ function openMembership(deps: RoleDeps, pool: ServerPool, onLeft: () => void): C
     retryMax: cluster.retryMax,
     onConnected: serversChanged,
     onLeft,
+    onCloned: takeNewNodeId(deps),
     onJoinExhausted: onFatal,
     clock,
     random,

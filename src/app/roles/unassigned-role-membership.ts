@@ -34,6 +34,7 @@ const leaveTimeoutMs = 5000
 /** A join that waits for the restart as a client agent. */
 interface PendingJoin {
   readonly count: number
+  readonly self: AgentInfo
   readonly pool: ServerPool
   readonly restartTimer: Timer
 }
@@ -55,7 +56,7 @@ export function unassignedRoleMembership(inner: Membership, deps: UnassignedRole
       // Between a join and the restart, the servers already count this agent as a member.
       joined?.restartTimer.cancel()
       await joined?.pool
-        .call(memberMethods.leave, { id: deps.nodeId }, { timeout: leaveTimeoutMs, mayRetry: true })
+        .call(memberMethods.leave, { id: deps.nodeId, info: joined.self }, { timeout: leaveTimeoutMs, mayRetry: true })
         .catch((error: unknown) => {
           deps.log.warn('no server was notified of the leave; this agent will count as failed', {
             error: errorMessage(error),
@@ -105,7 +106,7 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
   await announce(self, pool, deps)
   persistClientRole(settings.dataDir, contacted)
   log.info('join requested; restarting as a client agent', { addresses: contacted })
-  return { count: joined, pool, restartTimer: clock.after(responseDelayMs, restart) }
+  return { count: joined, self, pool, restartTimer: clock.after(responseDelayMs, restart) }
 }
 
 /**

@@ -5,6 +5,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { Revision } from '../../store/index.js'
 import type { CatalogWrites, CatalogCommand } from '../api.js'
 import { assertId } from '../keys.js'
+import { nodeIdInUse } from '../../model/catalog/same-agent.js'
 import type { Check, CheckData, NodeContents, NodeData, ServiceData } from '../types.js'
 import { assertNodeNotDeclared } from './declared/origin.js'
 import { drafted, type CatalogDraft } from './draft.js'
@@ -78,6 +79,7 @@ export const syncNode = (
 /**
  * Runs {@link syncNode} until the whole request is written. Halves the limits if the store rejects a transaction as too
  * large.
+ * @throws MusterError CLUSTER_ID_IN_USE if a member with another name or address has the node's ID
  */
 export async function pushNode(
   catalog: CatalogWrites,
@@ -92,7 +94,9 @@ export async function pushNode(
   let writes = 0
   for (let currentLimits = limits; ;) {
     try {
-      const { result, revision } = await catalog.execute(syncNode(request, currentLimits, caller))
+      const { result, revision } = await catalog.execute(
+        asMember(request.node, syncNode(request, currentLimits, caller)),
+      )
       writes += result.writes
       // The last transaction covers the whole request, so it has all the denials.
       if (result.complete) return { writes, revision, denials: result.denials }
@@ -102,6 +106,16 @@ export async function pushNode(
     }
   }
 }
+
+/** Only a heartbeat may rename or readdress a member's node, because the servers first look for a running original. */
+const asMember =
+  <Result>({ id, node, address }: NodeData, command: CatalogCommand<Result>): CatalogCommand<Result> =>
+  state => {
+    const member = state.members.get(id)
+    if (member === undefined || member.state === 'left') return command(state)
+    const { info } = member
+    return info.name === node && info.address === address ? command(state) : { rejection: nodeIdInUse(info) }
+  }
 
 /**
  * Writes the node entry if needed and permitted, and returns the node name to use for its entries. Returns undefined if

@@ -3,13 +3,14 @@ import type { Caller } from '../../model/acl/access.js'
 import type { AutoJoin } from '../../auto-join/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
+import { cloneCodes } from '../membership/clone-guard.js'
 import { memberMethods } from '../membership/types.js'
 import { lanAddress } from '../addresses.js'
 import { joinAddresses, retryJoin } from '../join.js'
@@ -55,6 +56,8 @@ export interface ClientMembershipOptions {
   readonly onConnected: () => void
   /** Called when a server has removed this agent at its request. */
   readonly onLeft?: () => void
+  /** Called after each heartbeat that shows this node ID to belong to a running agent with another name. */
+  readonly onCloned?: (reason: string) => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
   readonly onJoinExhausted: (error: MusterError) => void
   readonly clock: Clock
@@ -113,9 +116,10 @@ export class ClientMembership implements Membership, ReadinessSource {
         this.cache.onHeartbeat(response)
         if (reconnected) options.onConnected()
       },
-      onFailure: failingMs => {
+      onFailure: (failingMs, error) => {
         this.#leader = ''
-        if (failingMs >= pool.timings.searchMs) void search.run()
+        if (errorCode(error) === cloneCodes.renamed) options.onCloned?.(errorMessage(error))
+        if (failingMs >= pool.timings.searchMs && error !== this.#heartbeats.conflict) void search.run()
       },
     })
     pool.onDisconnect(() => {
@@ -124,7 +128,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
       Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
     )
-    registerProbeHandler(server, probeKey, () => this.#isLeaving)
+    registerProbeHandler(server, probeKey, () => this.#isLeaving || this.#heartbeats.conflict !== undefined)
     registerIndirectProbeHandler(server, { probeKey, find: ids => this.cache.find(ids), rpc: agentRpc })
   }
 
@@ -155,8 +159,9 @@ export class ClientMembership implements Membership, ReadinessSource {
       const readiness = readServerReadiness(
         await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRetry: true }),
       )
-      const { failure } = this.#heartbeats
-      if (!readiness.writable || failure?.isDenied !== true) return readiness
+      const { failure, conflict } = this.#heartbeats
+      if (!readiness.writable || failure === undefined || !(failure.isDenied || conflict !== undefined))
+        return readiness
       const reason = `the servers deny the heartbeats of this agent: ${failure.reason}`
       return { writable: false, serving: true, reachable: [self().id], reason, hint: failure.hint ?? joinHint }
     } catch (error) {
@@ -233,10 +238,9 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   async leave(): Promise<void> {
     this.#isLeaving = true
-    await this.#heartbeats.stop()
-    const { pool, self, log } = this.#options
+    const { log } = this.#options
     try {
-      await pool.call(memberMethods.leave, { id: self().id }, { timeout: leaveTimeoutMs, mayRetry: true })
+      await this.#stopWith(memberMethods.leave, {}, leaveTimeoutMs)
       this.#options.onLeft?.()
     } catch (error) {
       log.warn('failed to notify a server of the leave; this agent will be marked as failed', {
@@ -246,16 +250,22 @@ export class ClientMembership implements Membership, ReadinessSource {
   }
 
   /** Stops the heartbeats, and requests that the servers count this node as alive while its agent restarts. */
-  async announceRestart(plan: RestartPlan): Promise<void> {
-    await this.#heartbeats.stop()
-    const { pool, self } = this.#options
-    await pool.call(memberMethods.restart, { id: self().id, ...plan }, { timeout: restartTimeoutMs, mayRetry: true })
+  announceRestart(plan: RestartPlan): Promise<void> {
+    return this.#stopWith(memberMethods.restart, plan, restartTimeoutMs)
   }
 
   async close(): Promise<void> {
     this.#closing.abort()
     this.#options.pool.selector.close()
     await this.#heartbeats.stop()
+  }
+
+  /** Stops the heartbeats and tells a server why, unless the node is another agent's. */
+  async #stopWith(method: string, body: object, timeout: number): Promise<void> {
+    await this.#heartbeats.stop()
+    const { pool, self } = this.#options
+    if (this.#heartbeats.conflict === undefined)
+      await pool.call(method, { id: self().id, info: self(), ...body }, { timeout, mayRetry: true })
   }
 
   async #joinThrough(addresses: readonly string[], rpc: Pick<RpcClient, 'call'>): Promise<number> {

@@ -5,6 +5,7 @@ import { LightSignal } from '../../lib/async/light-signal.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { heartbeatJitter, shortestTimings } from '../timings.js'
+import { isCloneError, isIdConflict } from '../membership/clone-guard.js'
 import { memberMethods, type Heartbeat, type HeartbeatResponse } from '../membership/types.js'
 import { readServer } from '../server-messages.js'
 import { MessageReader } from '../rpc/index.js'
@@ -23,7 +24,7 @@ export interface HeartbeatSenderOptions {
   /** Called for each response. `reconnected` is true for the first one and after a failure. */
   readonly onResponse: (response: HeartbeatResponse, reconnected: boolean) => void
   /** Called after each failure with the milliseconds for which heartbeats have been failing. */
-  readonly onFailure: (failingMs: number) => void
+  readonly onFailure: (failingMs: number, error: unknown) => void
 }
 
 /**
@@ -37,6 +38,7 @@ export class HeartbeatSender {
   #consecutiveFailures = 0
   #failingSince = 0
   #lastFailure: HeartbeatSender['failure']
+  #conflict: MusterError | undefined
   #responseCount = 0
   #lastResponseAt: number | undefined
   readonly #failureLog: DeduplicatingLog
@@ -63,6 +65,11 @@ export class HeartbeatSender {
     return this.#consecutiveFailures === 0 ? undefined : this.#lastFailure
   }
 
+  /** The last rejection for a node ID that another agent has, until a heartbeat succeeds. */
+  get conflict(): MusterError | undefined {
+    return this.#conflict
+  }
+
   /** Whether the last heartbeat succeeded. */
   get connected(): boolean {
     return this.#responseCount > 0 && this.#consecutiveFailures === 0
@@ -70,7 +77,7 @@ export class HeartbeatSender {
 
   /**
    * Sends the first heartbeat and schedules the next. Resolves when it has succeeded or failed.
-   * @throws MusterError a server's rejection of this agent (its name or address belongs to another)
+   * @throws MusterError a server's rejection of this agent (its name belongs to another)
    */
   async start(): Promise<void> {
     const failed = await this.#beat()
@@ -121,9 +128,11 @@ export class HeartbeatSender {
     if (this.#consecutiveFailures === 0) this.#failingSince = clock.monotonic()
     let failure: unknown
     try {
-      const response = await heartbeat(pool, message(), this.#membersRevision, this.#abort.signal)
+      const beat = { ...message(), ...(isCloneError(this.#conflict) && { isClone: true }) }
+      const response = await heartbeat(pool, beat, this.#membersRevision, this.#abort.signal)
       const reconnected = this.#consecutiveFailures > 0 || this.#responseCount === 0
       this.#consecutiveFailures = 0
+      this.#conflict = undefined
       this.#responseCount++
       this.#lastResponseAt = clock.now()
       this.#failureLog.reset()
@@ -142,6 +151,7 @@ export class HeartbeatSender {
   #handleFailure(error: unknown): void {
     const { pool, onFailure, clock } = this.#options
     this.#consecutiveFailures++
+    if (isIdConflict(error)) this.#conflict = error
     const text = errorMessage(error)
     const { status, hint: errorHint } = error instanceof MusterError ? error : {}
     const isDenied = status === 403
@@ -153,7 +163,7 @@ export class HeartbeatSender {
       ...(hint !== undefined && { hint }),
     })
     if (this.#stopped) return
-    onFailure(clock.monotonic() - this.#failingSince)
+    onFailure(clock.monotonic() - this.#failingSince, error)
     const canceled = new LightSignal()
     this.#timer?.cancel()
     this.#timer = {
@@ -203,10 +213,18 @@ export async function heartbeat(
 
 /**
  * Whether a server rejected the agent permanently. Other errors may be transient, including ACL errors: a running agent
- * can be given a token.
+ * can be given a token. A clone keeps running as well, to take a new ID or to report why it cannot.
  */
-export const isPermanentRejection = ({ status, code }: MusterError): boolean =>
-  status >= 400 && status < 500 && code !== 'CLUSTER_UNKNOWN_METHOD' && !code.startsWith('ACL_')
+export function isPermanentRejection(error: MusterError): boolean {
+  const { status, code } = error
+  return (
+    status >= 400
+    && status < 500
+    && code !== 'CLUSTER_UNKNOWN_METHOD'
+    && !code.startsWith('ACL_')
+    && !isCloneError(error)
+  )
+}
 
 /** @throws MusterError CLUSTER_MESSAGE */
 function readHeartbeatResponse(body: unknown): HeartbeatResponse {

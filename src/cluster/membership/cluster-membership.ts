@@ -1,11 +1,4 @@
-import {
-  deregister,
-  memberLeft,
-  memberRestarting,
-  startSessionReaper,
-  type Catalog,
-  type MemberRecord,
-} from '../../catalog/index.js'
+import { deregister, memberLeft, memberRestarting, startSessionReaper, type Catalog } from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { maxAbsenceMs } from '../../model/catalog/health.js'
@@ -14,7 +7,7 @@ import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
 import { Investigator } from './probes/investigator.js'
 import { registerProbeHandler } from './probes/probe.js'
-import type { Finding } from './probes/suspects.js'
+import { isCloneError, replacedAgent } from './clone-guard.js'
 import { registerMembershipHandlers } from './rpc-handlers.js'
 import { catalogAutopilotStore } from './autopilot-configuration.js'
 import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
@@ -72,24 +65,33 @@ export class ClusterMembership implements Membership {
     this.#election = electionOf(options)
     const countsAsAlive = (id: string): boolean =>
       options.store === 'single-server' && id === options.self().id && this.#status === 'alive'
+    // No member can fail until it has had time, from `respondingSince`, to send a heartbeat to this server.
+    const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     // The leases that this server grants to members record it as their `holder`.
     const [holder, overload] = [options.self().id, this.#overload]
-    this.#heartbeats = new HeartbeatProcessor({ catalog, countsAsAlive, holder, overload, stalls, clock, random, log })
+    this.#heartbeats = new HeartbeatProcessor({
+      ...deps,
+      holder,
+      overload,
+      stalls,
+      random,
+      replacedAgent: beat => replacedAgent(guard, beat),
+    })
+    const investigate = this.#setUpInvestigator()
+    const guard = { ...deps, investigate, agentRpc: options.calls?.agentRpc ?? options.calls?.client }
     this.#localHeartbeat = new LocalHeartbeat({
       beat: () => this.#heartbeats.beat(this.#ownHeartbeat()),
       clock,
       random,
       log,
     })
-    // No member can fail until it has had time, from `respondingSince`, to send a heartbeat to this server.
-    const deps = { catalog, countsAsAlive, reconnectTimeout, respondingSince: () => this.#startedAt, clock, log }
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       isCatalogLoaded: () => catalog.loaded,
       clock,
       log,
       leaderTasks: [
-        livenessTask({ ...deps, stalls, investigate: this.#setUpInvestigator() }),
+        livenessTask({ ...deps, stalls, investigate }),
         reconcileTask(deps),
         () => startSessionReaper({ catalog, clock, log }),
         () => startTokenReaper({ catalog, clock, log }),
@@ -105,18 +107,7 @@ export class ClusterMembership implements Membership {
         since: clock.now(),
         servers: () => this.#lists.servers(),
       })
-    catalog.forwardRenewals(id =>
-      renewAtLeader(id, {
-        isLeader: () => this.#leaderTasks.active,
-        renewLocally: session => {
-          catalog.sessionRenewed(session)
-        },
-        leaderAddress: () => this.#election.leaderAddress(),
-        client: options.calls?.client,
-        holdTimeout: options.holdTimeout,
-        clock,
-      }),
-    )
+    this.#forwardRenewals()
     if (options.calls !== undefined) this.#registerHandlers(options.calls.server)
   }
 
@@ -133,6 +124,11 @@ export class ClusterMembership implements Membership {
   /** How long this server has been overloaded, in milliseconds; 0 if it is not. */
   get overloadedMs(): number {
     return this.#overload.durationMs
+  }
+
+  /** Why this server is not a member, if another agent has its node ID. That member is not this server's to change. */
+  get conflict(): MusterError | undefined {
+    return this.#localHeartbeat.conflict
   }
 
   /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */
@@ -246,6 +242,7 @@ export class ClusterMembership implements Membership {
     const { formation, self } = this.#options
     this.#status = 'leaving'
     await this.#localHeartbeat.close()
+    if (this.conflict !== undefined) return
     this.#leaderTasks.close()
     if (this.#catalog.loaded || formation === undefined) {
       await this.#catalog.execute(memberLeft(self().id, leftMemberTtl))
@@ -259,6 +256,7 @@ export class ClusterMembership implements Membership {
   async announceRestart({ grace }: RestartPlan): Promise<void> {
     if (this.#options.store === 'single-server' || !this.#catalog.loaded) return
     await this.#localHeartbeat.close()
+    if (this.conflict !== undefined) return
     await this.#markRestarting(this.#options.self().id, { grace, leaves: false })
   }
 
@@ -269,8 +267,24 @@ export class ClusterMembership implements Membership {
     await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
   }
 
+  #forwardRenewals(): void {
+    const { catalog, calls, holdTimeout, clock } = this.#options
+    catalog.forwardRenewals(id =>
+      renewAtLeader(id, {
+        isLeader: () => this.#leaderTasks.active,
+        renewLocally: session => {
+          catalog.sessionRenewed(session)
+        },
+        leaderAddress: () => this.#election.leaderAddress(),
+        client: calls?.client,
+        holdTimeout,
+        clock,
+      }),
+    )
+  }
+
   /** Returns the function that probes members whose leases have expired, to find out whether they are really dead. */
-  #setUpInvestigator(): (members: readonly MemberRecord[]) => Promise<readonly Finding[]> {
+  #setUpInvestigator(): Investigator['investigate'] {
     const { calls, self, catalog, hostResponds, clock } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
     const { server, client, agentRpc = client } = calls
@@ -279,7 +293,7 @@ export class ClusterMembership implements Membership {
     const local = { catalog, agents: this.#heartbeats.agents, overload: this.#overload }
     const investigator = new Investigator({ ...local, otherServers, client, agentRpc, hostResponds, clock })
     investigator.register(server)
-    return members => investigator.investigate(members)
+    return (members, recentMs) => investigator.investigate(members, recentMs)
   }
 
   /** Records an announced restart. With `leaves`, a member that does not return is marked as left instead of failed. */
@@ -292,7 +306,7 @@ export class ClusterMembership implements Membership {
   #registerHandlers(server: RpcServer): void {
     const { self, formation, probeKey, log } = this.#options
     server.setLoad(() => this.#overload.retryAfterMs)
-    registerProbeHandler(server, probeKey, () => this.#status !== 'alive')
+    registerProbeHandler(server, probeKey, () => this.#status !== 'alive' || this.conflict !== undefined)
     registerMembershipHandlers(server, {
       membership: this,
       lists: this.#lists,
@@ -310,7 +324,7 @@ export class ClusterMembership implements Membership {
 
   #ownHeartbeat() {
     const { self, expect, probeKey } = this.#options
-    return { info: self(), tags: serverTags(self(), expect), probeKey }
+    return { info: self(), tags: serverTags(self(), expect), probeKey, isClone: isCloneError(this.conflict) }
   }
 
   #joinWan(addresses: readonly string[]): Promise<number> {

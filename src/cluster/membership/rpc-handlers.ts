@@ -1,5 +1,6 @@
 import { checkPermission } from '../../policy/index.js'
 import type { Catalog } from '../../catalog/index.js'
+import { isSameAgent, nodeIdInUse } from '../../model/catalog/same-agent.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCaller, RpcRequirements, RpcServer } from '../rpc/index.js'
@@ -9,7 +10,14 @@ import { timings } from '../timings.js'
 import type { Membership, RestartPlan, ServerInfo } from '../types.js'
 import type { HeartbeatProcessor } from './leases/heartbeats.js'
 import type { MemberLists } from './member-lists.js'
-import { readForceLeave, readHeartbeat, readId, readMemberListRequest, readRestart } from './membership-messages.js'
+import {
+  readForceLeave,
+  readHeartbeat,
+  readId,
+  readMemberListRequest,
+  readRestart,
+  readSender,
+} from './membership-messages.js'
 import { notLeaderError } from './session-renewals.js'
 import { memberMethods, type HeartbeatResponse, type MemberListResponse } from './types.js'
 
@@ -58,11 +66,12 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
   server.handle(memberMethods.heartbeat, memberAccess, async (body, { authorize }): Promise<HeartbeatResponse> => {
     assertNotLeft()
     const beat = readHeartbeat(body, self().datacenter)
-    const { id, name } = beat.info
     const caller = await authorize()
+    checkPermission(caller, 'node', 'write', beat.info.name)
     // A renamed member replaces its previous node, so the caller needs permission on both names.
-    for (const node of new Set([name, nodeOf(id) || name])) checkPermission(caller, 'node', 'write', node)
-    const ttl = await heartbeats.beat(beat)
+    const ttl = await heartbeats.beat(beat, replaced => {
+      checkPermission(caller, 'node', 'write', replaced.name)
+    })
     const { members } = catalog
     return {
       ttl,
@@ -86,6 +95,9 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     // The member may have joined through another server a moment ago.
     if (nodeOf(id) === '') await catalog.barrier()
     checkPermission(await authorize(), 'node', 'write', nodeOf(id))
+    const [member, sender] = [catalog.members.get(id), readSender(body)]
+    if (member !== undefined && sender !== undefined && !isSameAgent(member.info, sender))
+      throw nodeIdInUse(member.info)
     return id
   }
   server.handle(memberMethods.leave, memberAccess, async (body, caller) => {

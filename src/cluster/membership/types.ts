@@ -70,6 +70,8 @@ export interface Heartbeat {
   readonly tags: Readonly<Record<string, string>>
   /** The secret with which the agent authenticates its responses to liveness probes. Older agents send none. */
   readonly probeKey?: string | undefined
+  /** Whether a server has found another running agent with this node ID. */
+  readonly isClone?: boolean
 }
 
 /** The response to `member/heartbeat`. Times are in milliseconds. */

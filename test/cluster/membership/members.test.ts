@@ -12,6 +12,7 @@ const method = {
   list: 'member/list',
   leave: 'member/leave',
   forceLeave: 'member/force-leave',
+  restart: 'member/restart',
 } as const
 const session = (id: string, node: string) => ({
   id,
@@ -24,6 +25,9 @@ const session = (id: string, node: string) => ({
   serviceChecks: [],
   checks: [],
 })
+
+const announceRestart = ({ calls }: Pick<Started, 'calls'>, digit: string) =>
+  calls.call(method.restart, { id: uuid(digit), grace: 30_000, leaves: false })
 
 /** A client agent that sends a heartbeat every two seconds until it is stopped. */
 function client({ calls, clock }: Started, name: string, digit: string, given: Parameters<typeof agentInfo>[2] = {}) {
@@ -186,6 +190,7 @@ void t.test('renaming a node is atomic, and leaves no member or service under th
   await catalog.execute(
     register({ node: 'old', id: uuid('c'), address: '127.0.0.9', meta: { rack: 'r1' }, service: { name: 'web' } }),
   )
+  await announceRestart(server, 'c')
   const seen: string[] = []
   const before = catalog.revision
   const renamed = client(server, 'new', 'c')
@@ -203,6 +208,7 @@ void t.test('renaming a node is atomic, and leaves no member or service under th
 void t.test('a heartbeat from a new address updates the member and its catalog node', async t => {
   const server = await startServer(t, serverInfo('s1', 'a'))
   await client(server, 'c1', 'c').beat()
+  await announceRestart(server, 'c')
   await client(server, 'c1', 'c', { address: '127.0.0.10' }).beat()
   t.strictSame(memberStatuses(server.membership), ['c1 alive', 's1 alive'])
   t.equal(server.catalog.nodes.find('c1')?.address, '127.0.0.10')
@@ -237,7 +243,7 @@ void t.test(
     t.equal(catalog.checks.get('web', 'serfHealth')?.status, 'passing')
     await t.rejects(owner.beat(), { code: 'CLUSTER_NAME_TAKEN' }, 'the name has a new owner')
     await t.rejects(client(server, 's1', 'e').beat(), { code: 'CLUSTER_NAME_TAKEN' }, "a server's own name")
-    await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_TAKEN' }, "a server's own id")
+    await t.rejects(client(server, 'c9', 'a').beat(), { code: 'CLUSTER_ID_CLONED' }, "a server's own id")
   },
 )
 
@@ -278,6 +284,7 @@ void t.test(
     const beat = (i: number, address = '127.0.0.9') =>
       calls.call(method.heartbeat, heartbeatOf(agentInfo(`c${1000 + i}`, String(1000 + i), { address })))
     await Promise.all(Array.from({ length: 900 }, (_, i) => beat(i)))
+    await announceRestart({ calls }, '1899')
     const parts = { catalog, clock, countsAsAlive: () => false, reconnectTimeout: hours(72), log: new RecordingLog() }
     const compared = reconcile(parts, new AbortController().signal).then(() => 'compared')
     t.equal(await Promise.race([compared, beat(899, '127.0.0.10').then(() => 'moved')]), 'moved')
@@ -303,6 +310,7 @@ void t.test(
     }
     for (const change of [{ tags: { ...usual.tags, acls: '1' } }, { info: { ...usual.info, address: '127.0.0.10' } }]) {
       await settle()
+      if ('info' in change) await announceRestart({ calls }, 'c')
       await calls.call(method.heartbeat, { ...usual, ...change })
       t.match(catalog.members.get(uuid('c')), change)
     }

@@ -8,6 +8,7 @@ import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
+import { isSameAgent, nodeIdInUse } from '../../../model/catalog/same-agent.js'
 import type { Absence, AgentInfo, LeaseMarkerData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
@@ -18,6 +19,8 @@ export interface MemberArrival {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
   readonly probeKey?: string | undefined
+  /** The agent with the same ID but another name or address that this one may replace, because it has stopped. */
+  readonly replaces?: AgentInfo | undefined
   /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
   readonly mark?: LeaseMarkerData
   /** The `consul` service of a server. */
@@ -47,7 +50,7 @@ const liveness = {
  * Marks a member as alive in one transaction that covers its record, node, liveness check and lease. A new name renames
  * the node. A member may take the name of one that left or whose lease has lapsed, whose entries are then removed.
  * Writes only what differs and returns whether anything did. Rejects with CLUSTER_NAME_TAKEN if a live member has the
- * name, with CLUSTER_ID_TAKEN, and like {@link upsertNode}.
+ * name, with CLUSTER_ID_TAKEN or CLUSTER_ID_IN_USE, and like {@link upsertNode}.
  */
 export const memberAlive =
   (arrival: MemberArrival): CatalogCommand<boolean> =>
@@ -59,6 +62,8 @@ export const memberAlive =
       assertId('node id', info.id)
       const existing = state.members.get(info.id)
       if (existing?.info.server === true && !info.server && isAlive(info.id)) throw idTaken(info, existing)
+      if (existing !== undefined && existing.state !== 'left' && !mayReplace(arrival, existing))
+        throw nodeIdInUse(existing.info)
       const superseded = state.members
         .named(info.name)
         .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
@@ -82,6 +87,9 @@ export const memberAlive =
       if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
       return draft.size > 0
     })(state)
+
+const mayReplace = ({ info, replaces = info }: MemberArrival, existing: MemberRecord): boolean =>
+  isSameAgent(info, existing.info) || isSameAgent(replaces, existing.info)
 
 /** A meta key that marks the "consul" service of a server. Declared services never have it. */
 const serverMark = 'raft_version'

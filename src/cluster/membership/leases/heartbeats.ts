@@ -1,5 +1,6 @@
 import {
   memberAlive,
+  type AgentInfo,
   type Catalog,
   type LeaseMarker,
   type MemberArrival,
@@ -11,6 +12,7 @@ import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { jittered } from '../../../lib/async/jittered.js'
 import { sameData } from '../../../lib/data/plain-data.js'
+import { isSameAgent, nodeIdInUse } from '../../../model/catalog/same-agent.js'
 import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { delayToSlot } from '../../heartbeat-slots.js'
@@ -33,6 +35,8 @@ export interface HeartbeatDeps {
   readonly countsAsAlive: (id: string) => boolean
   /** The ID of this server, recorded as the lease holder. */
   readonly holder: string
+  /** Returns the stopped agent that the sender of a heartbeat replaces. Rejects if that agent may be running. */
+  readonly replacedAgent: (beat: Heartbeat) => Promise<AgentInfo | undefined>
   readonly overload: LostConnectionsDeps['overload']
   readonly stalls: StallClock
   readonly log: Logger
@@ -40,6 +44,8 @@ export interface HeartbeatDeps {
   /** Returns a value in [0, 1). */
   readonly random: () => number
 }
+
+type CheckedHeartbeat = Heartbeat & Pick<MemberArrival, 'replaces'>
 
 /** Maximum number of members in a datacenter. More indicates a misconfiguration or an attack. */
 const maxMembers = 50_000
@@ -51,7 +57,7 @@ const maxMembers = 50_000
  */
 export class HeartbeatProcessor {
   readonly #deps: HeartbeatDeps
-  readonly #inFlight = new Map<string, Promise<Duration>>()
+  readonly #inFlight = new Map<string, { readonly info: AgentInfo; readonly done: Promise<Duration> }>()
   /** For each member record, the revision at which a heartbeat last had nothing to write. */
   readonly #inSyncAt = new WeakMap<MemberRecord, Revision>()
   readonly #leaseGroups: LeaseGroups
@@ -64,18 +70,22 @@ export class HeartbeatProcessor {
   }
 
   /**
-   * Processes a heartbeat and resolves with the member's TTL. Rejects with the errors of {@link memberAlive} and of the
-   * store.
+   * Processes a heartbeat and resolves with the member's TTL. Rejects with the errors of {@link memberAlive}, of
+   * `replacedAgent` and of the store.
+   * @param authorize throws if the sender may not replace this agent
    */
-  beat(beat: Heartbeat): Promise<Duration> {
-    const { id } = beat.info
+  async beat(beat: Heartbeat, authorize?: (replaced: AgentInfo) => void): Promise<Duration> {
+    const { info } = beat
+    const replaces = await this.#deps.replacedAgent(beat)
+    if (replaces !== undefined) authorize?.(replaces)
+    const before = this.#inFlight.get(info.id)
+    if (before !== undefined && !isSameAgent(before.info, info)) throw nodeIdInUse(before.info)
     // A member retries if a heartbeat is slow, so give both the same result.
-    const before = this.#inFlight.get(id)
-    if (before !== undefined) return before
-    const done = this.#beat(beat).finally(() => {
-      this.#inFlight.delete(id)
+    if (before !== undefined) return before.done
+    const done = this.#beat({ ...beat, replaces }).finally(() => {
+      this.#inFlight.delete(info.id)
     })
-    this.#inFlight.set(id, done)
+    this.#inFlight.set(info.id, { info, done })
     return done
   }
 
@@ -91,15 +101,16 @@ export class HeartbeatProcessor {
   async registerWithoutLease(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
-    const { result } = await catalog.execute(memberAlive(this.#arrival(beat)))
+    const { result } = await catalog.execute(memberAlive(this.#arrival({ ...beat, replaces: known?.info })))
     if (result) this.#logJoinOrReturn(beat, known?.state)
   }
 
   /** The client agents that send their heartbeats to this server. */
-  get agents(): Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeats'> {
+  get agents(): Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeatAt' | 'lastHeartbeats'> {
     return {
       // A heartbeat that waits for the store has arrived all the same.
       receivesHeartbeats: id => this.#leaseGroups.receivesHeartbeats(id) || this.#inFlight.has(id),
+      lastHeartbeatAt: id => this.#leaseGroups.lastHeartbeatAt(id),
       lastHeartbeats: () => this.#leaseGroups.lastHeartbeats(),
     }
   }
@@ -115,7 +126,7 @@ export class HeartbeatProcessor {
     this.#leaseGroups.close()
   }
 
-  async #beat(beat: Heartbeat): Promise<Duration> {
+  async #beat(beat: CheckedHeartbeat): Promise<Duration> {
     const { catalog, random } = this.#deps
     if (!catalog.loaded) await catalog.barrier()
     const members = catalog.members.count
@@ -198,7 +209,7 @@ export class HeartbeatProcessor {
     }
   }
 
-  #arrival(beat: Heartbeat): MemberArrival {
+  #arrival(beat: CheckedHeartbeat): MemberArrival {
     const service = consulService(beat.info)
     return {
       ...beat,

@@ -5,6 +5,7 @@ import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
 import { heartbeatJitter, shortestTimings, timings } from '../../timings.js'
+import { isIdConflict } from '../clone-guard.js'
 
 export interface LocalHeartbeatDeps {
   /** Renews this server's lease in the store and resolves with its TTL. */
@@ -20,9 +21,15 @@ export class LocalHeartbeat {
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   #lastError = ''
+  #conflict: MusterError | undefined
 
   constructor(deps: LocalHeartbeatDeps) {
     this.#deps = deps
+  }
+
+  /** The last rejection for a node ID that another agent has, until a heartbeat succeeds. */
+  get conflict(): MusterError | undefined {
+    return this.#conflict
   }
 
   start(): void {
@@ -49,8 +56,10 @@ export class LocalHeartbeat {
     try {
       const ttl = await this.#deps.beat()
       this.#lastError = ''
+      this.#conflict = undefined
       return timings(ttl).heartbeatMs
     } catch (error) {
+      if (isIdConflict(error)) this.#conflict = error
       this.#logFailure(error)
       return shortestTimings.renewalMs
     }

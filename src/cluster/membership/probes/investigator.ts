@@ -32,7 +32,7 @@ import type { Finding } from './suspects.js'
 export interface InvestigatorDeps {
   readonly catalog: Pick<CatalogReads, 'members'>
   /** The client agents that send their heartbeats to this server. */
-  readonly agents: Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeats'>
+  readonly agents: Pick<LeaseGroups, 'receivesHeartbeats' | 'lastHeartbeatAt' | 'lastHeartbeats'>
   readonly overload: Pick<OverloadMonitor, 'wasOverloadedWithin'>
   readonly otherServers: () => readonly ServerInfo[]
   /** RPC clients for servers and for any agent. */
@@ -61,16 +61,24 @@ export class Investigator {
   }
 
   register(server: RpcServer): void {
-    server.handle(probeMethods.investigate, serversOnly, body =>
-      this.#collect(readIds(new MessageReader(body, 'an investigation request'), 'ids')).then(encodeEvidence),
-    )
+    server.handle(probeMethods.investigate, serversOnly, body => {
+      const request = new MessageReader(body, 'an investigation request')
+      const recentMs = request.has('recentMs') ? request.number('recentMs') : undefined
+      return this.#collect(readIds(request, 'ids'), recentMs).then(encodeEvidence)
+    })
   }
 
-  /** Combines the evidence of all servers into one finding for each member, in the same order. Never rejects. */
-  async investigate(members: readonly MemberRecord[]): Promise<readonly Finding[]> {
+  /**
+   * Combines the evidence of all servers into one finding for each member, in the same order. Never rejects.
+   * @param recentMs how old a heartbeat may be to count. By default, and on older servers, as old as a liveness marker.
+   */
+  async investigate(members: readonly MemberRecord[], recentMs?: number): Promise<readonly Finding[]> {
     const { otherServers, hostResponds } = this.#deps
     const ids = members.map(({ info }) => info.id)
-    const all = await Promise.all([this.#collect(ids), ...otherServers().map(server => this.#request(server, ids))])
+    const all = await Promise.all([
+      this.#collect(ids, recentMs),
+      ...otherServers().map(server => this.#request(server, { ids, recentMs })),
+    ])
     const hasAgents = all.some(evidence => evidence.hasAgents)
     // One server that kept up is enough, because agents move to it when another does not respond.
     const wereOverloaded = all.every(evidence => evidence.wasOverloaded !== false)
@@ -86,10 +94,10 @@ export class Investigator {
     )
   }
 
-  async #request(server: ServerInfo, ids: readonly string[]): Promise<Evidence> {
+  async #request(server: ServerInfo, request: object): Promise<Evidence> {
     const options = { timeout: fixedTimings.investigateMs }
     try {
-      return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, { ids }, options))
+      return readEvidence(await this.#deps.client.call(lanAddress(server), probeMethods.investigate, request, options))
     } catch (error) {
       // A server of an older release lacks this RPC, but all client agents may be connected to it. Assume that it
       // reaches some; otherwise dead agents would be found `inconclusive`.
@@ -99,9 +107,11 @@ export class Investigator {
   }
 
   /** Collects this server's own evidence. */
-  async #collect(ids: readonly string[]): Promise<Evidence> {
+  async #collect(ids: readonly string[], recentMs = Infinity): Promise<Evidence> {
     const { catalog, agents, overload, clock } = this.#deps
-    const heartbeating = ids.filter(id => agents.receivesHeartbeats(id))
+    const heartbeating = ids.filter(
+      id => agents.receivesHeartbeats(id) && (agents.lastHeartbeatAt(id) ?? Infinity) >= clock.monotonic() - recentMs,
+    )
     const silent = ids.filter(id => !heartbeating.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
     const { holdMs, heartbeatMs } = timingsOf(catalog.members.count)
     const wasOverloaded = (): boolean => overload.wasOverloadedWithin(holdMs)

@@ -121,7 +121,7 @@ void t.test('a client agent that becomes a server moves from a shared liveness l
   await Promise.all([speakUp(s1, 'x', 'b'), speakUp(s1, 'c1', 'c'), pass(fake, 10)])
   const shared = s1.catalog.livenessMarkers.get(uuid('c'))?.lease
   t.equal(s1.catalog.livenessMarkers.get(uuid('b'))?.lease, shared)
-  const x = await startServer(t, serverInfo('x', 'b', { address: '127.0.0.2' }), given)
+  const x = await startServer(t, serverInfo('x', 'b', { address: '127.0.0.9' }), given)
   await pass(fake, 1000)
   t.not(s1.catalog.livenessMarkers.get(uuid('b'))?.lease, shared)
   t.equal(s1.catalog.livenessMarkers.get(uuid('c'))?.lease, shared, 'the other agent still has the shared lease')

@@ -1,6 +1,11 @@
 import assert from 'node:assert'
 import type { Test } from 'tap'
-import { ClientMembership, ServerPool, type AgentInfo } from '../../../../src/cluster/index.js'
+import {
+  ClientMembership,
+  ServerPool,
+  type AgentInfo,
+  type ClientMembershipOptions,
+} from '../../../../src/cluster/index.js'
 import type { RpcClient, RpcServer } from '../../../../src/cluster/rpc/index.js'
 import { openMemoryStore } from '../../../../src/store/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
@@ -38,7 +43,7 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
     servers.push({ ...(await startServer(t, info, options)), end })
   }
   const clients = new Map<string, { membership: ClientMembership; end: ReturnType<typeof open> }>()
-  const start = (name: string, given: Partial<AgentInfo> = {}) => {
+  const start = (name: string, given: Partial<AgentInfo> = {}, options: Partial<ClientMembershipOptions> = {}) => {
     const self = agentInfo(name, `c${name.slice(1)}`, { address: hostOf(name), ...given })
     const end = open(name)
     const membership = new ClientMembership({
@@ -60,6 +65,7 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
         log: new RecordingLog(),
       }),
       clock,
+      ...options,
     })
     clients.set(name, { membership, end })
     return membership.start()

@@ -1,0 +1,44 @@
+import { rm } from 'node:fs/promises'
+import path from 'node:path'
+import { replaceNodeId, type Persistence } from '../../agent/index.js'
+import { errorMessage } from '../../lib/errors.js'
+import { DeduplicatingLog } from '../../lib/telemetry/index.js'
+import type { RoleDeps } from '../roles/role.js'
+import { probeKeyFile } from './probe-key.js'
+
+export interface NewNodeIdDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'clock' | 'log'> {
+  readonly persistence: Pick<Persistence, 'moveInheritedTo'>
+  /** Restarts the agent within the process. */
+  readonly restart: () => void
+}
+
+/**
+ * Returns the function that makes a cloned client agent a node of its own. It does nothing if `node_id` is configured.
+ * The ID is written last, so that the agent is still found to be a clone after a crash or a failed write.
+ */
+export function takeNewNodeId(deps: NewNodeIdDeps): (reason: string) => void {
+  const { settings, nodeId, persistence, restart, clock } = deps
+  const log = deps.log.child('cluster')
+  const failures = new DeduplicatingLog(log, clock)
+  const file = path.join(settings.dataDir, `inherited-${nodeId}.json`)
+  let isStarted = false
+  const run = async (reason: string): Promise<void> => {
+    const registrations = await persistence.moveInheritedTo(file)
+    await rm(probeKeyFile(settings.dataDir), { force: true })
+    const id = replaceNodeId(settings.dataDir)
+    log.warn('this machine is a clone; restarting with a new node ID', {
+      reason,
+      id,
+      ...(registrations > 0 && { registrations, movedTo: file }),
+    })
+    restart()
+  }
+  return reason => {
+    if (isStarted || settings.nodeId !== '' || settings.dataDir === '') return
+    isStarted = true
+    run(reason).catch((error: unknown) => {
+      isStarted = false
+      failures.log('error', 'failed to take a new node ID', errorMessage(error), { error: errorMessage(error) })
+    })
+  }
+}
