@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events'
 import { AgentError } from './agent-error.js'
 import type { Agent } from './agent.js'
 import { BlockingQuery } from './blocking-query.js'
@@ -11,7 +12,23 @@ export interface LockOptions {
   readonly value?: string
   /** Cancels the wait for the lock. */
   readonly signal?: AbortSignal
+  /**
+   * Whether the lock counts as lost once the servers have not confirmed it for 10 seconds, which leaves 5 seconds to
+   * stop before another client can acquire it. With false, that takes `ttl` seconds, and two clients can hold the lock
+   * at once. Defaults to true.
+   */
+  readonly deadline?: boolean
 }
+
+/** How long the servers keep others from acquiring a key whose session has ended, in seconds. */
+const lockDelay = 15
+/**
+ * The servers can end a session at any moment, so only the lock delay protects its holder. The rest of the delay is for
+ * the work to stop. See docs/decisions/0030-lock-deadline.md in muster's repository.
+ */
+const deadlineSeconds = lockDelay - 5
+/** The longest interval between renewals, in seconds. */
+const renewalSeconds = 1
 
 /** The session behind a lock. The agent expires it unless it is renewed. */
 interface LockSession {
@@ -23,6 +40,8 @@ interface LockSession {
   readonly ttl: number
   /** When the session was created, from `performance.now()`. */
   readonly since: number
+  /** How long the lock may be unconfirmed, in seconds. */
+  readonly limit: number
 }
 
 /** A lock that is held until it is released or lost. */
@@ -30,15 +49,22 @@ export class Lock implements AsyncDisposable {
   readonly #lockSession: LockSession
   readonly #lost = new AbortController()
   readonly #stopped = new AbortController()
+  readonly #renewals: NodeJS.Timeout
   #expiry: NodeJS.Timeout | undefined
+  #confirmedAt = -Infinity
+  #lastAttemptAt = -Infinity
 
   constructor(lockSession: LockSession) {
     this.#lockSession = lockSession
     this.#expireFrom(lockSession.since)
-    void this.#renewLoop()
+    // Each pending request listens to it.
+    setMaxListeners(0, this.#stopped.signal)
+    // Attempts overlap, so that one that hangs on a failed server does not use up the deadline.
+    this.#renewals = setInterval(this.#attempt, Math.min(renewalSeconds, lockSession.ttl / 3) * 1000)
+    void this.#watch()
   }
 
-  /** Aborts when the lock is lost and another client may hold it. Pass it to the work that the lock guards. */
+  /** Aborts when the lock is lost, or may be lost soon. Pass it to the work that the lock guards. */
   get signal(): AbortSignal {
     return this.#lost.signal
   }
@@ -54,36 +80,58 @@ export class Lock implements AsyncDisposable {
     return this.release()
   }
 
-  /** Renews the session and watches the key, since the lock can be revoked at any time. */
-  async #renewLoop(): Promise<void> {
+  readonly #attempt = (): void => {
+    const now = performance.now()
+    void this.#renew(now)
+    if (this.#confirmedAt < this.#lastAttemptAt) void this.#read(now)
+    this.#lastAttemptAt = now
+  }
+
+  async #renew(sentAt: number): Promise<void> {
+    const { agent, session } = this.#lockSession
+    try {
+      await agent.request(`session/renew/${session}`, { method: 'PUT', signal: this.#stopped.signal })
+      this.#expireFrom(sentAt)
+    } catch (error) {
+      if (error instanceof AgentError && error.status === 404) this.#lose('its session has ended')
+    }
+  }
+
+  /** After an election, a consistent read confirms the lock before any server has taken over the renewals. */
+  async #read(sentAt: number): Promise<void> {
+    const { agent, key, session } = this.#lockSession
+    const options = { query: { consistent: '' }, signal: this.#stopped.signal }
+    const entry = await agent.request<[StoredEntry]>(keyPath(key), options).catch(() => undefined)
+    if (entry?.body?.[0].Session === session) this.#expireFrom(sentAt)
+  }
+
+  /** Watches the key, since the lock can be revoked at any time. */
+  async #watch(): Promise<void> {
     const { agent, key, session, ttl } = this.#lockSession
     const { signal } = this.#stopped
     const entry = new BlockingQuery<[StoredEntry]>(agent, keyPath(key), { wait: ttl / 3 })
     for (let failures = 0; !signal.aborted;) {
       try {
-        const sentAt = performance.now()
-        await agent.request(`session/renew/${session}`, { method: 'PUT', signal })
-        this.#expireFrom(sentAt)
-        failures = 0
         const holder = (await entry.next(signal))?.[0].Session
+        failures = 0
         if (holder !== session) this.#lose('the session no longer holds the key')
-      } catch (error) {
-        if (error instanceof AgentError && error.status === 404) this.#lose('its session has ended')
-        else await pause(backOff(failures++), signal)
+      } catch {
+        await pause(backOff(failures++), signal)
       }
     }
   }
 
-  /** The agent may expire the session one TTL after the last renewal, even while it is unreachable. */
-  #expireFrom(renewed: number): void {
-    if (this.#stopped.signal.aborted) return
-    const { ttl } = this.#lockSession
+  /** @param sentAt when a request was sent that has confirmed the session */
+  #expireFrom(sentAt: number): void {
+    if (this.#stopped.signal.aborted || sentAt <= this.#confirmedAt) return
+    this.#confirmedAt = sentAt
+    const { limit } = this.#lockSession
     clearTimeout(this.#expiry)
     this.#expiry = setTimeout(
       () => {
-        this.#lose(`the agent has not responded for ${ttl} s`)
+        this.#lose(`the agent has not responded for ${limit} s`)
       },
-      renewed + ttl * 1000 - performance.now(),
+      sentAt + limit * 1000 - performance.now(),
     )
   }
 
@@ -94,6 +142,7 @@ export class Lock implements AsyncDisposable {
   }
 
   #stop(): void {
+    clearInterval(this.#renewals)
     clearTimeout(this.#expiry)
     this.#stopped.abort()
   }
@@ -124,12 +173,13 @@ async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefi
 
 /** Makes one attempt with a new session. */
 async function tryAcquire(agent: Agent, key: string, options: LockOptions): Promise<Lock | undefined> {
-  const { ttl = 15, value = '', signal } = options
+  const { ttl = 15, value = '', deadline = true, signal } = options
   const since = performance.now()
-  const body = JSON.stringify({ Name: `lock on ${key}`, TTL: `${ttl}s` })
+  const body = JSON.stringify({ Name: `lock on ${key}`, TTL: `${ttl}s`, LockDelay: `${lockDelay}s` })
   const created = await agent.request<{ ID: string }>('session/create', { method: 'PUT', body, signal })
   if (created.body === undefined) return undefined
-  const lockSession = { agent, key, value, session: created.body.ID, ttl, since }
+  const limit = deadline ? Math.min(ttl, deadlineSeconds) : ttl
+  const lockSession = { agent, key, value, session: created.body.ID, ttl, since, limit }
   try {
     const query = { acquire: lockSession.session }
     const acquired = await agent.request(keyPath(key), { method: 'PUT', query, body: value, signal })

@@ -115,6 +115,27 @@ t.test("lock -n counts other clients' semaphore holders even if their KV keys la
   t.strictSame(await entries(agent, 'jobs/g'), [])
 })
 
+t.test('lock -n waits for the lock delay of a holder whose session has ended', async t => {
+  const put = (path: string, body?: unknown): Promise<Response> =>
+    agent.api(path, { method: 'PUT', body: JSON.stringify(body) })
+  const hold = async (LockDelay: string): Promise<string> => {
+    const { ID } = (await (await put('/v1/session/create', { LockDelay, Behavior: 'delete' })).json()) as { ID: string }
+    await put(`/v1/kv/jobs/i/${ID}?acquire=${ID}`)
+    return ID
+  }
+  const [long, short] = [await hold('60s'), await hold('2s')]
+  await put('/v1/kv/jobs/i/.lock?flags=16210313421097356768', { Limit: 2, Holders: { [long]: true, [short]: true } })
+  const endedAt = performance.now()
+  for (const id of [long, short]) await put(`/v1/session/destroy/${id}`)
+  t.match(await muster(['lock', '-n=2', 'jobs/i', 'true'], { agent }), { code: 0 })
+  t.ok(performance.now() - endedAt >= 2000)
+  t.strictSame(
+    (await entries(agent, 'jobs/i')).map(({ Value }) => JSON.parse(atob(Value ?? '')) as unknown),
+    [{ Limit: 2, Holders: { [long]: true } }],
+    'the release and the cleanup leave the other slot occupied',
+  )
+})
+
 t.test('a second muster lock command waits until the first releases the lock', async t => {
   const first = startCommand(t, agent, 'lock', '-pass-stdin', 'jobs/b', 'echo first; cat')
   await until('the first command holds the lock', () => first.out().includes('first'), timeoutMs)

@@ -138,7 +138,8 @@ export const commandNotes = {
   'acl token update': 'keeps all links if none are given, and warns about removed ones',
   'acl binding-rule update': 'keeps the type unless `-bind-type` is given',
   'acl set-agent-token': 'persists the token across restarts, unless `acl.enable_token_persistence` is false',
-  'lock': 'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`',
+  'lock':
+    'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`, and [stops its program](../operations.md#run-a-program-under-a-lock) when the lock is unconfirmed for 9 s',
   'exec':
     'requires `session:write`, and `key:write` and `event:write` on `_rexec`; unlike Consul, requires `agent:read` only with `-datacenter`',
   'rtt': 'with `-wan`, estimates the round-trip time between servers of different datacenters',

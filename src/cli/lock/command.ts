@@ -2,18 +2,19 @@ import { posix } from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
-import { timerDelay } from '../../lib/async/clock.js'
+import { commandClock, timerDelay } from '../../lib/async/clock.js'
 import { platform } from '../../lib/platform/index.js'
 import { failureOf, startChild } from '../child.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
+import { Deadline, deadlineMs } from './deadline.js'
 import { untilLost } from './monitor.js'
 import { Mutex } from './mutex.js'
 import { Semaphore } from './semaphore.js'
 import { createSession, type LockSession } from './session.js'
-import type { DistributedLock } from './types.js'
+import { killGraceMs, type DistributedLock } from './types.js'
 
 /**
  * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
@@ -27,7 +28,7 @@ const minTimeout = 1000
 export const command: CliCommand = {
   usage: 'lock [options] PREFIX PROGRAM...',
   description:
-    'Runs a program while holding a lock at PREFIX/.lock in the KV store, so that only one machine (or -n machines) runs it at a time. If the lock is lost, the program receives SIGTERM. Signals sent to the command are forwarded to the program. If it has not exited 5 s after SIGTERM, SIGINT or SIGQUIT, it and its child processes receive SIGKILL and the lock is released. The locks are compatible with those of the Consul tools.',
+    'Runs a program while holding a lock at PREFIX/.lock in the KV store, so that only one machine (or -n machines) runs it at a time. If the lock is lost, or the servers have not confirmed it for 9 s, the program receives SIGTERM, so that it has stopped before another can start. Signals sent to the command are forwarded to the program. If it has not exited 5 s after SIGTERM, SIGINT or SIGQUIT, it and its child processes receive SIGKILL and the lock is released. The locks are compatible with those of the Consul tools.',
   examples: [
     ['muster lock jobs/nightly ./backup.sh', 'one backup at a time'],
     ['muster lock -n=3 -timeout=10s jobs/report ./report.sh', 'up to three; give up after 10 s'],
@@ -56,7 +57,12 @@ export const command: CliCommand = {
     {
       name: 'monitor-retry',
       type: 'int',
-      help: 'number of retries when monitoring the lock fails (default 3)',
+      help: 'number of retries when monitoring the lock fails (default: no limit, or 3 with -deadline=false)',
+    },
+    {
+      name: 'deadline',
+      type: 'bool',
+      help: 'stop the program when the lock is unconfirmed for 9 s; with false, two can run at once (default true)',
     },
     { name: 'pass-stdin', type: 'bool', help: 'let the program read standard input' },
     { name: 'child-exit-code', type: 'bool', help: 'exit with 2 when the program fails' },
@@ -76,7 +82,7 @@ export const command: CliCommand = {
     // A mutex may use the root of the KV store. A semaphore may not, since every key would look like one of its
     // contender keys.
     if (prefix === '' && limit > 1) throw new MusterError('USAGE', 'The key prefix must not be empty with -n')
-    const retries = Number(flagValue(flags, 'monitor-retry') ?? '3')
+    const retries = Number(flagValue(flags, 'monitor-retry') ?? (isOn(flags, 'deadline') ? Infinity : 3))
     if (retries < 0) throw new MusterError('USAGE', `Number for 'monitor-retry' must be >= 0, found ${retries}`)
     const client = await ApiClient.connect(flags, io)
     const nameFlag = flagValue(flags, 'name') ?? ''
@@ -99,6 +105,10 @@ export const command: CliCommand = {
     }
   },
 }
+
+/** Reads a boolean flag that defaults to true. */
+const isOn = (flags: ParsedFlags, name: string): boolean =>
+  flagValue(flags, name) === undefined || flagIsSet(flags, name)
 
 /** Normalizes the prefix as Consul's tools do, so that both use the same keys: `a//b/` and `a/x/../b` become `a/b`. */
 const cleanPrefix = (prefix: string): string => posix.normalize(`/${prefix}`).replace(/^\/+|\/+$/g, '')
@@ -172,25 +182,30 @@ async function runHolding(
   logVerbose('Attempting lock acquisition')
   const cancelled = AbortSignal.any([waiting.signal, session.lost])
   const isAcquired = await tryAcquire(lock, cancelled)
+  waiting.cancelTimeout()
+  const hasDeadline = isAcquired && !cancelled.aborted && isOn(flags, 'deadline')
+  const deadline = hasDeadline ? await startDeadline(lock, session) : undefined
   // The lock may be acquired just after a termination signal. Do not start the child, since it would miss that signal.
   if (!isAcquired || cancelled.aborted) {
+    deadline?.close()
     if (isAcquired) await lock.release()
     await cleanUp(lock, logVerbose)
     return reportNotAcquired(io)
   }
-  waiting.cancelTimeout()
   const finished = new AbortController()
-  const lost = untilLost(lock, retries, AbortSignal.any([finished.signal, session.lost])).then(
-    result => result || session.lost.aborted,
-  )
+  const ended = [finished.signal, session.lost, ...(deadline === undefined ? [] : [deadline.expired])]
+  const lost = untilLost(lock, retries, AbortSignal.any(ended))
   logVerbose('Starting handler')
   const child = startChild(argv, {
-    shell: flagValue(flags, 'shell') === undefined || flagIsSet(flags, 'shell'),
+    shell: isOn(flags, 'shell'),
+    grace: killGraceMs,
     inheritInput: flagIsSet(flags, 'pass-stdin'),
     env: { ...io.env, CONSUL_LOCK_HELD: 'true' },
   })
   const first = await Promise.race([child.exited, lost.then(() => 'lost' as const)])
+  deadline?.close()
   if (first === 'lost') {
+    if (deadline?.expired.aborted === true) io.err(`${unconfirmed}\n`)
     io.err('Lock lost, killing child\n')
     await child.stop()
     return 1
@@ -203,6 +218,21 @@ async function runHolding(
   await cleanUp(lock, logVerbose)
   // A child that was signaled to stop does not count as failed, whatever its exit status.
   return failure !== undefined && !child.wasTerminated() && flagIsSet(flags, 'child-exit-code') ? 2 : 0
+}
+
+const unconfirmed = `The servers have not confirmed the lock for ${deadlineMs / 1000} s`
+
+/** Waits for the first confirmation, since the session may have ended during the wait for the lock. */
+async function startDeadline(lock: DistributedLock, { renew, lost }: LockSession): Promise<Deadline> {
+  const read = async (signal: AbortSignal): Promise<boolean> => (await lock.isHeld('', signal)).held
+  const deadline = new Deadline({ renew, read, clock: commandClock })
+  lost.addEventListener('abort', () => {
+    deadline.close()
+  })
+  if (await deadline.start()) return deadline
+  throw new MusterError('LOCK_FAILED', lost.aborted ? 'the session ended before the program started' : unconfirmed, {
+    hint: 'run "muster doctor" to check the agent and its servers',
+  })
 }
 
 async function tryAcquire(lock: DistributedLock, signal: AbortSignal): Promise<boolean> {

@@ -22,6 +22,7 @@ interface SemaphoreState {
   readonly modifyIndex: number
   /** Sessions that hold or wait for a slot, each with its own key. */
   readonly contenders: ReadonlySet<string>
+  readonly keys: ReadonlySet<string>
 }
 
 /**
@@ -44,32 +45,26 @@ export class Semaphore implements DistributedLock {
   }
 
   async acquire(signal: AbortSignal): Promise<boolean> {
-    if (
-      !(await kvWrite(
-        this.#client,
-        'PUT',
-        this.#contenderKey,
-        { acquire: this.#session, flags: String(semaphoreFlags) },
-        undefined,
-        responseDeadline(),
-      ))
-    ) {
-      throw new MusterError('LOCK_FAILED', `the key ${this.#contenderKey} could not be taken for the session`)
-    }
+    const ownKey = this.#contenderKey(this.#session)
+    if (!(await this.#acquireKey(ownKey)))
+      throw new MusterError('LOCK_FAILED', `the key ${ownKey} could not be taken for the session`)
     let index = ''
     const pacer = new PollPacer(commandClock)
     while (!signal.aborted) {
       await pacer.next(index, signal)
       const state = await this.#read(index, signal)
-      const holders = liveHolders(state)
-      if (holders.includes(this.#session)) return true
-      if (holders.length >= this.#limit) {
+      const live = liveHolders(state)
+      if (live.includes(this.#session)) return true
+      if (live.length >= this.#limit) {
         index = state.index
         continue
       }
-      if (await this.#write([...holders, this.#session], state.modifyIndex)) return true
+      const holders = [...live, ...(await this.#delayedHolders(state))]
+      const hasSlot = holders.length < this.#limit
+      if (hasSlot && (await this.#write([...holders, this.#session], state.modifyIndex))) return true
+      // The end of a lock delay wakes no blocking query.
       index = ''
-      await pause(commandClock, lockRetryMs / 10, signal)
+      await pause(commandClock, hasSlot ? lockRetryMs / 10 : lockRetryMs, signal)
     }
     return false
   }
@@ -82,7 +77,7 @@ export class Semaphore implements DistributedLock {
   async release(): Promise<void> {
     for (;;) {
       const state = await this.#read('', responseDeadline())
-      const holders = liveHolders(state)
+      const holders = Object.keys(state.slots.Holders)
       if (
         !holders.includes(this.#session)
         || (await this.#write(
@@ -93,18 +88,43 @@ export class Semaphore implements DistributedLock {
         break
       await pause(commandClock, lockRetryMs / 10)
     }
-    await kvWrite(this.#client, 'DELETE', this.#contenderKey, {}, undefined, responseDeadline())
+    await this.#deleteKey(this.#contenderKey(this.#session))
   }
 
   async cleanup(): Promise<boolean> {
     const state = await this.#read('', responseDeadline())
     if (state.modifyIndex === 0) return true
-    if (liveHolders(state).length > 0) return false
+    // A holder whose session has ended may still be running.
+    if (Object.keys(state.slots.Holders).length > 0) return false
     return kvWrite(this.#client, 'DELETE', this.key, { cas: String(state.modifyIndex) }, undefined, responseDeadline())
   }
 
-  get #contenderKey(): string {
-    return `${this.#prefix}/${this.#session}`
+  #contenderKey(session: string): string {
+    return `${this.#prefix}/${session}`
+  }
+
+  /**
+   * Returns the holders whose sessions have ended within their lock delay, and whose programs may still run. The
+   * servers apply that delay to the deleted contender key, so an attempt to acquire the key reveals it.
+   */
+  async #delayedHolders({ slots, contenders, keys }: SemaphoreState): Promise<string[]> {
+    const delayed: string[] = []
+    for (const id of Object.keys(slots.Holders)) {
+      const key = this.#contenderKey(id)
+      if (contenders.has(id) || keys.has(key)) continue
+      if (await this.#acquireKey(key)) await this.#deleteKey(key)
+      else delayed.push(id)
+    }
+    return delayed
+  }
+
+  #acquireKey(key: string): Promise<boolean> {
+    const query = { acquire: this.#session, flags: String(semaphoreFlags) }
+    return kvWrite(this.#client, 'PUT', key, query, undefined, responseDeadline())
+  }
+
+  async #deleteKey(key: string): Promise<void> {
+    await kvWrite(this.#client, 'DELETE', key, {}, undefined, responseDeadline())
   }
 
   async #read(index: string, signal: AbortSignal): Promise<SemaphoreState> {
@@ -121,7 +141,8 @@ export class Semaphore implements DistributedLock {
     const pair = pairs.find(({ key }) => key === this.key)
     // Any key that a session holds under the prefix proves that it is alive, since not every client uses its own key.
     const contenders = new Set(pairs.filter(({ session }) => session !== '').map(({ session }) => session))
-    return { index: lastIndex, slots: this.#readSlots(pair), modifyIndex: pair?.modifyIndex ?? 0, contenders }
+    const keys = new Set(pairs.map(({ key }) => key))
+    return { index: lastIndex, slots: this.#readSlots(pair), modifyIndex: pair?.modifyIndex ?? 0, contenders, keys }
   }
 
   #readSlots(pair: KvPair | undefined): Slots {

@@ -2,8 +2,9 @@ import { MusterError } from '../../lib/errors.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { responseDeadline } from './types.js'
+import { lockDelayMs, responseDeadline, responseTimeout } from './types.js'
 
 /** Session TTL in seconds. The session is renewed every half TTL. */
 const ttl = 15
@@ -12,6 +13,11 @@ const ttl = 15
 export interface LockSession {
   readonly id: string
   readonly lost: AbortSignal
+  /**
+   * Renews the session now. Returns whether the servers did so.
+   * @throws MusterError CLI_UNREACHABLE
+   */
+  readonly renew: (signal: AbortSignal) => Promise<boolean>
   close(): Promise<void>
 }
 
@@ -27,16 +33,28 @@ export async function createSession(
   behavior: 'release' | 'delete',
   signal: AbortSignal,
 ): Promise<LockSession> {
-  const body = { Name: name, TTL: `${ttl}s`, Behavior: behavior, ...(await remoteNodeBinding(client, signal)) }
+  const body = {
+    Name: name,
+    TTL: `${ttl}s`,
+    LockDelay: `${lockDelayMs}ms`,
+    Behavior: behavior,
+    ...(await remoteNodeBinding(client, signal)),
+  }
   const response = await client.request('PUT', '/v1/session/create', {}, JSON.stringify(body), signal)
   if (response.status !== 200) throw unexpected(response)
   const { ID: id } = JSON.parse(response.body) as { ID: string }
   const lost = new AbortController()
   const closing = new AbortController()
-  const renewing = renew(client, id, lost, closing.signal)
+  const renew = async (limited: AbortSignal): Promise<boolean> => {
+    const { status } = await client.request('PUT', `/v1/session/renew/${id}`, {}, undefined, limited)
+    if (status === 404) lost.abort()
+    return status === 200
+  }
+  const renewing = renewUntil(renew, AbortSignal.any([closing.signal, lost.signal]))
   return {
     id,
     lost: lost.signal,
+    renew,
     close: async () => {
       closing.abort()
       await renewing
@@ -76,17 +94,12 @@ async function remoteNodeBinding(
 }
 
 /** Retries a failed renewal every second. The session survives if one succeeds within the TTL. */
-async function renew(client: ApiClient, id: string, lost: AbortController, closing: AbortSignal): Promise<void> {
+async function renewUntil(renew: LockSession['renew'], ended: AbortSignal): Promise<void> {
   for (let wait = ttl * 500; ;) {
-    await pause(commandClock, wait, closing)
-    if (closing.aborted) return
+    await pause(commandClock, wait, ended)
+    if (ended.aborted) return
     try {
-      const { status } = await client.request('PUT', `/v1/session/renew/${id}`, {}, undefined, responseDeadline())
-      if (status === 404) {
-        lost.abort()
-        return
-      }
-      wait = status === 200 ? ttl * 500 : 1000
+      wait = (await withTimeout(ended, responseTimeout, renew)) ? ttl * 500 : 1000
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       wait = 1000

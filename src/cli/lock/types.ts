@@ -27,3 +27,9 @@ export const responseDeadline = (): AbortSignal => AbortSignal.timeout(responseT
 
 /** Delay before retrying a lock that is free but cannot be acquired because of the lock delay. */
 export const lockRetryMs = 1000
+
+/** How long the servers keep others from acquiring a key whose session has ended. It is Consul's default. */
+export const lockDelayMs = 15_000
+
+/** The time between SIGTERM and SIGKILL, as in Consul's CLI. */
+export const killGraceMs = 5000
