@@ -23,6 +23,7 @@ class RaftLeaderTasks {
   readonly #learners: Learners
   readonly #security: PeerSecurityUpdater
   #running = false
+  #isPromoting = false
 
   constructor(autopilot: Autopilot, learners: Learners, security: PeerSecurityUpdater) {
     this.#autopilot = autopilot
@@ -31,14 +32,25 @@ class RaftLeaderTasks {
   }
 
   async tick(member: LocalEtcdMember): Promise<void> {
+    void this.#promote(member)
     if (this.#running) return
     this.#running = true
     try {
       await this.#autopilot.tick(member.leadingSince)
-      if (member.leader.isSelf) await this.#learners.tick(member.members)
       if (member.leader.isSelf) await this.#security.tick()
     } finally {
       this.#running = false
+    }
+  }
+
+  /** Does not wait for autopilot, whose checks take seconds while a server is down. */
+  async #promote(member: LocalEtcdMember): Promise<void> {
+    if (this.#isPromoting || !member.leader.isSelf) return
+    this.#isPromoting = true
+    try {
+      await this.#learners.tick(member.members)
+    } finally {
+      this.#isPromoting = false
     }
   }
 }
@@ -163,7 +175,8 @@ function createRaftOperations(
     autopilotStore,
     holdTimeout,
   })
-  const learners = new Learners({ admin, clock, log, msSinceContact, canPromote: id => autopilot.canPromote(id) })
+  const canPromote = (id: string): boolean => autopilot.canPromote(id)
+  const learners = new Learners({ admin, clock, log, msSinceContact, raftStatus: fetchRaftStatus, canPromote })
   const security = new PeerSecurityUpdater({
     context,
     raftStatus: fetchRaftStatus,

@@ -2,9 +2,13 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { isUnreachable } from '../../rpc/index.js'
 
-/** Timeouts for removing a learner whose etcd never started, and one that went silent before its promotion. */
-const timingMs = { unstarted: 30_000, silent: 60_000 }
+/**
+ * `unstarted`, `silent`: timeouts for removing a learner whose etcd never started, and one that went silent before its
+ * promotion. `start`: a learner that works within this time is promoted without waiting for autopilot's next check.
+ */
+const timingMs = { unstarted: 30_000, silent: 60_000, start: 5000 }
 
 export interface LearnersOptions {
   readonly admin: EtcdAdmin
@@ -12,7 +16,9 @@ export interface LearnersOptions {
   readonly log: Logger
   /** Returns the milliseconds since the last contact with a server, by node ID. */
   readonly msSinceContact: (id: string) => number | undefined
-  /** Whether a learner may be promoted yet. */
+  /** Fetches a server's Raft status by node ID. It names no leader until that server's etcd serves clients. */
+  readonly raftStatus: (id: string) => Promise<{ readonly leader: string }>
+  /** Whether autopilot allows the promotion of a learner yet. */
   readonly canPromote: (id: string) => boolean
 }
 
@@ -37,7 +43,17 @@ export class Learners {
       if (!this.#firstSeenAt.has(learner.id)) this.#firstSeenAt.set(learner.id, now)
       const age = now - (this.#firstSeenAt.get(learner.id) ?? now)
       if (this.#isAbandoned(learner, age)) await this.#remove(learner)
-      else if (learner.name !== '' && this.#options.canPromote(learner.name)) await this.#promote(learner)
+      else if (learner.name !== '' && (await this.#isReady(learner, age))) await this.#promote(learner)
+    }
+  }
+
+  /** An etcd that does not serve clients yet may still restart, which would cost a cluster of two its quorum. */
+  async #isReady({ name }: EtcdMember, age: number): Promise<boolean> {
+    const { raftStatus, canPromote } = this.#options
+    try {
+      return (await raftStatus(name)).leader !== '' && (age < timingMs.start || canPromote(name))
+    } catch (error) {
+      return isUnreachable(error) && canPromote(name)
     }
   }
 

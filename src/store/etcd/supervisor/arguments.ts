@@ -106,8 +106,11 @@ export function initialArguments(
         '--initial-cluster-state=new',
         `--initial-cluster-token=${token}`,
         // A cluster that starts at a given revision needs a Raft snapshot at once, because that revision is not in its
-        // log (see `data/first-revision.ts`). This overrides the earlier `--snapshot-count` until etcd restarts.
-        ...(start.revision === undefined ? [] : ['--snapshot-count=1']),
+        // log (see `data/first-revision.ts`). These flags override the earlier ones until etcd restarts, which it does
+        // before it has peers. The short timeouts make it elect itself sooner.
+        ...(start.revision === undefined
+          ? []
+          : ['--snapshot-count=1', '--heartbeat-interval=10', '--election-timeout=50']),
       ]
     case 'join': {
       // Members that have not started yet have no name. Any name works, since etcd compares only addresses.

@@ -11,7 +11,7 @@ import { LifecycleLog } from './lifecycle-log.js'
 import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
 import { SupervisorRunner } from './state-machine/runner.js'
-import { probeTimeoutMs } from './state-machine/timing.js'
+import { afterSnapshotMs, probeTimeoutMs } from './state-machine/timing.js'
 import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data-directory.js'
 import { restartFromSnapshot } from './data/first-revision.js'
 import { EtcdProbes } from './etcd-probes.js'
@@ -58,6 +58,8 @@ class EtcdSupervisor implements EtcdProcess {
   #securityChange: Promise<void> | undefined
   /** Resumes the writes that were paused for a restart. */
   #resumeWrites: (() => void) | undefined
+  /** Whether etcd has applied a snapshot from the leader since the last requested start. */
+  #hasAppliedSnapshot = false
 
   constructor(options: EtcdProcessOptions) {
     const { directory, name, clock, log, metrics } = options
@@ -77,7 +79,7 @@ class EtcdSupervisor implements EtcdProcess {
     )
     const members = new KnownMembers({ directory, self: { name, peerUrl }, relocation, log })
     const credentials = new PeerCredentials({ options, localUrls: () => members.localUrls })
-    const lockedDirectory = new LockedDirectory(directory, clock, log)
+    const lockedDirectory = new LockedDirectory(directory, clock, log, this.#onSnapshot)
     const connection = { endpoints: [this.endpoint] }
     const admin = withStartupFallback(openEtcdAdmin(connection), {
       isWaitingForQuorum: () => this.state === 'starting',
@@ -153,6 +155,7 @@ class EtcdSupervisor implements EtcdProcess {
       throw new MusterError('ETCD_FAILED', 'etcd is already running', {
         hint: 'stop it before starting it in another mode',
       })
+    this.#hasAppliedSnapshot = false
     await this.#runner.start(start)
     // A new cluster can continue the revisions of an earlier catalog. Other members get those only from a Raft
     // snapshot, so etcd takes one and restarts from it before any of them joins.
@@ -201,6 +204,15 @@ class EtcdSupervisor implements EtcdProcess {
     if (!mayStart(this.#runner.phase)) throw etcdRunningError()
     discardEtcdData(this.#directory, options)
     this.#members.clear()
+  }
+
+  /** Reports only the first snapshot. Under load, a restart for each could make etcd fall behind again forever. */
+  readonly #onSnapshot = (): void => {
+    if (this.#hasAppliedSnapshot) return
+    this.#hasAppliedSnapshot = true
+    this.#options.clock.after(afterSnapshotMs, () => {
+      this.#runner.dispatch({ on: 'snapshot-applied' })
+    })
   }
 
   /**

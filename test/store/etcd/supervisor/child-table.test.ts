@@ -227,6 +227,14 @@ t.test(
         'SIGTERM 7, timer 3000',
       ],
       ['a peer moves before a quorum', phases.waiting, { on: 'proxy-needed' }, 'terminating', 'SIGTERM 7, timer 3000'],
+      [
+        'a snapshot hides the announcement',
+        phases.waiting,
+        { on: 'snapshot-applied' },
+        'terminating',
+        'SIGTERM 7, timer 3000',
+      ],
+      ['a snapshot arrives while etcd serves clients', phases.serving, { on: 'snapshot-applied' }, 'up', ''],
       ['a peer moves while etcd serves clients', phases.serving, { on: 'proxy-needed' }, 'up', ''],
       ['a poll is due', phases.serving, { on: 'timer' }, 'up', 'probe serving'],
       [
@@ -393,6 +401,7 @@ t.test('a stopped or failed etcd supervisor ignores late events', async t => {
     { on: 'action-failed', error, hasData: true },
     { on: 'timer' },
     { on: 'proxy-needed' },
+    { on: 'snapshot-applied' },
     exited(),
   ]
   for (const phase of [phases.stopped, phases.failed])

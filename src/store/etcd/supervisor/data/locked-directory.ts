@@ -12,10 +12,13 @@ export class LockedDirectory {
   readonly #directory: string
   readonly #clock: Clock
   readonly #log: Logger
+  readonly #onSnapshot: () => void
   #lock: DirectoryLock | undefined
   #parser: EtcdLogParser | undefined
 
-  constructor(directory: string, clock: Clock, log: Logger) {
+  /** @param onSnapshot see {@link EtcdLogParser} */
+  constructor(directory: string, clock: Clock, log: Logger, onSnapshot: () => void) {
+    this.#onSnapshot = onSnapshot
     this.#directory = directory
     this.#clock = clock
     this.#log = log
@@ -34,7 +37,7 @@ export class LockedDirectory {
   /** @throws MusterError ETCD_LOCKED while another process holds it */
   acquire(): void {
     this.#lock ??= lockDirectory(this.#directory)
-    this.#parser ??= new EtcdLogParser(this.#directory, this.#clock, this.#log)
+    this.#parser ??= new EtcdLogParser(this.#directory, this.#clock, this.#log, this.#onSnapshot)
   }
 
   release(): void {

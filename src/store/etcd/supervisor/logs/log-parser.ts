@@ -12,6 +12,7 @@ export class EtcdLogParser {
   readonly #tail: LogTail
   readonly #log: Logger
   readonly #directory: string
+  readonly #onSnapshot: () => void
   #lines: EtcdLine[] = []
   #startupPosition: StartupPosition | undefined
   #servesPeers = false
@@ -21,7 +22,9 @@ export class EtcdLogParser {
    */
   #isRemoved = false
 
-  constructor(directory: string, clock: Clock, log: Logger) {
+  /** @param onSnapshot called when etcd has replaced its data with a snapshot from the leader */
+  constructor(directory: string, clock: Clock, log: Logger, onSnapshot: () => void = () => undefined) {
+    this.#onSnapshot = onSnapshot
     this.#log = log
     this.#directory = directory
     this.#tail = new LogTail(directory, clock, line => {
@@ -75,5 +78,6 @@ export class EtcdLogParser {
     if (this.#lines.length > maxRetainedLines) this.#lines.splice(0, this.#lines.length - maxRetainedLines)
     this.#startupPosition = parseStartupPosition(line.message) ?? this.#startupPosition
     if (line.message === 'serving peer traffic') this.#servesPeers = true
+    if (line.message === 'applied snapshot') this.#onSnapshot()
   }
 }

@@ -44,6 +44,8 @@ export type SupervisorEvent =
   | { readonly on: 'peer-port-members-read'; readonly probeId: number; readonly needsProxy: boolean }
   /** A member's address has changed, and etcd was started without the agent's proxy that forwards to the new one. */
   | { readonly on: 'proxy-needed' }
+  /** etcd has applied a snapshot from the leader, and has had time to start serving clients since. */
+  | { readonly on: 'snapshot-applied' }
   /** The TLS settings for peer connections changed, and etcd must restart now to apply them. */
   | { readonly on: 'peer-tls-changed' }
   /** The timer of the last `start-timer` action has fired. */

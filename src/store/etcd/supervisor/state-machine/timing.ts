@@ -14,6 +14,9 @@ export const pollIntervalMs = { starting: 50, settling: 300, settled: 2000 } as 
  */
 export const backOff = { firstMs: 100, maxMs: 10_000, resetAfterMs: 60_000 } as const
 
+/** How long etcd has to start serving clients after it has applied a snapshot. */
+export const afterSnapshotMs = 100
+
 /** Timeout for one probe of etcd, including the last one before it is stopped. */
 export const probeTimeoutMs = 1000
 

@@ -39,6 +39,9 @@ export const up: PhaseHandlers<'up'> = {
   },
   'timer': current => probe(current, current.phase, { about: 'serving' }),
   'proxy-needed': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
+  // etcd serves clients once it has applied its own announcement (`publish` in `etcdserver/server.go`). If that arrives
+  // inside a snapshot, etcd does not notice, and repeats it only after about 7 s. A restart is faster.
+  'snapshot-applied': current => (current.phase.hasServed ? stay(current) : restartWithChanges(current)),
   'peer-tls-changed': restartWithChanges,
   'directory-lost': (current, { probeId }) => {
     if (probeId !== current.lastProbeId) return stay(current)
@@ -162,8 +165,8 @@ const relaunch = (
   })
 
 /**
- * Restarts etcd to apply changed TLS settings, or to give it the agent's proxy, through which it reaches members whose
- * addresses have changed.
+ * Restarts etcd deliberately, for example to apply changed TLS settings, or to give it the agent's proxy, through which
+ * it reaches members whose addresses have changed.
  */
 function restartWithChanges(current: StateIn<'up'>): SupervisorTransition {
   const { child, since, backOffMs } = current.phase
