@@ -18,3 +18,10 @@ t.test('muster doctor rates a systemd unit as good, warning or bad by its Active
     )
   t.equal(unitResult('agent', 'System has not been booted with systemd'), undefined)
 })
+
+t.test('muster doctor reports a stopped template unit only if it is enabled', async t => {
+  const stopped = (fileState: string) =>
+    unitResult('templates', `Id=a.service\nActiveState=inactive\nStatusText=\nUnitFileState=${fileState}`)
+  t.match(stopped('enabled'), { state: 'bad', remedy: 'systemctl start a.service' })
+  t.equal(stopped('disabled'), undefined)
+})

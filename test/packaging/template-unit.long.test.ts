@@ -68,4 +68,9 @@ t.test('the muster-template@ systemd units render templates and reload system se
     t.equal((await machine.sh('pgrep -f lib/muster/nod[e]')).out, '')
     t.match(await machine.get('cat /etc/haproxy/haproxy.cfg'), 'backend service_shop')
   })
+
+  await t.test('muster doctor reports the enabled units that are stopped after a reinstallation', async t => {
+    await machine.get('apt-get install -y /root/muster.deb')
+    t.match(await machine.sh('muster doctor'), { code: 1, out: 'muster-template@nginx.service is enabled but stopped' })
+  })
 })

@@ -15,7 +15,9 @@ export const examineAgentUnit = async (): Promise<readonly DoctorResult[]> =>
 async function examineUnits(topic: string, pattern: string): Promise<readonly DoctorResult[]> {
   if (!supports('systemd')) return []
   const limits = { signal: new AbortController().signal, timeout: 5000, outputMaxSize: 100_000 }
-  const { output } = await runProcess(['systemctl', 'show', '--property=Id,ActiveState,StatusText', pattern], limits)
+  // Without --all, a pattern does not match stopped units.
+  const command = ['systemctl', 'show', '--all', '--property=Id,ActiveState,StatusText,UnitFileState', pattern]
+  const { output } = await runProcess(command, limits)
   return output
     .text()
     .split('\n\n')
@@ -24,10 +26,15 @@ async function examineUnits(topic: string, pattern: string): Promise<readonly Do
 
 /** @param properties what `systemctl show` prints for one unit */
 export function unitResult(topic: string, properties: string): DoctorResult | undefined {
-  const [id, state, status = ''] = ['Id', 'ActiveState', 'StatusText'].map(
+  const [id, state, status = '', fileState = ''] = ['Id', 'ActiveState', 'StatusText', 'UnitFileState'].map(
     name => new RegExp(`^${name}=(.*)$`, 'm').exec(properties)?.[1],
   )
-  if (id === undefined || state === 'inactive') return undefined
+  if (id === undefined) return undefined
+  if (state === 'inactive') {
+    if (topic !== 'templates' || !fileState.startsWith('enabled')) return undefined
+    const message = `${id} is enabled but stopped, so its files are not updated`
+    return { topic, state: 'bad', message, remedy: `run "systemctl start ${id}", or disable it` }
+  }
   const remedy = `"journalctl -u ${id}" has the cause`
   if (state !== 'active' && state !== 'reloading')
     return { topic, state: 'bad', message: `${id} is not running`, remedy }
