@@ -188,6 +188,23 @@ tests:
             exp_annotations:
               summary: 'the service db has no healthy instance'
               runbook: docs/troubleshooting.md#musterservicedown
+  # The only machine of a service leaves. Server b restarts, and forgets the service.
+  - interval: 1m
+    input_series:
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="a", service_name="db"}',
+          values: '1x9 0x59 stale',
+        }
+      - {
+          series: 'consul_catalog_service_healthy_instances{job="muster", instance="b", service_name="db"}',
+          values: '1x9 0x4 stale',
+        }
+    promql_expr_test:
+      - expr: count_over_time(ALERTS{alertname="MusterServiceDown", alertstate="firing"}[2h])
+        eval_time: 90m
+        exp_samples:
+          - labels: '{alertname="MusterServiceDown", alertstate="firing", job="muster", service_name="db", severity="critical"}'
+            value: 59
   # A healthy agent triggers no alerts.
   - interval: 1m
     input_series:

@@ -21,6 +21,7 @@ const sources: Readonly<Record<string, string>> = {
   'Values in a JSON body': 'http/request/json-limits maxCommas',
   'Series of `consul_sync_denied`': 'http/routes/agent/metrics maxDeniedSeries',
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
+  'Services without instances that a server remembers for those metrics': 'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',

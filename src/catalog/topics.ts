@@ -164,7 +164,7 @@ export class TopicFamily {
  */
 export class Topics {
   #floor = revision(1)
-  readonly #clock: Clock
+  readonly clock: Clock
   readonly #tombstoneLimit: number
   readonly #families = new Map<string, TopicFamily>()
   /** The deletion index of each topic, oldest first. */
@@ -176,7 +176,7 @@ export class Topics {
 
   /** @param tombstoneLimit maximum number of tombstones, about 200 bytes each */
   constructor(clock: Clock, tombstoneLimit = 10_000) {
-    this.#clock = clock
+    this.clock = clock
     this.#tombstoneLimit = tombstoneLimit
   }
 
@@ -280,7 +280,7 @@ export class Topics {
       const abort = (): void => {
         settle(false)
       }
-      const timer = this.#clock.after(ms, abort)
+      const timer = this.clock.after(ms, abort)
       signal?.addEventListener('abort', abort)
       topic.waiters ??= new Set()
       topic.waiters.add(waiter)

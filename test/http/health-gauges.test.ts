@@ -1,7 +1,11 @@
 import t from 'tap'
+import { memberAlive, memberLeft } from '../../src/catalog/index.js'
+import { hours } from '../../src/lib/time/duration.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import { healthGauges } from '../../src/http/serializers/health-gauges.js'
+import { agentInfo, heartbeatOf } from '../cluster/membership/samples.js'
 import { callerAllowed } from '../support/caller.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { serve } from './support/serve.js'
 
 void t.test('health metrics list at most 2,000 services, unhealthy first, and report how many they omit', async t => {
@@ -31,4 +35,34 @@ void t.test('per-service health metrics count only the services and nodes that t
   t.strictSame(gauges.find(({ name }) => name === 'catalog.service_instances')?.series, [
     { labels: { service_name: 'web' }, value: 1 },
   ])
+})
+
+void t.test('a service whose only node has left has zero healthy instances for an hour', async t => {
+  const clock = new FakeClock()
+  const { agent, catalog, put } = await serve(t, { server: true }, { catalogClock: clock })
+  const healthy = async (caller = unrestrictedCaller) =>
+    (await healthGauges({ agent, catalog }, caller))
+      .find(({ name }) => name === 'catalog.service_healthy_instances')
+      ?.series.map(({ labels, value }) => `${labels.service_name} ${value}`)
+      .sort()
+  const [a, b] = [agentInfo('a', '1'), agentInfo('b', '2')]
+  const add = ({ name }: typeof a, Service: string) =>
+    put('/v1/catalog/register', { Node: name, SkipNodeUpdate: true, Service: { Service } })
+  for (const node of [a, b]) await catalog.execute(memberAlive(heartbeatOf(node)))
+  for (const service of ['db', 'web', 'container']) await add(a, service)
+  for (const service of ['web', 'retired']) await add(b, service)
+  await put('/v1/catalog/deregister', { Node: 'b', ServiceID: 'retired' })
+  // At a shutdown, containers stop before the agent does.
+  await put('/v1/catalog/deregister', { Node: 'a', ServiceID: 'container' })
+  t.strictSame(await healthy(), ['db 1', 'web 2'])
+
+  await catalog.execute(memberLeft(a.id, hours(24)))
+  t.strictSame(await healthy(), ['container 0', 'db 0', 'web 1'])
+  t.strictSame(await healthy(callerAllowed('node:read:a', 'service:read:db')), ['db 0'])
+  t.strictSame(await healthy(callerAllowed('node:read:b', 'service:read:db')), [])
+  await add(b, 'db')
+  await clock.advance(hours(1) - 1)
+  t.strictSame(await healthy(), ['container 0', 'db 1', 'web 1'])
+  await clock.advance(1)
+  t.strictSame(await healthy(), ['db 1', 'web 1'])
 })

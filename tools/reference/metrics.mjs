@@ -39,7 +39,7 @@ const notes = {
   'readers.serving': 'Only with `performance.readers`.',
   'catalog.checks': sameOnServers,
   'catalog.service_instances': onServers,
-  'catalog.service_healthy_instances': `These have no critical check, or with \`dns_config.only_passing\` only passing checks. ${onServers}`,
+  'catalog.service_healthy_instances': `These have no critical check, or with \`dns_config.only_passing\` only passing checks. It stays at 0 for an hour after the last instance has left with its node. ${onServers}`,
   'state.nodes': onServers,
   'state.services': onServers,
   'health.node_status': asExporter,

@@ -7,6 +7,7 @@ import { serviceKey } from '../keys.js'
 import { pair } from '../order.js'
 import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import type { Service } from '../types.js'
+import { RemovedServices, type RemovedService } from './removed-services.js'
 import { RowStore } from './row-store.js'
 import { ServiceNames, type NamedTags } from './service-names.js'
 import type { Table } from './table.js'
@@ -20,6 +21,8 @@ export interface ServiceReads {
   names(): readonly NamedTags[]
   /** Returns the names in use that equal this one ignoring case, which DNS cannot distinguish. */
   spellings(name: string): readonly string[]
+  /** Returns the services that lost their last instance within the last hour. */
+  removed(): readonly RemovedService[]
   readonly topics: {
     /** Names and tags of all services: `/v1/catalog/services`. */
     names(): Topic
@@ -49,9 +52,11 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   readonly #byNode = new Index<Service>()
   readonly #byAddress = new Index<Service>()
   readonly #registry: Topics
+  #removed: RemovedServices
 
   constructor(registry: Topics, nodeExists: (node: string) => boolean) {
     this.#registry = registry
+    this.#removed = new RemovedServices(registry.clock)
     this.byNameTopics = registry.family('service', name => this.#byName.has(name))
     this.byNodeTopics = registry.family('node', nodeExists)
   }
@@ -67,6 +72,9 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
   }
   spellings(name: string): readonly string[] {
     return this.#names.spellings(name)
+  }
+  removed(): readonly RemovedService[] {
+    return this.#removed.list().filter(({ name }) => !this.#byName.has(name.toLowerCase()))
   }
   /** `name` must be lowercase. */
   named(name: string): readonly Service[] {
@@ -97,8 +105,14 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
       this.#byName.replace(replaced, ({ name }) => name.toLowerCase())
       this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
       this.#byAddress.replace(replaced, ({ address }) => (address === '' ? undefined : canonicalAddress(address)))
-      this.#touch(replaced.before?.value, replaced.after?.value, touched)
+      const before = replaced.before?.value
+      if (before !== undefined && !this.#byName.has(before.name.toLowerCase())) this.#removed.add(before)
+      this.#touch(before, replaced.after?.value, touched)
     })
+  }
+
+  takeOver(previous: ServiceTable): void {
+    this.#removed = previous.#removed
   }
 
   #touch(before: Service | undefined, after: Service | undefined, touched: TouchedTopics): void {

@@ -12,7 +12,7 @@ const instancesPerTurn = 2000
 
 interface HealthSources {
   readonly agent: Pick<AgentApi, 'checks' | 'settings'>
-  readonly catalog: Pick<CatalogReads, 'loaded' | 'services' | 'health'>
+  readonly catalog: Pick<CatalogReads, 'loaded' | 'services' | 'health' | 'members'>
 }
 
 /**
@@ -72,7 +72,19 @@ async function countInstances({ agent, catalog }: HealthSources, { authorizer }:
     counted = 0
     await nextTurn()
   }
-  return services.sort((a, b) => a.healthy / a.total - b.healthy / b.total)
+  // Without a series, no alert would fire for a service whose only machine was shut down.
+  for (const { name, node } of catalog.services.removed()) {
+    const isVisible = authorizer.allows('service', 'read', name) && authorizer.allows('node', 'read', node)
+    if (isVisible && isDown(catalog, node)) services.push({ name, total: 0, healthy: 0 })
+  }
+  const share = ({ healthy, total }: (typeof services)[number]): number => healthy / Math.max(total, 1)
+  return services.sort((a, b) => share(a) - share(b))
+}
+
+/** Whether a node's agent has left or failed. A service that was removed from a running node is not missing. */
+function isDown({ members }: HealthSources['catalog'], node: string): boolean {
+  const agents = members.named(node)
+  return agents.length > 0 && agents.every(({ state }) => state !== 'alive')
 }
 
 function checkGauges(node: string, checks: readonly LocalCheck[]): readonly RequestGauge[] {

@@ -2,7 +2,7 @@ import type { DenialTracker } from '../../../src/policy/index.js'
 import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { aclFor } from './acl.js'
-import { systemClock } from '../../../src/lib/async/clock.js'
+import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
 import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
@@ -47,11 +47,11 @@ export async function serve(
       | 'keyrings'
       | 'unreadLimits'
     >
-  > & { readonly acl?: boolean; readonly debug?: boolean } = {},
+  > & { readonly acl?: boolean; readonly debug?: boolean; readonly catalogClock?: Clock } = {},
 ): Promise<Served> {
   const settings = settingsWith(overrides)
   const store = openMemoryStore({ clock: systemClock })
-  const catalog = await Catalog.open({ store, clock: systemClock })
+  const catalog = await Catalog.open({ store, clock: options.catalogClock ?? systemClock })
   const agent = new FakeAgentApi(settings)
   const membership = new FakeMembership()
   const logs = new TestLogHub(options.debug)
