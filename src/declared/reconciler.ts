@@ -39,6 +39,8 @@ export class Reconciler {
   #hasSettled = false
   #rejected: readonly Failure[] = []
   #conflict: (Conflict & { readonly since: number }) | undefined
+  /** When the conflict was first seen, in monotonic milliseconds. */
+  #conflictSeenAt = 0
   #digest: { readonly value: string; readonly since: number } | undefined
   #undeclaredSince: number | undefined
   #unwrittenSince: number | undefined
@@ -73,7 +75,7 @@ export class Reconciler {
   /** How the files of the servers differ, if they have for at least `ms`. `since` is in Unix milliseconds. */
   conflict(ms = conflictGraceMs): (Conflict & { readonly since: number }) | undefined {
     const conflict = this.#conflict
-    return conflict !== undefined && this.#deps.clock.now() - conflict.since >= ms ? conflict : undefined
+    return conflict !== undefined && this.#deps.clock.monotonic() - this.#conflictSeenAt >= ms ? conflict : undefined
   }
 
   async #tryRound(): Promise<boolean> {
@@ -210,11 +212,11 @@ export class Reconciler {
 
   #noteConflict(agreement: Agreement): void {
     const found = conflictOf(agreement, this.kind)
-    const now = this.#deps.clock.now()
-    this.#conflict = found && { ...found, since: this.#conflict?.since ?? now }
-    if (this.#conflict === undefined) return
-    if (this.conflict() === undefined) this.loop.repeatIn(this.#conflict.since + conflictGraceMs - now)
-    else this.#log.conflict(this.#conflict)
+    const { clock } = this.#deps
+    if (this.#conflict === undefined) this.#conflictSeenAt = clock.monotonic()
+    this.#conflict = found && { ...found, since: this.#conflict?.since ?? clock.now() }
+    if (this.#conflict !== undefined && this.#hasPassed(this.#conflictSeenAt + conflictGraceMs))
+      this.#log.conflict(this.#conflict)
   }
 
   /** Whether a monotonic time has passed. If not, another round runs then. */

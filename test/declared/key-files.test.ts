@@ -13,7 +13,7 @@ import { writeFiles, type Files } from './datacenter.js'
 async function watch(
   t: Test,
   prepare: Files | ((home: string) => void),
-  { isPolled = false, isDirectory = true, now = Date.now } = {},
+  { isPolled = false, isDirectory = true, monotonic = () => performance.now() } = {},
 ) {
   const home = temporaryDirectory(t)
   if (typeof prepare === 'function') prepare(home)
@@ -24,7 +24,9 @@ async function watch(
     {
       clock: {
         ...systemClock,
-        now,
+        // The clock of a file server need not agree with this machine's.
+        now: () => 0,
+        monotonic,
         after: (ms, run) => systemClock.after(ms === 1000 && !isPolled ? 3_600_000 : ms, run),
       },
       ...{ log: new RecordingLog(), isWatched: true },
@@ -124,12 +126,15 @@ t.test('a single file is followed when an editor replaces it', async t => {
 })
 
 t.test('a file that has just been emptied retains its value for two seconds', async t => {
-  let time = 0
-  const { home, published, becomes } = await watch(t, { 'values/a': '1', 'values/b': '1' }, { now: () => time })
+  let skipped = 0
+  const { home, published, becomes } = await watch(
+    t,
+    { 'values/a': '1', 'values/b': '1' },
+    { monotonic: () => performance.now() + skipped },
+  )
   writeFiles(home, { 'values/a': '', 'values/b': '2' })
-  time = fs.statSync(path.join(home, 'values/a')).ctimeMs + 1900
   await becomes('a=1 b=2')
-  time += 200
+  skipped = 2000
   await becomes('a= b=2')
   t.strictSame(published, ['a=1 b=1', 'a=1 b=2', 'a= b=2'])
 })

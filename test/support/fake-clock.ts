@@ -3,11 +3,12 @@ import type { Clock, Timer } from '../../src/lib/async/clock.js'
 /** A clock that only the test advances. Wall time starts at 1,000,000 s after the epoch, and monotonic time at 0. */
 export class FakeClock implements Clock {
   #elapsed = 0
+  #wallOffset = 1_000_000_000
   #lastTimerId = 0
   readonly #timers = new Map<number, { readonly at: number; readonly run: () => void }>()
 
   now(): number {
-    return 1_000_000_000 + this.#elapsed
+    return this.#wallOffset + this.#elapsed
   }
   monotonic(): number {
     return this.#elapsed
@@ -42,6 +43,11 @@ export class FakeClock implements Clock {
       await nextTick()
     }
     this.#elapsed = end
+  }
+
+  /** Sets the wall clock forward or back, as NTP or an operator does. No time passes. */
+  jump(ms: number): void {
+    this.#wallOffset += ms
   }
 
   /** Lets time pass without running a timer, as a blocked event loop does. */

@@ -100,9 +100,10 @@ export const updateReplicationState =
       const existing = state.aclReplication.get(source)
       const before = existing ?? initialReplicationState(source)
       draft.requireUnchanged(aclReplicationKey(source), existing?.modified)
-      draft.put(
-        aclReplicationKey(source),
-        encodeReplicationState({ ...before, ...update, copiedTo: { ...before.copiedTo, ...copiedTo } }),
-      )
+      const next = { ...before, ...update, copiedTo: { ...before.copiedTo, ...copiedTo } }
+      // The later of the two times tells whether replication works, but the other may come from a clock that was ahead.
+      if (update.lastSuccess !== undefined) next.lastError = Math.min(next.lastError, update.lastSuccess)
+      if (update.lastError !== undefined) next.lastSuccess = Math.min(next.lastSuccess, update.lastError - 1)
+      draft.put(aclReplicationKey(source), encodeReplicationState(next))
       return true as const
     })(state)

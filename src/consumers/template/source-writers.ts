@@ -1,5 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import type { Clock } from '../../lib/async/clock.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { tryListFolder } from '../../lib/fs/folder.js'
 import { platform } from '../../lib/platform/index.js'
@@ -33,25 +34,44 @@ async function scan(): Promise<ReadonlyMap<string, readonly string[]>> {
   return found
 }
 
-/**
- * Whether a process has a file open for writing, or changes it during the search.
- * @param maxPause a writer that has not written for this many milliseconds counts as finished
- */
-export async function isBeingWritten(file: string, maxPause: number): Promise<boolean> {
-  try {
-    const before = signatureOf(file)
-    const { dev, ino, mtimeMs } = fs.statSync(file)
-    if (Math.abs(Date.now() - mtimeMs) > maxPause) return false
-    const name = path.basename(fs.realpathSync(file))
-    // Concurrent callers share a scan, but only one that starts after their call.
-    lastScan = nextScan ??= lastScan.then(nextTurn).then(scan)
-    const isOpen = (await nextScan).get(name)?.some(link => {
-      const stats = fs.statSync(link, { throwIfNoEntry: false })
-      return stats?.dev === dev && stats.ino === ino
-    })
-    return isOpen === true || !sameSignature(signatureOf(file), before)
-  } catch {
-    // Reading the file reports the error.
-    return false
+/** Tells whether the source of a template is incomplete. */
+export class SourceWriters {
+  readonly #clock: Clock
+  /** The last version of the file, and when it was written on the monotonic clock. */
+  #last: { readonly stats: fs.Stats; readonly at: number } | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
   }
+
+  /** @param maxPause a writer that has not written for this many milliseconds counts as finished */
+  async isBeingWritten(file: string, maxPause: number): Promise<boolean> {
+    try {
+      const stats = fs.statSync(file)
+      return this.#ageOf(stats) <= maxPause && (await isOpenOrChanging(file, stats))
+    } catch {
+      // Reading the file reports the error.
+      return false
+    }
+  }
+
+  /** Only the first version, which may be from before the start, takes its age from its timestamp. */
+  #ageOf(stats: fs.Stats): number {
+    const now = this.#clock.monotonic()
+    this.#last ??= { stats, at: now - Math.abs(Date.now() - stats.mtimeMs) }
+    if (!sameSignature(stats, this.#last.stats)) this.#last = { stats, at: now }
+    return now - this.#last.at
+  }
+}
+
+/** Whether a process has a file open for writing, or changes it during the search. */
+async function isOpenOrChanging(file: string, before: fs.Stats): Promise<boolean> {
+  const name = path.basename(fs.realpathSync(file))
+  // Concurrent callers share a scan, but only one that starts after their call.
+  lastScan = nextScan ??= lastScan.then(nextTurn).then(scan)
+  const isOpen = (await nextScan).get(name)?.some(link => {
+    const stats = fs.statSync(link, { throwIfNoEntry: false })
+    return stats?.dev === before.dev && stats.ino === before.ino
+  })
+  return isOpen === true || !sameSignature(signatureOf(file), before)
 }

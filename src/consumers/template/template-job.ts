@@ -23,7 +23,7 @@ import {
   type Rendering,
 } from './renderer.js'
 import type { Rounds } from './rounds.js'
-import { isBeingWritten } from './source-writers.js'
+import { SourceWriters } from './source-writers.js'
 
 /** Delays before a failed write or check is tried again with the same data. */
 const retryMs = { min: 1000, max: 10_000 }
@@ -69,6 +69,7 @@ export class TemplateJob {
   #isBlocked = false
   #isDue = false
   #isSourceDue = true
+  readonly #writers: SourceWriters
   #sourceTimer: Timer | undefined
   #pass: Promise<void> | undefined
   #writing: Promise<unknown> | undefined
@@ -87,6 +88,7 @@ export class TemplateJob {
     this.declared = declared
     this.baseline = baseline
     this.#deps = deps
+    this.#writers = new SourceWriters(deps.clock)
     this.#status = new JobStatus(definition.destination, deps)
     this.#destination = new TemplateDestination(definition)
     this.#renderer = new Renderer(definition, deps, () => {
@@ -154,7 +156,7 @@ export class TemplateJob {
     this.#isSourceDue = false
     this.#sourceTimer?.cancel()
     const maxPause = goodSources.get(definition) === undefined ? sourceMs.first : sourceMs.open
-    const isIncomplete = definition.source !== '' && (await isBeingWritten(definition.source, maxPause))
+    const isIncomplete = definition.source !== '' && (await this.#writers.isBeingWritten(definition.source, maxPause))
     if (this.#stop.signal.aborted) return
     const result = isIncomplete ? undefined : compileTemplate(this.declared, this.#compiled)
     if (result === undefined) this.#sourceTimer = clock.after(sourceMs.poll, this.readSource)

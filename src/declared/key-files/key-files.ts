@@ -43,6 +43,8 @@ export class KeyFiles {
   readonly #changed = new Set<string>()
   /** Names whose values may differ from the index. */
   readonly #unpublished = new Set<string>()
+  /** For each file that was emptied, its ctime and the monotonic time when that was first seen. */
+  readonly #emptied = new Map<string, { readonly changedAt: number; readonly seenAt: number }>()
   #changedAt = -Infinity
   #reading: Promise<void> | undefined
   #truncationTimer: Timer | undefined
@@ -137,11 +139,12 @@ export class KeyFiles {
     for (const name of this.#unpublished) {
       const [found, before] = [this.#index.found.get(name), this.values.get(name)]
       const file = found?.type === 'file' && !hasFailed ? found : undefined
-      if (file !== undefined && before !== undefined && this.#isBeingRewritten(file, before.value)) {
+      if (file !== undefined && before !== undefined && this.#isBeingRewritten(name, file, before.value)) {
         truncated.push(name)
         continue
       }
       this.#unpublished.delete(name)
+      this.#emptied.delete(name)
       if (file === undefined) this.values.delete(name)
       else this.values.set(name, file)
       if (file?.hash === before?.hash) continue
@@ -156,9 +159,15 @@ export class KeyFiles {
 
   /** `program > file` empties the file long before it writes the new value. */
   #isBeingRewritten(
+    name: string,
     { value, changedAt }: { readonly value: Buffer; readonly changedAt: number },
     before: Buffer,
   ): boolean {
-    return value.length === 0 && before.length > 0 && Math.abs(this.#deps.clock.now() - changedAt) < quietMs
+    if (value.length > 0 || before.length === 0) return false
+    const now = this.#deps.clock.monotonic()
+    const known = this.#emptied.get(name)
+    const seenAt = known?.changedAt === changedAt ? known.seenAt : now
+    this.#emptied.set(name, { changedAt, seenAt })
+    return now - seenAt < quietMs
   }
 }

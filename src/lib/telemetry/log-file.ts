@@ -76,7 +76,7 @@ export class LogFile {
     const { rotateBytes, rotateDuration } = this.#options
     return (
       (rotateBytes > 0 && this.#bytes >= rotateBytes)
-      || (rotateDuration > 0 && this.#clock.now() - this.#openedAt >= rotateDuration)
+      || (rotateDuration > 0 && this.#clock.monotonic() - this.#openedAt >= rotateDuration)
     )
   }
 
@@ -92,7 +92,7 @@ export class LogFile {
     const name = `${this.#stem}-${BigInt(Math.round(this.#lastStamp)) * 1_000_000n}${this.#extension}`
     this.#descriptor = openSync(join(this.#folder, name), 'a', 0o640)
     this.#bytes = 0
-    this.#openedAt = this.#clock.now()
+    this.#openedAt = this.#clock.monotonic()
   }
 
   /** Removes this log's oldest files, by the timestamps in their names. */

@@ -91,12 +91,12 @@ class MetricsRegistry implements Metrics {
   readonly #instruments = new Map<string, Instrument>()
   readonly #closers: (() => void)[] = []
   #timer: Timer | undefined
-  #intervalStart: number
+  #intervalStart: { readonly unix: number; readonly monotonic: number }
   #last: Interval | undefined
 
   constructor(options: MetricsOptions) {
     this.#options = options
-    this.#intervalStart = options.clock.now()
+    this.#intervalStart = timesOf(options.clock)
     if (options.withoutProcess !== true) {
       collectDefaultMetrics({ register: this.#registry, eventLoopMonitoringPrecision: 50 })
       this.#closers.push(runtimeGauges(this))
@@ -227,7 +227,7 @@ class MetricsRegistry implements Metrics {
       this.#last = this.#currentInterval()
       const { prefix, onInterval } = this.#options
       onInterval?.({ prefix, gauges: this.#gauges(), ...this.#last })
-      this.#intervalStart = this.#options.clock.now()
+      this.#intervalStart = timesOf(this.#options.clock)
       for (const instrument of this.#instruments.values()) {
         if (instrument instanceof CounterInstrument) instrument.atIntervalStart = instrument.value
         else if (instrument instanceof DistributionInstrument) instrument.current = new SampleAggregator()
@@ -238,7 +238,7 @@ class MetricsRegistry implements Metrics {
 
   /** Aggregates the current interval. Omits instruments without activity, as Consul does. */
   #currentInterval(): Interval {
-    const elapsed = this.#options.clock.now() - this.#intervalStart
+    const elapsed = this.#options.clock.monotonic() - this.#intervalStart.monotonic
     const counters: Record<string, Aggregate> = {}
     const samples: Record<string, Aggregate> = {}
     for (const [name, instrument] of this.#instruments) {
@@ -248,7 +248,7 @@ class MetricsRegistry implements Metrics {
       } else if (instrument instanceof DistributionInstrument && instrument.current.count > 0)
         samples[full] = instrument.current.aggregate(elapsed)
     }
-    return { start: this.#intervalStart, counters, samples }
+    return { start: this.#intervalStart.unix, counters, samples }
   }
 
   #promName(name: string): string {
@@ -289,3 +289,5 @@ function gaugeValues(instrument: Instrument): readonly Pick<GaugeValue, 'value' 
 
 /** Formats a time as Go does: `2026-01-01 00:00:10 +0000 UTC`. */
 const goTime = (ms: number): string => `${new Date(ms).toISOString().slice(0, 19).replace('T', ' ')} +0000 UTC`
+
+const timesOf = (clock: Clock) => ({ unix: clock.now(), monotonic: clock.monotonic() })

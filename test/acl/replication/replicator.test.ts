@@ -1,5 +1,8 @@
 import t from 'tap'
 import { replicateFromPrimary } from '../../../src/acl/replication/index.js'
+import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
+import { replicationProblems } from '../../../src/app/problems/server-problems.js'
+import { unrestrictedCaller } from '../../../src/policy/index.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
@@ -31,4 +34,14 @@ void t.test('ACL replication retries an unreachable primary with a backoff of up
   closed.abort()
   await running
   t.strictSame(attempts, [0, 1, 3, 7, 12, 17, 22])
+})
+
+void t.test('the last round of ACL replication decides whether it fails, even if its clock is behind', async t => {
+  const { catalog } = await openCatalog(t)
+  const problems: number[] = []
+  for (const update of [{ lastSuccess: 9000 }, { lastError: 5000 }, { lastSuccess: 1000 }]) {
+    await catalog.execute(updateReplicationState('dc1', update))
+    problems.push(replicationProblems(catalog, 'dc1')(unrestrictedCaller).length)
+  }
+  t.strictSame(problems, [0, 1, 0])
 })

@@ -59,6 +59,8 @@ t.test('a template file still open for writing is not reloaded', needs('Linux'),
   await rig.holds('out', 'old')
   const writer = fs.openSync(rig.path('in'), 'w')
   fs.writeSync(writer, 'half')
+  // The clock of a file server need not agree with this machine's.
+  fs.futimesSync(writer, 1000, 1000)
   fs.rmSync(rig.path('out'))
   rig.templates.reload()
   t.equal(await until('the destination is restored', () => rig.read('out')), 'old')

@@ -54,6 +54,7 @@ void t.test('the log file rotates once it reaches the age limit', async t => {
   const { clock, make, files } = setup(t.testdir({}), { rotateDuration: 60_000 })
   const file = make()
   file.write('a\n')
+  clock.jump(3_600_000)
   await clock.advance(59_999)
   file.write('b\n')
   t.equal(files().length, 1)

@@ -250,22 +250,22 @@ export class Reloader {
   }
 
   /**
-   * Reads changed files. An invalid file that was just modified may be partially written, so it is read again before
-   * its error is reported.
+   * Reads changed files. An invalid file may be partially written, so it is read again until it stays the same,
+   * before its error is reported.
    */
   async #loadChanged(paths: ReadonlySet<string>): Promise<ConfigLoad> {
+    let before = new Map<string, number | undefined>()
     for (let attempt = 1; ; attempt++) {
       const load = this.#deps.source.load(paths, this.#deps.clock.monotonic())
-      const remainingMs = Math.max(
-        ...load.diagnostics.flatMap(({ severity, code, at }) => {
-          if (severity !== 'error' || at === undefined || !paths.has(at.file)) return []
-          const mayBeInUse = code === 'unreadable' && platform.files.inUseCodes.length > 0
-          return partialWriteMs - (mayBeInUse ? 0 : this.#age(at.file))
-        }),
-        0,
+      const errors = load.diagnostics.flatMap(({ severity, code, at }) =>
+        severity === 'error' && at !== undefined && paths.has(at.file) ? { code, file: at.file } : [],
       )
-      if (remainingMs <= 0 || attempt >= maxReadAttempts || this.#closed) return load
-      await pause(this.#deps.clock, remainingMs)
+      const mayBeInUse = platform.files.inUseCodes.length > 0 && errors.some(({ code }) => code === 'unreadable')
+      const written = new Map(errors.map(({ file }) => [file, modifiedAt(file)]))
+      const hasChanged = [...written].some(([file, time]) => time !== before.get(file))
+      if (!(mayBeInUse || hasChanged) || attempt >= maxReadAttempts || this.#closed) return load
+      before = written
+      await pause(this.#deps.clock, partialWriteMs)
     }
   }
 
@@ -290,13 +290,6 @@ export class Reloader {
       if (paths.some(isReadableOrGone)) this.reloadInBackground(new Set(paths))
       else this.#retryUnreadableFiles()
     })
-  }
-
-  #age(file: string): number {
-    const written = statSync(file, { throwIfNoEntry: false })?.mtimeMs
-    // A modification time in the future comes from a wrong clock, not from a file being written.
-    const age = written === undefined ? partialWriteMs : this.#deps.clock.now() - written
-    return age < 0 ? partialWriteMs : age
   }
 
   #settingsUpdate(load: ConfigLoad): SettingsUpdate {
@@ -376,4 +369,12 @@ function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadRe
     const now = clock.now()
     return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
   })
+}
+
+function modifiedAt(file: string): number | undefined {
+  try {
+    return statSync(file).mtimeMs
+  } catch {
+    return undefined
+  }
 }
