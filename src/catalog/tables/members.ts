@@ -1,12 +1,14 @@
+import { maxAbsenceMs } from '../../model/catalog/health.js'
+import { sameData } from '../../lib/data/plain-data.js'
 import { revision, type Revision, type StoreChange } from '../../store/index.js'
 import { Bucket, Index } from '../bucket.js'
 import { memberKey } from '../keys.js'
 import { decodeMember } from '../members/member-codec.js'
-import type { MemberRecord, MemberStatus } from '../members/types.js'
+import type { Absence, MemberRecord, MemberStatus } from '../members/types.js'
 import { pair } from '../order.js'
 import type { Topic, Topics, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
-import type { Table } from './table.js'
+import { changedKey, type Table } from './table.js'
 
 export interface MemberReads {
   /** Sorted by name. Includes failed and left members. */
@@ -25,6 +27,11 @@ export interface MemberReads {
    * that is too long ago.
    */
   namesChangedAfter(since: number): readonly string[] | undefined
+  /**
+   * Returns how much longer a member's absence is excused, in milliseconds; negative once it is over, and -Infinity
+   * without one. It counts from when this server first saw the absence, since its times come from another clock.
+   */
+  absenceLeftMs(id: string): number
   readonly topics: {
     all(): Topic
   }
@@ -45,6 +52,8 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
   /** When each name last changed, in the order of the changes. Complete after `#forgottenAt`. */
   readonly #changedAt = new Map<string, Revision>()
   #forgottenAt = revision(1)
+  /** The monotonic time at which each current absence ends, by store key. */
+  readonly #absenceEnds = new Map<string, number>()
   readonly #registry: Topics
 
   constructor(registry: Topics) {
@@ -73,6 +82,9 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
     if (since < this.#forgottenAt || since < this.#registry.floor) return undefined
     return [...this.#changedAt].flatMap(([name, at]) => (at > since ? name : []))
   }
+  absenceLeftMs(id: string): number {
+    return (this.#absenceEnds.get(memberKey(id)) ?? -Infinity) - this.#registry.clock.monotonic()
+  }
 
   apply(change: StoreChange, touched: TouchedTopics): void {
     this.#rows.apply(change, replaced => {
@@ -81,8 +93,22 @@ export class MemberTable implements Table<MemberReads>, MemberReads {
       this.#byName.replace(replaced, ({ info }) => info.name.toLowerCase())
       if (before !== undefined) this.#record(before.value, -1, touched.at)
       if (after !== undefined) this.#record(after.value, 1, touched.at)
+      if (!sameData(before?.value.absence, after?.value.absence))
+        this.#startAbsence(changedKey(change), after?.value.absence)
       touched.add(this.#registry.tables, 'members')
     })
+  }
+
+  takeOver(previous: MemberTable): void {
+    for (const [key, end] of previous.#absenceEnds)
+      if (sameData(previous.#rows.get(key)?.absence, this.#rows.get(key)?.absence)) this.#absenceEnds.set(key, end)
+  }
+
+  #startAbsence(key: string, absence: Absence | undefined): void {
+    this.#absenceEnds.delete(key)
+    if (absence === undefined) return
+    const durationMs = absence.reason === 'restarting' ? absence.until - absence.since : maxAbsenceMs
+    this.#absenceEnds.set(key, this.#registry.clock.monotonic() + durationMs)
   }
 
   #record({ info, state }: MemberRecord, count: 1 | -1, at: Revision): void {

@@ -132,7 +132,7 @@ class Liveness {
       .filter(({ state }) => state === 'alive' || state === 'leaving')
     this.#idsWithoutMarker = withoutMarker.map(({ info }) => info.id)
     const suspects = withoutMarker.filter(
-      ({ absence }) => absence?.reason !== 'restarting' || clock.now() >= absence.until - suspicionMs,
+      ({ info, absence }) => absence?.reason !== 'restarting' || catalog.members.absenceLeftMs(info.id) <= suspicionMs,
     )
     const ids = new Set(suspects.map(({ info }) => info.id))
     for (const id of this.#suspects.keys()) {
@@ -184,20 +184,20 @@ class Liveness {
 
   async #writeVerdicts(suspects: readonly MemberRecord[]): Promise<void> {
     const { catalog, reconnectTimeout, clock, log } = this.#deps
-    const now = { monotonic: clock.monotonic(), unix: clock.now() }
     const ids: Record<NonNullable<ReturnType<typeof verdict>>, string[]> = { failed: [], left: [], silent: [] }
     for (const { info, absence } of suspects) {
       const suspect = this.#suspects.get(info.id)
+      const now = { monotonic: clock.monotonic(), absenceLeftMs: catalog.members.absenceLeftMs(info.id) }
       const status = suspect && verdict(suspect, absence, now, this.#lastReturnAt)
       if (status !== undefined) ids[status].push(info.id)
     }
     for (const chunk of chunks(ids.failed, batchSize)) {
       if (this.#signal.aborted) return
-      for (const node of (await catalog.execute(membersFailed(chunk, reconnectTimeout, now.unix))).result)
+      for (const node of (await catalog.execute(membersFailed(chunk, reconnectTimeout, clock.now()))).result)
         log.debug('a member has failed: its agent is not live or cannot be reached', { node })
     }
     for (const chunk of chunks(ids.silent, batchSize)) {
-      const { result: nodes } = await catalog.execute(membersSilent(chunk, now.unix))
+      const { result: nodes } = await catalog.execute(membersSilent(chunk, clock.now()))
       if (nodes.length > 0)
         log.warn('members send no heartbeats but may be alive; the results of their checks are frozen', {
           nodes: nodes.join(', '),

@@ -73,23 +73,23 @@ export function withFinding(
  * change. `left` replaces `failed` if the member requested that when it announced a restart. No member fails without an
  * investigation.
  * @param absence the recorded reason why the member sends no heartbeats, if any: it is restarting, or silent
- * @param now monotonic and Unix milliseconds
+ * @param now the monotonic time, and how much longer the absence is excused
  * @param lastReturnAt when another suspect was last heard again. While they keep returning, the servers are working
  * through a backlog of connections, in which this one may be waiting.
  */
 export function verdict(
   { since, deadline, finding }: Suspect,
   absence: Absence | undefined,
-  now: { readonly monotonic: number; readonly unix: number },
+  now: { readonly monotonic: number; readonly absenceLeftMs: number },
   lastReturnAt: number,
 ): 'failed' | 'left' | 'silent' | undefined {
   if (finding === undefined || finding === 'heartbeating') return undefined
   const mayBeWaiting = finding === 'overloaded' || (isSilence(finding) && now.monotonic - lastReturnAt < suspicionMs)
   if (mayBeWaiting && now.monotonic - since < maxAbsenceMs) return undefined
-  if (absence?.reason === 'restarting' && now.unix < absence.until) return undefined
+  if (absence?.reason === 'restarting' && now.absenceLeftMs > 0) return undefined
   if (finding !== 'reached' && now.monotonic >= deadline)
     return absence?.reason === 'restarting' && absence.leaves ? 'left' : 'failed'
-  if (absence?.reason === 'silent') return now.unix - absence.since >= maxAbsenceMs ? 'failed' : undefined
+  if (absence?.reason === 'silent') return now.absenceLeftMs <= 0 ? 'failed' : undefined
   // `inconclusive` must not replace an announced restart, which records whether the member is to be marked as left.
   const isSilent = finding === 'reached' || (finding === 'inconclusive' && absence === undefined)
   return isSilent && now.monotonic - since >= silentAfterMs ? 'silent' : undefined
