@@ -79,7 +79,8 @@ export interface CatalogWrites {
   save(options?: { readonly stale?: boolean }): Promise<Snapshot>
   /**
    * Restores a snapshot by writing the difference, and resolves to the resulting revision. A large state takes several
-   * transactions, during which readers see a mix of old and new.
+   * transactions, during which readers see a mix of old and new. Only a server without other members adopts the
+   * snapshot's cluster ID, since members would otherwise be locked out.
    */
   restore(saved: readonly SavedEntry[]): Promise<Revision>
   /** Resolves when reads reflect every write acknowledged before the call. A no-op on an embedded store. */

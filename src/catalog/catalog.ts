@@ -188,7 +188,8 @@ export class Catalog extends CatalogState implements CatalogWrites {
     const { entries } = await store.load()
     const memberId = (node: string): string | undefined =>
       this.members.named(node).find(({ state }) => state !== 'left')?.info.id
-    for (const step of restoreSteps(entries, forMembers(saved, memberId))) {
+    const isAlone = this.members.count - this.members.countOf('left') <= 1
+    for (const step of restoreSteps(entries, forMembers(saved, memberId), isAlone)) {
       this.#assertOpen()
       const { revision } = await store.commit(step)
       await this.#waitForRevision(revision)

@@ -57,6 +57,7 @@ export const autopilotKey = 'autopilot/configuration'
 export const mirrorKey = 'mirror/source'
 /** Stores the secret that the servers of a cluster share. */
 export const clusterKeyKey = 'cluster-key/secret'
+export const clusterIdKey = 'cluster-id/id'
 export const wanServerKey = (datacenter: string, id: string): string =>
   ['wan', escape(datacenter), escape(id.toLowerCase())].join('/')
 

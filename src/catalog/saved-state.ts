@@ -1,7 +1,8 @@
 import { sameName } from '../lib/text/same-name.js'
+import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
-import { nodeKey, tableOf } from './keys.js'
+import { clusterIdKey, nodeKey, tableOf } from './keys.js'
 import type { Node } from './types.js'
 
 /** Tables included in a snapshot. Transient state (liveness, members, lock delays) is excluded. */
@@ -28,6 +29,7 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-bootstrap',
   'acl-origin',
   'origin',
+  'cluster-id',
 ])
 
 export type SavedEntry = Pick<StoreEntry, 'key' | 'value'>
@@ -39,6 +41,12 @@ export const savedPart = ({ revision, entries }: Snapshot): Snapshot => ({
   revision,
   entries: entries.filter(({ key }) => isSaved(key)),
 })
+
+/** Returns the ID of the cluster that a snapshot was taken from. Consul and earlier releases save none. */
+export function clusterIdOf(saved: readonly SavedEntry[]): string | undefined {
+  const id = Buffer.from(saved.find(({ key }) => key === clusterIdKey)?.value ?? []).toString()
+  return isUuid(id) ? id : undefined
+}
 
 /** Adds the ACL entries of `other` to a snapshot that has none. */
 export const withAclEntries = (saved: readonly SavedEntry[], other: readonly SavedEntry[]): readonly SavedEntry[] => [
@@ -86,11 +94,19 @@ const maxBytes = 1024 * 1024
 
 /**
  * Returns the transactions that turn the snapshot tables of `present` into `saved`. Writes only the difference, so
- * unchanged entries cause no notifications. Deletions come first, then puts in dependency order.
+ * unchanged entries cause no notifications. Deletions come first, then puts in dependency order. The cluster ID is
+ * last, because agents that remember it return as soon as it is written.
+ * @param adoptsId whether the snapshot's cluster ID, if it has one, replaces the present one
  */
-export function restoreSteps(present: readonly StoreEntry[], saved: readonly SavedEntry[]): readonly Transaction[] {
-  const target = new Map(saved.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
-  const current = new Map(present.filter(({ key }) => isSaved(key)).map(({ key, value }) => [key, value]))
+export function restoreSteps(
+  present: readonly StoreEntry[],
+  saved: readonly SavedEntry[],
+  adoptsId = false,
+): readonly Transaction[] {
+  const replacesId = adoptsId && clusterIdOf(saved) !== undefined
+  const isRestored = ({ key }: SavedEntry): boolean => isSaved(key) && (replacesId || key !== clusterIdKey)
+  const target = new Map(saved.filter(isRestored).map(({ key, value }) => [key, value]))
+  const current = new Map(present.filter(isRestored).map(({ key, value }) => [key, value]))
   const deletes = [...current.keys()]
     .filter(key => !target.has(key))
     .map((key): StoreWrite => ({ kind: 'delete', key }))

@@ -16,6 +16,7 @@ import {
 } from './keys.js'
 import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
+import { ClusterIdTable } from './tables/cluster-id.js'
 import { ClusterKeyTable } from './tables/cluster-key.js'
 import { CoordinateTable } from './tables/coordinates.js'
 import { DigestTable } from './tables/digests.js'
@@ -125,6 +126,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     leaderLease: new LeaseMarkTable(topics, 'steward', () => leaderKey),
     autopilot: new AutopilotTable(topics),
     wanServers: new WanServerTable(topics),
+    clusterId: new ClusterIdTable(),
     clusterKey: new ClusterKeyTable(),
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),

@@ -1,12 +1,13 @@
 import fc from 'fast-check'
 import t from 'tap'
-import { Catalog, createSession, kvPut, register } from '../../src/catalog/index.js'
+import { Catalog, createSession, initializeClusterId, kvPut, memberAlive, register } from '../../src/catalog/index.js'
 import { encodeNode, decodeNode } from '../../src/catalog/entry-codec.js'
 import { nodeKey } from '../../src/catalog/keys.js'
 import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, revision, type StoreEntry } from '../../src/store/index.js'
+import { agentInfo, uuid } from '../cluster/membership/samples.js'
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']
 const entries = fc
@@ -156,3 +157,26 @@ void t.test('a snapshot can be restored into the same catalog and into an empty 
   await other.restore(saved.entries)
   t.strictSame(shown(other), before)
 })
+
+for (const [name, members, savedId, expected] of [
+  ['a server without other members adopts the cluster ID of a snapshot', 1, uuid('b'), uuid('b')],
+  ['a server with another member retains its cluster ID in a restore', 2, uuid('b'), uuid('a')],
+  ['a snapshot without a cluster ID leaves the present one', 1, undefined, uuid('a')],
+  ['a snapshot with an invalid cluster ID leaves the present one', 1, 'x\r\ny', uuid('a')],
+] as const) {
+  void t.test(name, async t => {
+    const open = async (id: string | undefined): Promise<Catalog> => {
+      const catalog = await Catalog.open({ store: openMemoryStore(), clock: systemClock })
+      t.teardown(() => {
+        catalog.close()
+      })
+      if (id !== undefined) await catalog.execute(initializeClusterId(id))
+      return catalog
+    }
+    const [source, target] = [await open(savedId), await open(uuid('a'))]
+    for (let i = 1; i <= members; i++)
+      await target.execute(memberAlive({ info: agentInfo(`n${i}`, String(i)), tags: {} }))
+    await target.restore((await source.save()).entries)
+    t.equal(target.clusterId.get(), expected)
+  })
+}

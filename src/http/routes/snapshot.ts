@@ -2,7 +2,7 @@ import { completeBuiltinPolicies } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { version } from '../../version.js'
-import { withAclEntries, type Token } from '../../catalog/index.js'
+import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
 import {
   consulEntries,
   exposedNames,
@@ -160,7 +160,15 @@ class Restores {
     for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
     const isUnenforced = !settings().acl.enabled && [...catalog.tokens.all()].length > 0
     if (isUnenforced) log.warn(unenforcedNote)
-    return [...(isUnenforced ? [unenforcedNote] : []), ...(lost.length === 0 ? [] : [lostTokensNote(lost)]), ...notes]
+    const savedId = clusterIdOf(entries)
+    const hasOtherId = savedId !== undefined && savedId !== catalog.clusterId.get()
+    if (hasOtherId) log.warn(otherClusterNote)
+    return [
+      ...(isUnenforced ? [unenforcedNote] : []),
+      ...(lost.length === 0 ? [] : [lostTokensNote(lost)]),
+      ...(hasOtherId ? [otherClusterNote] : []),
+      ...notes,
+    ]
   }
 
   /** A snapshot from a Consul without ACLs has no ACL data, so this datacenter's is retained. */
@@ -187,6 +195,9 @@ class Restores {
 }
 
 const unenforcedNote = 'the snapshot has ACL tokens, but ACLs are disabled here: anyone can read and change its data'
+
+const otherClusterNote =
+  'the snapshot is from another cluster, and this one retains its own ID because it has other members: agents of that cluster join it only through retry_join or "muster join"'
 
 /** Agents may still use tokens that were created after the snapshot. */
 function lostTokensNote(lost: readonly Token[]): string {

@@ -1,0 +1,27 @@
+import type { StoreChange } from '../../store/index.js'
+import { clusterIdKey } from '../keys.js'
+import { RowStore } from './row-store.js'
+import type { Table } from './table.js'
+
+/** The UUID that distinguishes this cluster from others, also from those with the same datacenter name. */
+export interface ClusterIdReads {
+  /** Returns undefined until a server has created it. */
+  get(): string | undefined
+}
+
+export class ClusterIdTable implements Table<ClusterIdReads>, ClusterIdReads {
+  readonly prefix = 'cluster-id'
+  readonly reads: ClusterIdReads = this
+  readonly #rows = new RowStore<string>(
+    ({ value }) => Buffer.from(value).toString(),
+    () => '',
+  )
+
+  get(): string | undefined {
+    return this.#rows.get(clusterIdKey)
+  }
+
+  apply(change: StoreChange): void {
+    this.#rows.apply(change, () => undefined)
+  }
+}
