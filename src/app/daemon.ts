@@ -106,6 +106,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens, metrics)
   const problems = new ProblemList(metrics)
+  problems.add(() => rpc.guard.problems())
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },
@@ -252,6 +253,7 @@ function createServers(
   const templates = new DeclaredTemplates({
     agent,
     api: () => http,
+    clusterChange: role.clusterChange,
     tokens,
     clock,
     lastGood: config.persistence.templateSources,

@@ -1,4 +1,5 @@
 import type { Agent, Readiness } from '../agent/index.js'
+import type { ClusterChange } from '../cluster/index.js'
 import { Templates } from '../consumers/template/index.js'
 import { listsInstances } from '../model/consumers/templates.js'
 import type { HttpServer } from '../http/index.js'
@@ -19,6 +20,8 @@ interface DeclaredTemplatesDeps {
   readonly agent: Agent
   readonly api: () => Pick<HttpServer, 'get' | 'addresses'>
   readonly tokens: Pick<AgentTokens, 'default' | 'onSet'>
+  /** The files stay as they are while this lasts. */
+  readonly clusterChange: ClusterChange | undefined
   readonly clock: Clock
   readonly lastGood: LastGoodStore
   readonly baselines: LastGoodStore
@@ -41,7 +44,9 @@ export class DeclaredTemplates {
 
   /** Starts the declared templates and updates them on each reload. */
   start(): void {
-    const { agent, log, tokens } = this.#deps
+    const { agent, log, tokens, clusterChange } = this.#deps
+    // A query that blocks on an index of the previous cluster might not return.
+    clusterChange?.onStart(() => this.#templates?.restartQueries())
     let token = tokens.default
     tokens.onSet(() => {
       if (token !== tokens.default) this.#templates?.restartQueries()
@@ -111,10 +116,15 @@ export class DeclaredTemplates {
    * must not see that, or every restart would shorten their files.
    */
   async #get(path: string, signal: AbortSignal): ReturnType<HttpServer['get']> {
-    const { agent, api, clock } = this.#deps
+    const { agent, api, clusterChange, clock } = this.#deps
     const current = (): Readiness => (listsInstances(path) ? agent.settled() : agent.readiness())
     if (!current().ready) await (this.#syncWait ??= this.#waitForSync())
     const response = current().ready ? await api().get(path, signal) : undefined
+    if (clusterChange !== undefined && clusterChange.remainingMs > 0) {
+      await pause(clock, clusterChange.remainingMs, signal)
+      signal.throwIfAborted()
+      return this.#get(path, signal)
+    }
     const readiness = current()
     if (readiness.ready) return response ?? this.#get(path, signal)
     // A leave may fail, in which case the agent continues to run.

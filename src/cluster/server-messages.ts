@@ -43,12 +43,13 @@ export const methods = {
 
 /**
  * The `join/hello` request: the caller (omitted if it wants to stay unknown), the servers it knows, and the etcd ID of
- * its `cluster` if it belongs to one.
+ * its `cluster` if it belongs to one. A server sets `isRequested` if the operator gave it the address.
  */
 export interface Hello {
   readonly from?: AgentInfo
   readonly cluster?: string
   readonly known: readonly ServerInfo[]
+  readonly isRequested?: true
 }
 
 /** Describes the catalog that a server has from its time as a single server. Both numbers are 0 if it has none. */
@@ -136,7 +137,12 @@ export function readHello(body: unknown): Hello {
   const hello = new MessageReader(body ?? {}, 'a hello')
   const cluster = hello.optionalText('cluster')
   const from = hello.has('from') ? { from: readAgent((body as { readonly from: unknown }).from) } : {}
-  return { ...from, ...(cluster !== undefined && { cluster }), known: hello.list('known', maxServers, readServer) }
+  return {
+    ...from,
+    ...(cluster !== undefined && { cluster }),
+    known: hello.list('known', maxServers, readServer),
+    ...(hello.has('isRequested') && { isRequested: true }),
+  }
 }
 
 export const encodeHelloResponse = (response: HelloResponse): object => renameKeys(response, { hasCatalog: 'carries' })

@@ -21,6 +21,8 @@ export const problemSeverities = {
   'rate-limited': 'warning',
   'server-overloaded': 'warning',
   'no-servers': 'error',
+  'cluster-mismatch': 'warning',
+  'cluster-changed': 'warning',
   'no-leader': 'error',
   'etcd-unreachable': 'error',
   'etcd-near-quota': 'warning',

@@ -2,6 +2,7 @@ import path from 'node:path'
 import type { DenialTracker } from '../../policy/index.js'
 import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, ClusterKey } from '../../cluster/index.js'
 import {
+  ClusterGuard,
   createRpcClient,
   createRpcServer,
   streamsPerConnection,
@@ -59,6 +60,8 @@ export interface AgentRpc {
   readonly access: Pick<RpcAccess, 'setResolver'>
   /** The shared key with which servers authenticate to each other. */
   readonly key: Pick<ClusterKey, 'setSource'>
+  /** Has the ID of this agent's cluster. */
+  readonly guard: ClusterGuard
 }
 
 /**
@@ -76,9 +79,10 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
       deps.denials.recordError(error, { call })
     },
   })
-  const clients = openClients(deps, settings.server ? key.prove : undefined)
+  const guard = new ClusterGuard({ isServer: settings.server, clock: deps.clock, log: deps.log.child('cluster') })
+  const shared = { ...openClients(deps, { isServer: settings.server, key, guard }), access, key, guard }
   try {
-    return { server: await listen(settings, deps, { access, bindPorts: true }), ...clients, access, key }
+    return { server: await listen(settings, deps, { access, guard, bindPorts: true }), ...shared }
   } catch (error) {
     const optional = settings.dev || settings.hasNoRole
     if (
@@ -89,18 +93,19 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     )
       throw error
     deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
-    return { server: await listen(settings, deps, { access, bindPorts: false }), ...clients, access, key }
+    return { server: await listen(settings, deps, { access, guard, bindPorts: false }), ...shared }
   }
 }
 
 function openClients(
   { clock, closers, identity }: AgentRpcDeps,
-  prove: ClusterKey['prove'] | undefined,
+  { isServer, key, guard }: { readonly isServer: boolean; readonly key: ClusterKey; readonly guard: ClusterGuard },
 ): Pick<AgentRpc, 'client' | 'remote' | 'agentRpc'> {
-  const open = (trusted: Trusted): RpcClient => {
+  const open = (trusted: Trusted, isGuarded: boolean): RpcClient => {
     const client = createRpcClient({
       clock,
-      ...(prove !== undefined && { prove }),
+      ...(isGuarded && { guard }),
+      ...(isServer && { prove: key.prove }),
       ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
     })
     closers.add(`calls to ${trusted}`, () => {
@@ -108,7 +113,12 @@ function openClients(
     })
     return client
   }
-  return { client: open('servers'), remote: open('remote-servers'), agentRpc: open('agents') }
+  return {
+    // Servers compare the ID of their etcd cluster instead, because they call each other before they have a catalog.
+    client: open('servers', !isServer),
+    remote: open('remote-servers', false),
+    agentRpc: open('agents', true),
+  }
 }
 
 /** Maximum connections from one address to each cluster port; 0 means unlimited. */
@@ -118,7 +128,11 @@ export const connectionsPerClient = ({ cluster }: Settings): number =>
 async function listen(
   settings: Settings,
   { clock, log, metrics, closers, identity }: AgentRpcDeps,
-  { access, bindPorts }: { readonly access: RpcAuthorizer; readonly bindPorts: boolean },
+  {
+    access,
+    guard,
+    bindPorts,
+  }: { readonly access: RpcAuthorizer; readonly guard: ClusterGuard; readonly bindPorts: boolean },
 ): Promise<RpcServer> {
   const { ports, cluster, limits } = settings
   const server = createRpcServer({
@@ -130,6 +144,7 @@ async function listen(
     },
     connectionsPerClient: connectionsPerClient(settings),
     authorizer: access,
+    guard,
     secured: { identity, handshakeMs: limits.rpcHandshakeTimeout },
     clock,
     log: log.child('cluster'),

@@ -52,9 +52,12 @@ export function openClientDns(
   const limitedPool = {
     call: rejectingOverLimit(pool, rpcLimiter, 'prepared queries over DNS'),
     get isDown() {
-      return pool.isDown
+      return pool.isDown || pool.clusterChange.remainingMs > 0
     },
   }
+  pool.clusterChange.onStart(holdMs => {
+    for (const open of deps.views.all.values()) open.hold(holdMs)
+  })
   return {
     persisted: persistViews(deps, permissions, datacenter => (datacenter === '' ? views : remote.open(datacenter))),
     dns: {

@@ -83,7 +83,18 @@ export const isKnownNode = (dataDir: string): boolean => fs.existsSync(path.join
  * so that files of other programs are left alone.
  */
 const folders: readonly { readonly folder: string; readonly names?: readonly string[] }[] = [
-  { folder: '', names: [formatFile, 'node-id', 'role.json', 'servers.json', 'known-servers.json'] },
+  {
+    folder: '',
+    names: [
+      formatFile,
+      'node-id',
+      'role.json',
+      'servers.json',
+      'known-servers.json',
+      'known-addresses.json',
+      'cluster-id',
+    ],
+  },
   { folder: 'registered' },
   { folder: 'services' },
   { folder: 'checks' },

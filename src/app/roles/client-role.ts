@@ -3,6 +3,7 @@ import {
   ClientMembership,
   coordinateUpdateMethod,
   DenialReporter,
+  KnownAddresses,
   RemoteTokenResolver,
   remoteSyncTarget,
   rpcLimitOf,
@@ -57,6 +58,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     readiness: membership,
     syncTarget: remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
     alwaysCurrent: true,
+    clusterChange: pool.clusterChange,
     isSingleServer: false,
     ...(permissions && { callers: permissions }),
     forward: {
@@ -71,13 +73,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
       },
       ofDatacenters: () => [],
     },
-    eventFeed: serverFeed({
-      call: (method, body, options) => pool.call(method, body, options),
-      backOff: (failures, signal) => pool.selector.backOff(failures, signal),
-      node: settings.nodeName,
-      clock,
-      log: log.child('events'),
-    }),
+    eventFeed: eventFeedOf(deps, pool),
     ...dns,
     start: async () => {
       await membership.start()
@@ -85,6 +81,15 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     },
   }
 }
+
+const eventFeedOf = ({ settings, clock, log }: RoleDeps, pool: ServerPool) =>
+  serverFeed({
+    call: (method, body, options) => pool.call(method, body, options),
+    backOff: (failures, signal) => pool.selector.backOff(failures, signal),
+    node: settings.nodeName,
+    clock,
+    log: log.child('events'),
+  })
 
 /** Returns a resolver that fetches token permissions from the servers; undefined if ACLs are disabled. */
 function openPermissions(
@@ -109,19 +114,23 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
   const file = serversFile(settings.dataDir, clock, log.child('cluster'))
   closers.add('list of servers', () => file.close())
   const known = await file.read()
-  return new ServerPool({
+  const pool = new ServerPool({
     agentId: nodeId,
     initial: known.servers,
     leaseMs: known.leaseMs,
+    clusterId: known.clusterId,
     rpc: rpc.client,
     token: () => tokens.agent,
     clock,
     random,
     log: log.child('cluster'),
-    changed: (servers, leaseMs) => {
-      file.write({ servers, leaseMs })
+    changed: (servers, leaseMs, clusterId) => {
+      file.write({ servers, leaseMs, clusterId })
     },
   })
+  rpc.guard.setSource(() => pool.clusterId)
+  deps.problems.add(() => pool.clusterChange.problems())
+  return pool
 }
 
 function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
@@ -129,9 +138,13 @@ function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, rpc.server)
   const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
+  const knownAddresses = new KnownAddresses({ dataDir, clock, random, log: log.child('cluster') })
+  closers.add('known addresses', () => knownAddresses.close())
   const membership = new ClientMembership({
     self,
     pool,
+    knownAddresses,
+    guard: rpc.guard,
     probeKey: openProbeKey(deps),
     agentRpc: rpc.agentRpc,
     server: rpc.server,

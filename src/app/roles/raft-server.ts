@@ -144,6 +144,7 @@ function openRaftMembership(
     server: rpc.server,
     client: rpc.client,
     agentRpc: rpc.agentRpc,
+    onOtherCluster: (address, id) => rpc.guard.recordSkipped(address, id),
     clock,
     log: log.child('cluster'),
     autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),

@@ -4,6 +4,7 @@ import type { Catalog, RemoteDatacenters, SyncTarget } from '../../catalog/index
 import type { CheckTls } from '../../checks/index.js'
 import type { TokenPermissions } from '../../acl/store/index.js'
 import type {
+  ClusterChange,
   EventFeed,
   KeyringOperator,
   Membership,
@@ -90,6 +91,8 @@ export interface AgentRole {
   /** Resolves the caller of a request. Absent if ACLs are disabled. */
   readonly callers?: RpcTokenResolver
   readonly lastContact?: () => number
+  /** Only a client agent can move to another cluster while it runs. */
+  readonly clusterChange?: ClusterChange
   /** Reports whether writes would succeed and whether member statuses are reliable. */
   readonly readiness: ReadinessSource
   /** A single server's catalog is available immediately, so startup waits until the agent is ready. */

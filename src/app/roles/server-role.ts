@@ -40,6 +40,7 @@ import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
+import { ServerClusterId } from '../cluster/server-cluster-id.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
 import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
@@ -65,6 +66,7 @@ export interface ServerBackend {
 export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRole {
   const deps = withStallClock(roleDeps)
   const { catalog } = backend
+  const clusterId = new ServerClusterId(deps, catalog)
   const wan: Wan = openWan(deps, catalog, () => membership)
   const permissions = tokenPermissionsOf(deps, catalog)
   const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
@@ -114,13 +116,23 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     },
     ...(backend.lastContact !== undefined && { lastContact: backend.lastContact }),
     start: async () => {
-      await backend.start()
-      if (backend.store === 'single-server') await membership.start()
-      else startOnceLoaded(catalog, membership, deps)
+      await startMember(deps, backend, clusterId, membership)
       wan.start()
       coordinates.start()
     },
   }
+}
+
+async function startMember(
+  deps: RoleDeps,
+  backend: ServerBackend,
+  clusterId: ServerClusterId,
+  membership: Membership,
+): Promise<void> {
+  await backend.start()
+  await clusterId.start()
+  if (backend.store === 'single-server') await membership.start()
+  else startOnceLoaded(backend.catalog, membership, deps)
 }
 
 function withStallClock(deps: RoleDeps): ServerDeps {

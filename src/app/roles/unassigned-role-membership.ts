@@ -91,7 +91,9 @@ async function becomeMember(addresses: readonly string[], deps: UnassignedRoleDe
         datacenter,
         self: other,
         servers: known,
-      } = readHelloResponse(await rpc.agentRpc.call(address, serverMethods.hello, { from: self, known: [] }))
+      } = readHelloResponse(
+        await rpc.agentRpc.call(address, serverMethods.hello, { from: self, known: [] }, { anyCluster: true }),
+      )
       if (datacenter !== settings.datacenter)
         throw new MusterError(
           'CLUSTER_WRONG_DATACENTER',

@@ -13,6 +13,8 @@ import { renameKeys } from '../../lib/data/plain-data.js'
 export interface FormationData {
   /** The ID of the server's cluster. Undefined before joining and after leaving. */
   readonly cluster?: string
+  /** The ID of the cluster that it last left or was removed from. */
+  readonly previousCluster?: string
   /** Peer URL that the cluster knows this server by. */
   readonly peerUrl?: string
   /** The server's vote in the election of the one server that bootstraps the cluster. */
@@ -74,8 +76,10 @@ export class FormationRecord {
    * @throws the system error if the write fails, leaving the record unchanged
    */
   set(change: RecordChange): void {
+    const next = { ...this.#data, ...change }
+    const previousCluster = next.cluster === undefined ? (this.#data.cluster ?? next.previousCluster) : undefined
     const merged = Object.fromEntries(
-      Object.entries({ ...this.#data, ...change }).filter(([, value]) => value !== undefined),
+      Object.entries({ ...next, previousCluster }).filter(([, value]) => value !== undefined),
     ) as unknown as FormationData
     const text = `${JSON.stringify(encodeData(merged), undefined, 2)}\n`
     if (text !== this.#writtenText) {
@@ -95,11 +99,13 @@ function readData(value: unknown): FormationData {
   const reader = new MessageReader(value, 'it')
   if (reader.number('version') !== 1) throw new MusterError('CLUSTER_RECORD', 'it was written by a newer version')
   const cluster = reader.optionalText('cluster')
+  const previousCluster = reader.optionalText('previousCluster')
   const peerUrl = reader.optionalText('peerUrl')
   const bootstrap = reader.object('founding')
   const vote = bootstrap.has('promise') ? bootstrap.object('promise') : undefined
   return {
     ...(cluster !== undefined && { cluster }),
+    ...(previousCluster !== undefined && { previousCluster }),
     ...(peerUrl !== undefined && { peerUrl }),
     bootstrap: {
       ...(vote !== undefined && { vote: { to: vote.text('to'), token: vote.text('token') } }),

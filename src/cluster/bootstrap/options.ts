@@ -45,6 +45,8 @@ export interface FormationOptions {
   readonly client: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
   readonly agentRpc?: Pick<RpcClient, 'call'>
+  /** Reports a known server's address that now belongs to the cluster with this ID. */
+  readonly onOtherCluster?: (address: string, id: string) => void
   readonly clock: Clock
   readonly log: Logger
   /** Where the autopilot configuration is stored. */

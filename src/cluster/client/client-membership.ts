@@ -6,17 +6,16 @@ import { closingController } from '../../lib/async/closing-controller.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import type { RpcRequirements, RpcCaller, RpcClient, RpcServer } from '../rpc/index.js'
+import type { RpcRequirements, RpcCaller, RpcServer } from '../rpc/index.js'
 import { clientTags } from '../member-tags.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
 import { cloneCodes } from '../membership/clone-guard.js'
 import { memberMethods } from '../membership/types.js'
 import { lanAddress } from '../addresses.js'
-import { joinAddresses, retryJoin } from '../join.js'
-import { encodeHelloResponse, methods, readHello, readHelloResponse, type HelloResponse } from '../server-messages.js'
+import { retryJoin } from '../join.js'
+import { encodeHelloResponse, methods, readHello, type HelloResponse } from '../server-messages.js'
 import type {
-  AgentInfo,
   ClusterOperator,
   ClusterReadiness,
   Member,
@@ -26,24 +25,17 @@ import type {
   RestartPlan,
   LostContact,
 } from '../types.js'
+import { ClientJoiner, wrongDatacenter, type ClientJoinerDeps, type JoinReason } from './client-joiner.js'
 import { HeartbeatSender } from './heartbeats.js'
 import { MemberListCache } from './member-list.js'
-import type { ServerPool } from './server-pool.js'
 import { ServerSearch } from './server-search.js'
 import { asServer, lanMember, memberCounts } from '../member-entries.js'
 
-export interface ClientMembershipOptions {
-  /** This agent's advertised identity. A function because ports are known only after binding. */
-  readonly self: () => AgentInfo
-  readonly pool: ServerPool
+export interface ClientMembershipOptions extends ClientJoinerDeps {
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
-  /** RPC client for any agent, server or client. */
-  readonly agentRpc: Pick<RpcClient, 'call'>
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
-  /** Default cluster port for addresses without one. */
-  readonly port: number
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
   /** The auto-join entries of `retry_join`. */
@@ -52,7 +44,7 @@ export interface ClientMembershipOptions {
   readonly retryInterval: number
   /** 0 means unlimited. */
   readonly retryMax: number
-  /** Called when a heartbeat succeeds for the first time or after failures. */
+  /** Called when a heartbeat succeeds for the first time, after failures or in another cluster. */
   readonly onConnected: () => void
   /** Called when a server has removed this agent at its request. */
   readonly onLeft?: () => void
@@ -88,6 +80,7 @@ export class ClientMembership implements Membership, ReadinessSource {
   readonly cache: MemberListCache
   readonly #options: ClientMembershipOptions
   readonly #heartbeats: HeartbeatSender
+  readonly #joiner: ClientJoiner
   readonly #closing = closingController()
   #leader = ''
   #peers: readonly string[] = []
@@ -97,12 +90,26 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, probeKey, agentRpc, server, clock, random, log } = options
+    const { pool, self, probeKey, agentRpc, server, knownAddresses, clock, random, log } = options
     this.#ignoredServersLog = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
-    this.cache = new MemberListCache({ pool, clock, random, self: () => lanMember(self(), tags(), 'alive') })
-    const join = (addresses: readonly string[]) => this.#joinThrough(addresses, pool.sparing(agentRpc))
-    const search = new ServerSearch({ ...options, cache: this.cache, join })
+    this.cache = new MemberListCache({
+      pool,
+      clock,
+      random,
+      self: () => lanMember(self(), tags(), 'alive'),
+      onChange: others => {
+        knownAddresses?.setMembers(others)
+      },
+    })
+    let hasMoved = false
+    pool.clusterChange.onStart(() => {
+      hasMoved = true
+      this.cache.reset()
+      this.#heartbeats.sendAfterDisconnect()
+    })
+    this.#joiner = new ClientJoiner(options)
+    const search = new ServerSearch({ ...options, cache: this.cache, joiner: this.#joiner })
     this.#heartbeats = new HeartbeatSender({
       pool,
       message: () => ({ info: self(), tags: tags(), probeKey }),
@@ -114,7 +121,8 @@ export class ClientMembership implements Membership, ReadinessSource {
         this.#peers = response.peers
         this.#datacenters = response.datacenters
         this.cache.onHeartbeat(response)
-        if (reconnected) options.onConnected()
+        if (reconnected || hasMoved) options.onConnected()
+        hasMoved = false
       },
       onFailure: (failingMs, error) => {
         this.#leader = ''
@@ -215,7 +223,9 @@ export class ClientMembership implements Membership, ReadinessSource {
         status: 500,
         hint: 'join -wan on a server',
       })
-    return this.#joinThrough(addresses, this.#options.agentRpc)
+    const joined = await this.#joinThrough(addresses, 'request')
+    this.#options.knownAddresses?.setJoined(addresses)
+    return joined
   }
 
   async forceLeave(name: string, prune: boolean, token: string): Promise<void> {
@@ -229,8 +239,8 @@ export class ClientMembership implements Membership, ReadinessSource {
    * @throws MusterError a server's rejection of this agent, or CLUSTER_JOIN_FAILED if no `startJoin` address responded
    */
   async start(): Promise<void> {
-    const { startJoin, agentRpc, pool, log } = this.#options
-    if (startJoin.length > 0) log.info('joined', { agents: await this.#handshakeAll(startJoin, agentRpc) })
+    const { startJoin, pool, log } = this.#options
+    if (startJoin.length > 0) log.info('joined', { agents: await this.#joiner.join(startJoin, 'request') })
     void this.#retryJoin()
     pool.selector.start()
     await this.#heartbeats.start()
@@ -268,40 +278,27 @@ export class ClientMembership implements Membership, ReadinessSource {
       await pool.call(method, { id: self().id, info: self(), ...body }, { timeout, mayRetry: true })
   }
 
-  async #joinThrough(addresses: readonly string[], rpc: Pick<RpcClient, 'call'>): Promise<number> {
-    const joined = await this.#handshakeAll(addresses, rpc)
+  async #joinThrough(addresses: readonly string[], reason: JoinReason): Promise<number> {
+    const joined = await this.#joiner.join(addresses, reason)
     // Send a heartbeat now: operators check the list of members after a join.
     await this.#heartbeats.sendNow()
     return joined
-  }
-
-  #handshakeAll(addresses: readonly string[], rpc: Pick<RpcClient, 'call'>): Promise<number> {
-    return joinAddresses(addresses, { port: this.#options.port, handshake: address => this.#handshake(address, rpc) })
-  }
-
-  async #handshake(address: string, rpc: Pick<RpcClient, 'call'>): Promise<void> {
-    const { pool, self } = this.#options
-    const local = self()
-    const response = readHelloResponse(await rpc.call(address, methods.hello, { from: local, known: pool.servers() }))
-    if (response.datacenter !== local.datacenter) throw wrongDatacenter(response.self)
-    pool.add(
-      [...response.servers, ...asServer(response.self)].filter(({ datacenter }) => datacenter === local.datacenter),
-    )
-    if (response.self.server) pool.selector.checkNow()
   }
 
   /** Handles the handshake of an agent that joins through this one. */
   #handleHandshake(body: unknown, authorize: RpcCaller['authorize']): HelloResponse {
     const { pool, self } = this.#options
     const local = self()
-    const { from, known } = readHello(body)
+    const { from, known, isRequested } = readHello(body)
     if (from !== undefined && from.datacenter !== local.datacenter) throw wrongDatacenter(from)
     const announced = [...known, ...(from === undefined ? [] : asServer(from))].filter(
       ({ datacenter }) => datacenter === local.datacenter,
     )
     const before = new Set(pool.servers().map(server => `${server.id} ${lanAddress(server)}`))
     const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
-    if (newServers.length > 0) this.#addServersIfTrusted(newServers, authorize)
+    // The operator has run a join on a server, which may be of another cluster.
+    const requesters = isRequested === true && from !== undefined && pool.isDown ? asServer(from) : []
+    if (newServers.length + requesters.length > 0) this.#addServersIfTrusted(newServers, requesters, authorize)
     // Client agents send handshakes while they search for servers, which is no reason to retry early.
     if (from?.server === true) this.#retryNow()
     // `expect` and `hasCatalog` matter only to servers that bootstrap a cluster.
@@ -313,14 +310,22 @@ export class ClientMembership implements Membership, ReadinessSource {
    * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
    * and accepts them unchecked.
    */
-  #addServersIfTrusted(servers: readonly ServerInfo[], authorize: RpcCaller['authorize']): void {
+  #addServersIfTrusted(
+    servers: readonly ServerInfo[],
+    requesters: readonly ServerInfo[],
+    authorize: RpcCaller['authorize'],
+  ): void {
     const { pool, self, startJoin, retryJoin: configured, autoJoin } = this.#options
     const addServers = (): void => {
       pool.add(servers)
       this.#retryNow()
+      if (requesters.length > 0) this.#joiner.join(requesters.map(lanAddress), 'retry').catch(ignore)
     }
     const ignore = (error: unknown): void => {
-      const [why, addresses] = [errorMessage(error), servers.slice(0, 3).map(lanAddress).join(', ')]
+      const [why, addresses] = [
+        errorMessage(error),
+        [...new Set([...requesters, ...servers].map(lanAddress))].slice(0, 3).join(', '),
+      ]
       this.#ignoredServersLog.log('warn', 'ignoring servers named by another agent', why, {
         servers: addresses,
         error: why,
@@ -353,14 +358,16 @@ export class ClientMembership implements Membership, ReadinessSource {
     const { retryJoin: addresses, autoJoin, retryInterval, retryMax, clock, log, onJoinExhausted } = this.#options
     if (addresses.length === 0 && autoJoin === undefined) return
     const failures = new DeduplicatingLog(log, clock)
+    let reason: JoinReason = 'request'
     try {
       const joined = await retryJoin(
         { addresses, autoJoin, interval: retryInterval, maxAttempts: retryMax },
-        targets => this.join(targets, false),
+        targets => this.#joinThrough(targets, reason),
         {
           clock,
           signal: this.#closing.signal,
           onFailure: (error, attempt) => {
+            reason = 'retry'
             failures.log('warn', 'retry_join failed; retrying', errorMessage(error), {
               attempt,
               error: errorMessage(error),
@@ -378,8 +385,3 @@ export class ClientMembership implements Membership, ReadinessSource {
     }
   }
 }
-
-const wrongDatacenter = (other: AgentInfo): MusterError =>
-  new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${other.name}' part of wrong datacenter '${other.datacenter}'`, {
-    hint: 'a client agent belongs to the datacenter of its servers: set datacenter (-datacenter)',
-  })

@@ -29,6 +29,8 @@ interface MemberListDeps {
   readonly clock: Clock
   readonly random: () => number
   readonly self: () => Member
+  /** Called with the other members after each fetch that may have changed them. */
+  readonly onChange?: (others: readonly Member[]) => void
 }
 
 /**
@@ -94,6 +96,11 @@ export class MemberListCache implements CachedMembers {
       .finally(() => (this.#update = undefined)))
   }
 
+  /** Makes the next heartbeat fetch the members from scratch, since revisions of two clusters cannot be compared. */
+  reset(): void {
+    this.#revision = this.#sampledAt = undefined
+  }
+
   #isLarge(): boolean {
     const members = this.#latest?.memberCounts?.members ?? 0
     return members > (this.#sampledAt === undefined ? followedSize.max : followedSize.resume)
@@ -114,6 +121,8 @@ export class MemberListCache implements CachedMembers {
     if (names?.length !== 0) this.#members = [...retained, ...members].sort(byName)
     this.#revision = isPartial === true ? undefined : revision
     this.#sampledAt = isPartial === true ? this.#deps.clock.monotonic() : undefined
+    const { id: ownId } = this.#deps.self()
+    if (names?.length !== 0) this.#deps.onChange?.(this.members.filter(({ id }) => id !== ownId))
   }
 
   /** Most of a sample stays, because a coordinate needs repeated measurements of the same members. */

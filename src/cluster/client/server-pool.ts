@@ -3,9 +3,11 @@ import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { isTimeout, isUnreachable, unreachable, wasNotSent, type RpcCallOptions, type RpcClient } from '../rpc/index.js'
 import { lanAddress } from '../addresses.js'
+import { memberMethods } from '../membership/types.js'
 import { ServerSelector } from '../server-selector.js'
 import { timings, type Timings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
+import { ClusterChange } from './cluster-change.js'
 
 /** Far above any real cluster. Prevents an untrusted response from growing the pool. */
 const maxServers = 64
@@ -16,6 +18,8 @@ export interface ServerPoolOptions {
   readonly initial: readonly ServerInfo[]
   /** The lease that a server last granted, in ms, which tells how large the cluster is. */
   readonly leaseMs?: number | undefined
+  /** The ID of the cluster that the initial servers belong to. */
+  readonly clusterId?: string | undefined
   readonly rpc: RpcClient
   /** Returns the agent token, or '' if there is none. Used for RPCs that specify no token. */
   readonly token?: () => string
@@ -23,8 +27,8 @@ export interface ServerPoolOptions {
   /** Returns a number in [0, 1). */
   readonly random: () => number
   readonly log: Logger
-  /** Called when the servers or the lease change, so that they can be persisted. */
-  readonly changed?: (servers: readonly ServerInfo[], leaseMs: number) => void
+  /** Called when the servers, the lease or the cluster ID change, so that they can be persisted. */
+  readonly changed?: (servers: readonly ServerInfo[], leaseMs: number, clusterId: string | undefined) => void
 }
 
 /**
@@ -34,7 +38,9 @@ export interface ServerPoolOptions {
  */
 export class ServerPool {
   readonly selector: ServerSelector
+  readonly clusterChange: ClusterChange
   readonly #options: ServerPoolOptions
+  #clusterId: string | undefined
   /** Sorted by ID. */
   #servers: readonly ServerInfo[] = []
   #ranked: readonly string[] = []
@@ -44,12 +50,19 @@ export class ServerPool {
     const { initial, leaseMs, rpc, clock, random, log } = options
     this.#options = options
     this.selector = new ServerSelector({ ranked: () => this.#ranked, rpc, clock, random, log })
+    this.clusterChange = new ClusterChange(clock)
+    this.#clusterId = options.clusterId
     this.#set(initial)
     if (leaseMs !== undefined) rpc.timings = timings(leaseMs)
   }
 
   servers(): readonly ServerInfo[] {
     return this.#servers
+  }
+
+  /** That of the server that last accepted a heartbeat. One of an earlier release has none. */
+  get clusterId(): string | undefined {
+    return this.#clusterId
   }
 
   get timings(): Timings {
@@ -70,15 +83,28 @@ export class ServerPool {
 
   /** Applies a heartbeat's response. An empty list of servers is ignored. */
   replace(servers: readonly ServerInfo[], leaseMs: number): void {
-    const { rpc, changed } = this.#options
+    const { rpc } = this.#options
     const isNewLease = leaseMs !== rpc.timings.leaseMs
     if (isNewLease) rpc.timings = timings(leaseMs)
-    if ((servers.length > 0 && this.#set(servers)) || isNewLease) changed?.(this.#servers, leaseMs)
+    if ((servers.length > 0 && this.#set(servers)) || isNewLease) this.#persist()
   }
 
   add(servers: readonly ServerInfo[]): void {
     if (!this.#set([...this.#servers, ...servers])) return
-    this.#options.changed?.(this.#servers, this.timings.leaseMs)
+    this.#persist()
+    this.selector.checkNow()
+  }
+
+  /** Replaces the servers with those of another cluster, and ends all requests to the previous ones. */
+  moveTo(clusterId: string, servers: readonly ServerInfo[]): void {
+    const { rpc, log } = this.#options
+    const previous = this.#ranked
+    log.warn('moving to another cluster', { from: this.#clusterId, to: clusterId })
+    this.#clusterId = clusterId
+    this.#set(servers)
+    this.#persist()
+    this.clusterChange.start(clusterId, this.timings.leaseMs)
+    for (const address of previous) rpc.interrupt(address, true)
     this.selector.checkNow()
   }
 
@@ -89,13 +115,14 @@ export class ServerPool {
 
   /**
    * Wraps a client for any agent, so that background work does not connect to a server that is slow or unreachable. An
-   * address that has failed the TLS handshake may belong to a client agent by now.
+   * address that has failed the TLS handshake may belong to a client agent by now. One of another cluster is up.
    */
   sparing(rpc: Pick<RpcClient, 'call'>): Pick<RpcClient, 'call'> {
     return {
       call: (address, ...rest) => {
         const { isInContact, isBusy, failure } = this.#options.rpc.health(address)
-        if ((isInContact && !isBusy) || errorCode(failure) === 'PEER_CLIENT') return rpc.call(address, ...rest)
+        const isUp = ['PEER_CLIENT', 'CLUSTER_OTHER'].includes(errorCode(failure) ?? '')
+        if ((isInContact && !isBusy) || isUp) return rpc.call(address, ...rest)
         return Promise.reject(unreachable(address, false, failure ?? new Error('the server is slow')))
       },
     }
@@ -108,6 +135,7 @@ export class ServerPool {
    */
   async call(method: string, body: unknown, options: RpcCallOptions = {}): Promise<unknown> {
     const { rpc, token = () => '' } = this.#options
+    const learnsId = method === memberMethods.heartbeat && { onClusterId: this.#setClusterId }
     const tried: string[] = []
     let lastError: Error | undefined
     const next = (): string | undefined =>
@@ -119,7 +147,7 @@ export class ServerPool {
       const address = next()
       if (address === undefined) throw lastError ?? this.#unavailableError()
       try {
-        return await rpc.call(address, method, body, { token: token(), ...options })
+        return await rpc.call(address, method, body, { token: token(), ...learnsId, ...options })
       } catch (error) {
         if (!isUnreachable(error)) throw error
         this.selector.failed()
@@ -131,6 +159,16 @@ export class ServerPool {
         tried.push(address)
       }
     }
+  }
+
+  readonly #setClusterId = (id: string | undefined): void => {
+    if (id === this.#clusterId) return
+    this.#clusterId = id
+    this.#persist()
+  }
+
+  #persist(): void {
+    this.#options.changed?.(this.#servers, this.timings.leaseMs, this.#clusterId)
   }
 
   #unavailableError(): MusterError {

@@ -5,6 +5,8 @@ import { errorMessage } from '../../lib/errors.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { AgentInfo } from '../types.js'
+import type { ClientJoiner } from './client-joiner.js'
+import type { KnownAddresses } from './known-addresses.js'
 import type { MemberListCache } from './member-list.js'
 import type { ServerPool } from './server-pool.js'
 
@@ -17,17 +19,17 @@ export interface ServerSearchDeps {
   readonly retryJoin: readonly string[]
   readonly autoJoin?: AutoJoin | undefined
   readonly cache: Pick<MemberListCache, 'members' | 'isSample'>
+  readonly knownAddresses?: Pick<KnownAddresses, 'members' | 'joined'>
   readonly pool: Pick<ServerPool, 'timings'>
-  /** Learns the servers that the agents at these addresses know, and resolves with the number that responded. */
-  readonly join: (addresses: readonly string[]) => Promise<number>
+  readonly joiner: ClientJoiner
   readonly clock: Clock
   readonly random: () => number
   readonly log: Logger
 }
 
 /**
- * Queries the last known members, the configured addresses and auto-join for servers, which may have changed addresses
- * while they were unreachable.
+ * Queries the remembered members, the addresses that the operator gave and auto-join for servers, which may have
+ * changed addresses while they were unreachable.
  */
 export class ServerSearch {
   readonly #deps: ServerSearchDeps
@@ -40,21 +42,22 @@ export class ServerSearch {
 
   /** Searches once, unless the last search is too recent. Never rejects. */
   async run(): Promise<void> {
-    const { self, startJoin, retryJoin, autoJoin, cache, pool, join, clock, random, log } = this.#deps
+    const { self, startJoin, retryJoin, autoJoin, cache, knownAddresses, pool, joiner, clock, random, log } = this.#deps
+    const join = (addresses: readonly string[]): Promise<number> => joiner.join(addresses, 'search')
     autoJoin?.rejoin(join)
     if (clock.monotonic() < this.#nextAt) return
     this.#nextAt = Infinity
-    const others = shuffled(cache.members, random)
+    const listed = cache.members
       .filter(({ id, status }) => id !== self().id && status === 'alive')
-      .slice(0, cache.isSample ? searchedMembers.sample : searchedMembers.all)
       .map(({ address, port }) => hostPort(address, port))
-    try {
-      const addresses = [...new Set([...startJoin, ...retryJoin, ...others])]
-      if (addresses.length > 0) await join(addresses)
-    } catch (error) {
-      log.debug('no agent knows of a server', { error: errorMessage(error) })
-    } finally {
-      this.#nextAt = clock.monotonic() + pool.timings.maxBackoffMs
-    }
+    const remembered = [...new Set([...listed, ...(knownAddresses?.members ?? [])])]
+    // After a restart, only the persisted lease shows that the cluster is large.
+    const isLarge = cache.isSample || (listed.length === 0 && pool.timings.slackMs > 0)
+    const members = shuffled(remembered, random).slice(0, isLarge ? searchedMembers.sample : searchedMembers.all)
+    const given = [...new Set([...startJoin, ...retryJoin, ...(knownAddresses?.joined ?? [])])]
+    for (const outcome of await Promise.allSettled([join(given), joiner.queryRemembered(members)]))
+      if (outcome.status === 'rejected')
+        log.debug('no agent knows of a server', { error: errorMessage(outcome.reason) })
+    this.#nextAt = clock.monotonic() + pool.timings.maxBackoffMs
   }
 }

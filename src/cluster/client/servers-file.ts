@@ -5,6 +5,7 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import { isUuid } from '../../lib/text/uuid.js'
 import { readServer } from '../server-messages.js'
 import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
@@ -13,6 +14,7 @@ export interface KnownCluster {
   readonly servers: readonly ServerInfo[]
   /** The last lease, so that an agent that starts during an outage has the timings of its cluster's size. */
   readonly leaseMs: number | undefined
+  readonly clusterId?: string | undefined
 }
 
 /** Persists a client agent's known servers in its data directory, so that it can rejoin after a restart. */
@@ -40,7 +42,8 @@ export function serversFile(directory: string, clock: Clock, log: Logger): Serve
     next = undefined
     if (cluster === undefined) return
     // The file is a list, which earlier releases read too.
-    const servers = cluster.servers.map(server => ({ ...server, leaseMs: cluster.leaseMs }))
+    const { leaseMs, clusterId } = cluster
+    const servers = cluster.servers.map(server => ({ ...server, leaseMs, clusterId }))
     try {
       await replaceFile(file, `${JSON.stringify(servers, null, 2)}\n`)
       isFailing = false
@@ -78,9 +81,13 @@ function readServers(file: string, log: Logger): KnownCluster {
   try {
     const list: unknown = JSON.parse(readSmallFile(file) ?? '[]')
     const entries: readonly unknown[] = Array.isArray(list) ? list : []
-    const { leaseMs } = fieldsOf(entries[0])
+    const { leaseMs, clusterId } = fieldsOf(entries[0])
     const isValid = typeof leaseMs === 'number' && leaseMs >= shortestTimings.leaseMs
-    return { servers: entries.map(readServer), leaseMs: isValid ? leaseMs : undefined }
+    return {
+      servers: entries.map(readServer),
+      leaseMs: isValid ? leaseMs : undefined,
+      ...(typeof clusterId === 'string' && isUuid(clusterId) && { clusterId }),
+    }
   } catch (error) {
     log.warn('failed to read the known servers file', { file, error: errorMessage(error) })
     return { servers: [], leaseMs: undefined }

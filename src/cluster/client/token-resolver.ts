@@ -40,7 +40,7 @@ export function registerTokenHandler(server: RpcServer, describe: (secret: strin
 }
 
 export interface RemoteTokenResolverDeps {
-  readonly pool: Pick<ServerPool, 'call'> & Partial<Pick<ServerPool, 'isDown'>>
+  readonly pool: Pick<ServerPool, 'call'> & Partial<Pick<ServerPool, 'isDown' | 'clusterChange'>>
   /** Cache TTL in ms; 0 disables caching. */
   readonly ttl: number
   /** Applies while no server responds. */
@@ -221,6 +221,10 @@ export class RemoteTokenResolver {
   /** Fetches a token from a server and caches the outcome. Never rejects. */
   async #fetch(secret: string): Promise<void> {
     const { pool, ttl, clock } = this.#deps
+    if (this.#isHeld(secret)) {
+      this.#onLookupFailed(secret)
+      return
+    }
     const fresh = (verdict: CachedToken['verdict'], ms: number, fraction: number): CachedToken => {
       const now = clock.monotonic()
       return { verdict, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
@@ -235,20 +239,24 @@ export class RemoteTokenResolver {
         fresh(this.#verdictOf(secret, described), remainingMs, remainingMs < ttl ? 1 : refreshFraction),
       )
     } catch (error) {
-      if (error instanceof MusterError && isAclError(error)) {
+      if (error instanceof MusterError && isAclError(error) && !this.#isHeld(secret))
         this.#store(secret, fresh(error, Math.min(ttl, notFoundTtlMs), 1))
-        return
-      }
-      const { verdict, expiresAt = 0 } = this.#cache.get(secret) ?? {}
-      const now = clock.monotonic()
-      const isDown = now >= expiresAt
-      this.#store(secret, {
-        verdict,
-        expiresAt,
-        refreshAt: Math.min(now + retryMs, isDown ? Infinity : expiresAt),
-        isDown,
-      })
+      else this.#onLookupFailed(secret)
     }
+  }
+
+  /** After a change of cluster, a valid token stays so as in an outage. DNS would otherwise lose the held data. */
+  #isHeld(secret: string): boolean {
+    const isChanging = (this.#deps.pool.clusterChange?.remainingMs ?? 0) > 0
+    return isChanging && this.extendsCache && typeof this.lastVerdict(secret) === 'object'
+  }
+
+  #onLookupFailed(secret: string): void {
+    const { verdict, expiresAt = 0 } = this.#cache.get(secret) ?? {}
+    const now = this.#deps.clock.monotonic()
+    const isDown = now >= expiresAt
+    const refreshAt = Math.min(now + retryMs, isDown ? Infinity : expiresAt)
+    this.#store(secret, { verdict, expiresAt, refreshAt, isDown })
   }
 
   #verdictOf(secret: string, described: DescribedToken): CachedToken['verdict'] {

@@ -2,7 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import type { RpcClient } from '../rpc/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { joinAddresses } from '../join.js'
-import { methods, readHelloResponse } from '../server-messages.js'
+import { methods, readHelloResponse, type Hello } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
 
 /** Dependencies for joining when the servers do not form their own Raft cluster. */
@@ -32,7 +32,8 @@ export function joinMembers(
     handshake: async address => {
       if (address === localAddress) return
       if (client === undefined) throw rejection
-      const response = readHelloResponse(await client.call(address, methods.hello, { from: self, known: [] }))
+      const hello: Hello = { from: self, known: [], isRequested: true }
+      const response = readHelloResponse(await client.call(address, methods.hello, hello, { anyCluster: true }))
       if (response.datacenter !== self.datacenter) {
         throw new MusterError(
           'CLUSTER_DATACENTER',

@@ -4,11 +4,10 @@ import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
-import type { ConnectDeps } from './connect.js'
 import { laneOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
 import type { PeerHealth } from './peer-health.js'
 import { RequestBatcher } from './request-batcher.js'
-import { Pools } from './pools.js'
+import { Pools, type PoolsDeps } from './pools.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
@@ -26,7 +25,7 @@ import { canceledError, unreachable } from './unreachable.js'
  * The client for RPCs (JSON over HTTP) and forwarded HTTP API requests to other agents.
  */
 
-export interface RpcClientOptions extends ConnectDeps {
+export interface RpcClientOptions extends PoolsDeps {
   /**
    * Returns the proof (an HMAC) that an RPC comes from a server of this cluster, or '' for none. Absent unless this
    * agent is a server.
@@ -64,10 +63,12 @@ class PooledRpcClient implements RpcClient {
   readonly #writes: RequestBatcher
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
+  readonly #guard: RpcClientOptions['guard']
 
   constructor({ prove, ...deps }: RpcClientOptions) {
     this.#clock = deps.clock
     this.#prove = prove
+    this.#guard = deps.guard
     this.#pools = new Pools(deps)
     this.#reads = new RequestBatcher(this.#pools, deps.clock, 'reads')
     this.#writes = new RequestBatcher(this.#pools, deps.clock, 'writes')
@@ -84,13 +85,17 @@ class PooledRpcClient implements RpcClient {
       headers: [...protocolHeader, 'content-type', 'application/json', ...this.#credentials(method, body, token)],
       lane: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
       isRepeatable: mayRetry,
+      anyCluster: options.anyCluster === true,
       deferMs: mayDefer === true ? Math.min(this.timings.deferMs, timeout / 2) : 0,
       // A timeout closes the connection of a poll, which may have been deferred or have waited for that connection.
       timeout: isContinuous && timeout > 0 ? timeout + this.timings.deferMs + this.timings.graceMs : timeout,
       signal,
     })
     checkProtocol(response.header(headers.protocol), `the agent at ${address}`)
+    const clusterId = response.header(headers.cluster)
+    this.#guard?.recordResponse(address, clusterId)
     if (response.status >= 300) throw decodeError(response.status, response.body)
+    options.onClusterId?.(clusterId)
     return response.body === '' ? undefined : (JSON.parse(response.body) as unknown)
   }
 

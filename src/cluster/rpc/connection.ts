@@ -13,6 +13,8 @@ export interface ConnectionEvents {
   onContact(retryAfterMs?: number): void
   /** The peer has not run the request, and tells this agent to use another server. */
   onRedirect(): void
+  /** The peer has not run the request, because it has this other cluster ID, or is a server that has none yet. */
+  onOtherCluster(connection: Connection, id: string | undefined): void
   /** The response is complete. `isDeferred` means that the peer was too busy and has not run the request. */
   onDone(connection: Connection, isDeferred: boolean): void
   /** Called once. `error` is the reason, if a request was in progress. */
@@ -56,11 +58,18 @@ export class Connection implements Dispatcher.DispatchHandler {
     return !this.#isClosed && !this.#socket.destroyed
   }
 
-  send(request: OutgoingRequest, isDeferrable: boolean, listener: ResponseListener): void {
+  send(
+    request: OutgoingRequest,
+    isDeferrable: boolean,
+    clusterId: string | undefined,
+    listener: ResponseListener,
+  ): void {
     const { method, path, body } = request
     this.listener = listener
     this.progress = 'unsent'
-    const all = isDeferrable ? [...request.headers, headers.deferrable, '1'] : request.headers
+    const all = [...request.headers]
+    if (isDeferrable) all.push(headers.deferrable, '1')
+    if (clusterId !== undefined && request.anyCluster !== true) all.push(headers.cluster, clusterId)
     // undici accepts async iterables as bodies, but its types do not say so.
     this.#client.dispatch({ method, path, headers: all, body } as Dispatcher.DispatchOptions, this)
   }
@@ -80,6 +89,11 @@ export class Connection implements Dispatcher.DispatchHandler {
 
   onResponseStart(control: Dispatcher.DispatchController, status: number, head: IncomingHttpHeaders): void {
     if (status < 200) return
+    if (head[headers.otherCluster] !== undefined) {
+      this.progress = 'unsent'
+      this.#events.onOtherCluster(this, head[headers.cluster]?.toString())
+      return
+    }
     this.hasResponded = true
     this.#isDeferred = head[headers.deferred] !== undefined
     this.#events.onContact(Number(head[headers.busy] ?? 0))

@@ -27,6 +27,7 @@ const protocolHeaders = new Set<string>([
   headers.proof,
   headers.busy,
   headers.deferrable,
+  headers.cluster,
 ])
 
 /** Headers that identify the caller. They are forwarded even if the Connection header lists them. */

@@ -21,6 +21,7 @@ export type {
   CompleteResponse,
 } from './types.js'
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
+export { ClusterGuard } from './cluster-guard.js'
 export { createRpcClient } from './client.js'
 export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from './unreachable.js'
 export { invalidMessage, MessageReader } from './message-reader.js'

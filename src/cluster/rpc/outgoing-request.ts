@@ -22,6 +22,8 @@ export interface OutgoingRequest {
   readonly isRepeatable: boolean
   /** For how many milliseconds a busy peer may defer it. Default: not at all. */
   readonly deferMs?: number
+  /** Whether an agent of another cluster may serve it. */
+  readonly anyCluster?: boolean
 }
 
 /** Receives the response to an outgoing request. */

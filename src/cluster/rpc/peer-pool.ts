@@ -3,6 +3,7 @@ import type { Client } from 'undici'
 import type { Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
+import type { ClusterGuard } from './cluster-guard.js'
 import { connect, type ConnectDeps } from './connect.js'
 import { Connection, type ConnectionEvents } from './connection.js'
 import { ignoreResponse, lanes } from './outgoing-request.js'
@@ -20,6 +21,7 @@ const sharedIfCongested = 4
 const pingAfterMs = { min: 3000, max: 15_000 }
 
 export interface PeerPoolDeps extends ConnectDeps {
+  readonly guard?: ClusterGuard | undefined
   readonly timings: () => Timings
   readonly random: () => number
   /** Loads undici's client. */
@@ -223,7 +225,7 @@ export class PeerPool {
     this.#connections.set(connection, pending)
     this.#active[request.lane]++
     if (request.lane === 'short') this.health.recordExpectation()
-    connection.send(request, pending.since < deferrableUntil, listener)
+    connection.send(request, pending.since < deferrableUntil, this.#deps.guard?.id, listener)
   }
 
   #mayConnect(): boolean {
@@ -274,6 +276,11 @@ export class PeerPool {
     },
     onRedirect: () => {
       this.health.recordRedirect()
+    },
+    onOtherCluster: (connection, id) => {
+      const error = this.#deps.guard?.recordSkipped(this.#address, id) ?? unused
+      this.health.recordFailure(error)
+      connection.close(error)
     },
     onDone: (connection, isDeferred) => {
       const pending = this.#detach(connection)

@@ -3,7 +3,6 @@ import { afterInput } from '../../lib/async/after-input.js'
 import type { Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { shortestTimings } from '../timings.js'
-import type { ConnectDeps } from './connect.js'
 import type { InFlightRequest, OutgoingRequest, ResponseListener } from './outgoing-request.js'
 import { removedKeyGraceMs } from './peer-acceptor.js'
 import { PeerHealth } from './peer-health.js'
@@ -12,6 +11,8 @@ import { PeerPool, type PeerPoolDeps } from './peer-pool.js'
 const maxAddresses = 4096
 /** In ms: how often the pools are checked, and how long an unused one is retained. */
 const timingMs = { check: 1000, forget: 120_000 }
+
+export type PoolsDeps = Pick<PeerPoolDeps, 'clock' | 'secured' | 'guard'>
 
 /** The connection pools to other agents, by address. Opened on demand, and forgotten when unused. */
 export class Pools {
@@ -22,8 +23,9 @@ export class Pools {
   #timer: Timer | undefined
   #isClosed = false
 
-  constructor({ clock, secured }: ConnectDeps) {
-    this.#deps = { clock, secured, timings: () => this.timings, random: Math.random, loadClient: this.#loadClient }
+  constructor(deps: PoolsDeps) {
+    const { clock, secured } = deps
+    this.#deps = { ...deps, timings: () => this.timings, random: Math.random, loadClient: this.#loadClient }
     secured?.identity.keyring?.onChange(change => {
       if (change !== 'install') for (const peer of this.#peers.values()) peer.retire()
       if (change === 'remove')

@@ -30,6 +30,10 @@ export const headers = {
   deferrable: 'muster-deferrable',
   /** The server was busy and has done nothing. The sender repeats the request there. */
   deferred: 'muster-deferred',
+  /** The sender's cluster ID. It has no meaning on the WAN port. */
+  cluster: 'muster-cluster',
+  /** The agent is not in the cluster that the request names, and has done nothing. */
+  otherCluster: 'muster-other-cluster',
 } as const
 
 /** This agent's value for {@link headers.protocol}. */

@@ -41,7 +41,8 @@ export function proxy(
         settle(outcome === 'ended')
         return
       }
-      const isSafeToRetry = body === undefined ? request.method === 'GET' || error?.sent === false : !body.wasRead
+      const hadNoEffect = error?.sent === false && body?.isTooLargeToReplay !== true
+      const isSafeToRetry = hadNoEffect || (body === undefined ? request.method === 'GET' : !body.wasRead)
       if (!response.headersSent && isSafeToRetry) {
         settle(false)
         return

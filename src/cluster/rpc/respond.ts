@@ -1,7 +1,8 @@
 import type { ServerResponse } from 'node:http'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { encodeError, headers } from './protocol.js'
+import type { ClusterGuard } from './cluster-guard.js'
+import { encodeError, headers, methodPath } from './protocol.js'
 
 /*
  * Writes responses on the cluster ports: JSON for RPCs, and plain-text errors for forwarded HTTP API requests.
@@ -35,6 +36,17 @@ export function respondTextError(response: ServerResponse, error: unknown): void
   if (!response.req.complete) response.setHeader('connection', 'close')
   response.writeHead(status, { 'content-type': 'text/plain; charset=utf-8', 'content-length': bytes.length })
   response.end(bytes)
+}
+
+/** Reports this agent's cluster ID, and rejects a request from another cluster. Returns whether it did. */
+export function rejectOtherCluster(response: ServerResponse, guard: ClusterGuard): boolean {
+  const { headers: received, url = '' } = response.req
+  const isRejected = !guard.admits(received[headers.cluster]?.toString())
+  const { id } = guard
+  // An earlier release would pass the header of an API response on to its client.
+  if (id !== undefined && (isRejected || url.startsWith(methodPath))) response.setHeader(headers.cluster, id)
+  if (isRejected) respondUnprocessed(response, headers.otherCluster)
+  return isRejected
 }
 
 /**

@@ -11,6 +11,7 @@ import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../..
 import { AcceptQueue } from './accept-queue.js'
 import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
+import type { ClusterGuard } from './cluster-guard.js'
 import { ConnectionLimit } from './connection-limit.js'
 import { FailoverRedirector } from './failover-redirector.js'
 import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
@@ -32,7 +33,7 @@ import type {
 import { writeLines } from './write-lines.js'
 import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/reject-connection.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
-import { respond, respondError, respondTextError, respondUnprocessed } from './respond.js'
+import { rejectOtherCluster, respond, respondError, respondTextError, respondUnprocessed } from './respond.js'
 
 /*
  * The HTTP server on the LAN and WAN ports. It serves RPCs from other agents and the HTTP API requests they forward.
@@ -57,6 +58,7 @@ export interface RpcServerOptions {
   readonly authorizer: RpcAuthorizer
   /** TLS identity and settings; absent if all RPCs are plaintext. */
   readonly secured?: Pick<PeerAcceptorDeps, 'identity' | 'handshakeMs'> | undefined
+  readonly guard?: ClusterGuard
   readonly log: Logger
   readonly metrics: Metrics
   readonly clock: Clock
@@ -285,6 +287,8 @@ class HttpRpcServer implements RpcServer {
         request.headers[headers.protocol]?.toString(),
         `the caller at ${request.socket.remoteAddress ?? ''}`,
       )
+      const { guard } = this.#options
+      if (portName === 'lan' && guard !== undefined && rejectOtherCluster(response, guard)) return
       if (retryAfterMs > 0 && request.headers[headers.deferrable] !== undefined) {
         this.#deferrals.add()
         respondUnprocessed(response, headers.deferred)

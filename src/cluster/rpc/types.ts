@@ -181,6 +181,10 @@ export interface RpcCallOptions extends RpcStreamOptions {
   readonly timeout?: number
   /** Marks a long poll that is repeated for the life of the agent. */
   readonly isContinuous?: boolean
+  /** For an address that the operator gave, which may be in another cluster. */
+  readonly anyCluster?: boolean
+  /** Called with the peer's cluster ID before the call resolves; undefined if it has none. */
+  readonly onClusterId?: (id: string | undefined) => void
 }
 
 /**

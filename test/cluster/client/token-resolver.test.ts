@@ -1,6 +1,7 @@
 import t from 'tap'
 import { checkPermission } from '../../../src/policy/index.js'
 import { RemoteTokenResolver } from '../../../src/cluster/index.js'
+import { ClusterChange } from '../../../src/cluster/client/cluster-change.js'
 import { pause } from '../../../src/lib/async/pause.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -20,8 +21,10 @@ function setUp(overrides: Partial<Options> = {}) {
   const clock = new FakeClock()
   const calls: string[] = []
   const server: { response: object; delay: number; isDown: boolean } = { response: reads, delay: 0, isDown: false }
+  const clusterChange = new ClusterChange(clock)
   const resolver = new RemoteTokenResolver({
     pool: {
+      clusterChange,
       get isDown() {
         return server.isDown
       },
@@ -40,7 +43,7 @@ function setUp(overrides: Partial<Options> = {}) {
   })
   const sees = async (secret = 'x'): Promise<boolean> =>
     (await resolver.of(secret)).authorizer.allows('node', 'read', 'n1')
-  return { clock, calls, server, resolver, sees }
+  return { clock, calls, server, resolver, sees, clusterChange }
 }
 
 void t.test('concurrent lookups of an ACL token share one RPC, and the result is cached for its TTL', async t => {
@@ -199,4 +202,18 @@ void t.test("a client agent applies the server's default policy and legacy rules
     server.response = { ...reads, parts: [{ ...legacy, [key]: 1 }] }
     t.hasStrict(await resolver.of(key), { unresolved: true }, `a response with an invalid ${key}`)
   }
+})
+
+void t.test('after a change of cluster, a valid token stays valid until the held data is released', async t => {
+  const { clock, server, sees, clusterChange } = setUp()
+  t.equal(await sees(), true)
+  server.response = unknown
+  clusterChange.start('new', 8000)
+  await clock.advance(34_000)
+  t.equal(await sees(), true)
+  await t.rejects(sees('other'), { code: 'ACL_NOT_FOUND' })
+  t.match(clusterChange.problems(), [{ code: 'cluster-changed' }])
+  await clock.advance(1000)
+  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
+  t.strictSame(clusterChange.problems(), [])
 })

@@ -34,6 +34,10 @@ export interface KnownLanServersOptions {
   readonly clock: Clock
   readonly log: Logger
   readonly handshakeInfo: () => HandshakeInfo
+  /** The ID of the cluster that this server left or was removed from, until it is in one again. */
+  readonly previousCluster?: () => string | undefined
+  /** Reports a known server's address that now belongs to the cluster with this ID. */
+  readonly onOtherCluster?: ((address: string, id: string) => void) | undefined
   /** Called when the set of known servers or one of their addresses changes. */
   readonly onChange: () => void
 }
@@ -178,7 +182,8 @@ export class KnownLanServers {
    * It waits longer than the periodic handshakes, because `muster join` tries only once.
    */
   async joinThrough(address: string, signal: AbortSignal): Promise<void> {
-    const { self } = await this.#sendHello(this.#options.agentRpc, address, { signal, timeout: timingMs.join })
+    const options = { signal, timeout: timingMs.join, anyCluster: true }
+    const { self } = await this.#sendHello(this.#options.agentRpc, address, options)
     if (self.server) await this.hello(address, signal, timingMs.join)
   }
 
@@ -189,6 +194,7 @@ export class KnownLanServers {
       from: self,
       ...(cluster !== undefined && { cluster }),
       known: this.others().slice(0, maxServers),
+      ...(options.anyCluster === true && { isRequested: true }),
     }
     const response = readHelloResponse(await rpc.call(address, methods.hello, hello, options))
     this.#assertCompatible(response.self, response.cluster)
@@ -210,6 +216,7 @@ export class KnownLanServers {
     const candidates = [entry.info, ...entry.otherAddresses]
     for (const candidate of candidates) {
       try {
+        if (!entry.responding && (await this.#isReused(candidate, signal))) continue
         const { self } = await this.hello(lanAddress(candidate), signal)
         if (self.id === id) return
         this.#options.log.debug('a different server responded at the address of a known server', {
@@ -231,6 +238,23 @@ export class KnownLanServers {
       }
     }
     entry.responding = false
+  }
+
+  /**
+   * Whether a known server's address now belongs to an agent outside this server's cluster, or outside its previous
+   * one. The handshake is anonymous, because that agent would otherwise learn of this server and contact it.
+   */
+  async #isReused(known: ServerInfo, signal: AbortSignal): Promise<boolean> {
+    const { rpc, handshakeInfo, previousCluster, onOtherCluster } = this.#options
+    const own = handshakeInfo().cluster ?? previousCluster?.()
+    if (own === undefined) return false
+    const address = lanAddress(known)
+    const response = await rpc.call(address, methods.hello, { known: [] }, { signal, timeout: timingMs.hello })
+    const { self, cluster = own } = readHelloResponse(response)
+    if (self.id === known.id) return false
+    if (cluster !== own) onOtherCluster?.(address, cluster)
+    // A server without a cluster would join any that a client agent names.
+    return cluster !== own || (!self.server && handshakeInfo().cluster === undefined)
   }
 
   #forgetForeignServer(entry: KnownServerEntry, error: MusterError): void {

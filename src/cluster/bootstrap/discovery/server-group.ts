@@ -42,6 +42,8 @@ export class ServerGroup {
         clock,
         log,
         handshakeInfo,
+        previousCluster: () => this.record.data.previousCluster,
+        onOtherCluster: options.onOtherCluster,
         onChange: () => {
           this.#persist()
           onChange()

@@ -60,6 +60,8 @@ class ViewCache implements Views {
   #hasDisconnected = false
   #closed = false
   #sweeper: Timer | undefined
+  /** The views that ignore updates until the timer fires, and when they were last current, in monotonic ms. */
+  #held: { readonly views: ReadonlySet<View>; readonly currentAt: number; readonly timer: Timer } | undefined
 
   constructor(options: ViewsOptions) {
     this.#options = options
@@ -110,6 +112,7 @@ class ViewCache implements Views {
 
   /** Milliseconds since the views were last known to be current. */
   age(): number {
+    if (this.#held !== undefined) return Math.max(1, this.#options.clock.monotonic() - this.#held.currentAt)
     return this.size === 0 ? 0 : this.#feed.age
   }
 
@@ -136,6 +139,22 @@ class ViewCache implements Views {
     if (views.length > 0) this.#feed.age = age
   }
 
+  hold(ms: number): void {
+    const { clock } = this.#options
+    const views = new Set([...this.#all()].filter(({ empty }) => !empty))
+    const currentAt = clock.monotonic() - this.age()
+    const release = (): void => {
+      this.#held = undefined
+      this.#feed.reopen()
+    }
+    this.#held?.timer.cancel()
+    this.#held = views.size === 0 ? undefined : { views, currentAt, timer: clock.after(ms, release) }
+    this.#hasDisconnected = true
+    // The indexes of two clusters cannot be compared.
+    for (const view of this.#all()) view.index = 0
+    this.#feed.reopen()
+  }
+
   /** Replaces the stream from the server with a new one, which uses the current rate limit and token. */
   reopen(): void {
     this.#feed.reopen()
@@ -144,6 +163,7 @@ class ViewCache implements Views {
   close(): void {
     this.#closed = true
     this.#sweeper?.cancel()
+    this.#held?.timer.cancel()
     this.#feed.close()
     for (const view of this.#all()) notifyWaiters(view)
     for (const { catalog } of this.#exact.values()) catalog.invalidate()
@@ -209,7 +229,7 @@ class ViewCache implements Views {
   #onUpdate(update: ViewUpdate, isServerStale: boolean): boolean {
     const key = viewKey(update)
     const view = this.#reduced.get(key) ?? this.#exact.get(key)
-    if (view === undefined) return true
+    if (view === undefined || this.#held?.views.has(view) === true) return true
     if (update.isDenied) {
       this.#onDenied(view)
       return true

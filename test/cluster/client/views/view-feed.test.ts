@@ -200,3 +200,22 @@ void t.test('a stream stays open while no server responds, and is replaced only 
   await pass(clock, 6000)
   t.strictSame([opened, views.age()], [2, 0])
 })
+
+void t.test('after a change of cluster, a view retains its entries for a while and reports their age', async t => {
+  const { clock, a, b, client } = await viewServers(t)
+  // Both catalogs have the same index.
+  await a.move('10.0.0.2')
+  await b.move('10.0.0.3')
+  const ranked = ['a:1']
+  const { views, resolveDb } = await client({}, ranked)
+  t.equal(await resolveDb(), '10.0.0.2')
+  ranked[0] = 'b:1'
+  views.hold(30_000)
+  await pass(clock, 29_000)
+  t.strictSame([await resolveDb(), Math.floor(views.age() / 1000)], ['10.0.0.2', 29])
+  const other = views.ready('node', 'n9')
+  await pass(clock, 100)
+  t.equal(await other, true, 'a new name is loaded from the new cluster')
+  await pass(clock, 4000)
+  t.strictSame([await resolveDb(), views.age()], ['10.0.0.3', 0])
+})

@@ -1,0 +1,49 @@
+import type { Clock } from '../../lib/async/clock.js'
+import type { Problem } from '../../lib/problem.js'
+
+/** The other agents get 30 s to register, after the few that this one needs to connect. */
+const minHoldMs = 35_000
+
+/**
+ * The time after a client agent has moved to another cluster. That catalog may be new and still nearly empty, so the
+ * agent continues to use the data of the previous cluster, as in an outage.
+ */
+export class ClusterChange {
+  readonly #clock: Clock
+  readonly #listeners: ((holdMs: number) => void)[] = []
+  #last: { readonly id: string; readonly since: number; readonly until: number } | undefined
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Milliseconds until the data of the new cluster applies; 0 if it does. */
+  get remainingMs(): number {
+    return this.#last === undefined ? 0 : Math.max(0, this.#last.until - this.#clock.monotonic())
+  }
+
+  onStart(listener: (holdMs: number) => void): void {
+    this.#listeners.push(listener)
+  }
+
+  /** @param leaseMs grows with the size of the cluster, as does the time until all agents have moved */
+  start(id: string, leaseMs: number): void {
+    const holdMs = Math.max(minHoldMs, 2 * leaseMs)
+    this.#last = { id, since: this.#clock.now(), until: this.#clock.monotonic() + holdMs }
+    for (const listener of this.#listeners) listener(holdMs)
+  }
+
+  problems(): readonly Problem[] {
+    if (this.#last === undefined || this.remainingMs === 0) return []
+    const seconds = Math.ceil(this.remainingMs / 1000)
+    return [
+      {
+        code: 'cluster-changed',
+        subject: this.#last.id,
+        cause: `this agent has moved to another cluster; DNS and templates use the previous data for another ${seconds} s`,
+        remedy: 'wait; if the move was not intended, correct retry_join and run "muster join ADDRESS" on this agent',
+        since: this.#last.since,
+      },
+    ]
+  }
+}

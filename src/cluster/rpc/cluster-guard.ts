@@ -1,0 +1,77 @@
+import type { Clock } from '../../lib/async/clock.js'
+import { evictOldest } from '../../lib/data/evict-oldest.js'
+import { MusterError } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+
+/** A skipped address is a problem for this many ms after the last attempt, which exceeds every retry delay. */
+const reportMs = 30_000
+const maxReported = 16
+
+const remedy =
+  'no action is needed if the address was reused; if this agent belongs in that cluster, run "muster join ADDRESS" on it'
+
+/**
+ * Prevents an agent from talking to another cluster at an address that it remembers. Its requests carry its cluster ID,
+ * and an agent with another ID rejects them unprocessed. Earlier releases have no ID, and match any.
+ */
+export class ClusterGuard {
+  readonly #clock: Clock
+  readonly #log: DeduplicatingLog
+  readonly #isServer: boolean
+  readonly #skipped = new Map<string, { readonly id: string; readonly since: number; readonly at: number }>()
+  #source: () => string | undefined = () => undefined
+
+  constructor({ isServer, clock, log }: { readonly isServer: boolean; readonly clock: Clock; readonly log: Logger }) {
+    this.#isServer = isServer
+    this.#clock = clock
+    this.#log = new DeduplicatingLog(log, clock)
+  }
+
+  /** The ID of this agent's cluster; undefined if it knows none. */
+  get id(): string | undefined {
+    return this.#source()
+  }
+
+  setSource(source: () => string | undefined): void {
+    this.#source = source
+  }
+
+  /**
+   * Whether to serve a request with this cluster ID. A server that has no ID yet rejects every one: it would hold the
+   * request until it has formed or joined a cluster, which may be another.
+   */
+  admits(callerId: string | undefined): boolean {
+    const { id } = this
+    return callerId === undefined || (id === undefined ? !this.#isServer : id === callerId)
+  }
+
+  /**
+   * Reports that the agent at an address is not in this agent's cluster, and returns the error for the request.
+   * @param id that of its cluster; undefined for a server that has none yet, which is no problem
+   */
+  recordSkipped(address: string, id: string | undefined): MusterError {
+    if (id === undefined) return new MusterError('CLUSTER_OTHER', 'the server there has not joined a cluster yet')
+    const at = this.#clock.monotonic()
+    const before = this.#skipped.get(address)
+    const since = before !== undefined && at - before.at < reportMs ? before.since : this.#clock.now()
+    this.#skipped.set(address, { id, since, at })
+    evictOldest(this.#skipped, maxReported)
+    this.#log.log('warn', 'skipping an address that belongs to another cluster', address, { address, cluster: id })
+    return new MusterError('CLUSTER_OTHER', causeOf(id), { hint: remedy })
+  }
+
+  /** Reports the cluster ID in a response from an address. */
+  recordResponse(address: string, id: string | undefined): void {
+    if (id !== undefined && id === this.id) this.#skipped.delete(address)
+  }
+
+  problems(): readonly Problem[] {
+    const now = this.#clock.monotonic()
+    return [...this.#skipped]
+      .filter(([, { id, at }]) => id !== this.id && now - at < reportMs)
+      .map(([subject, { id, since }]) => ({ code: 'cluster-mismatch', subject, cause: causeOf(id), remedy, since }))
+  }
+}
+
+const causeOf = (id: string): string => `the agent at this address belongs to another cluster (${id})`
