@@ -6,6 +6,7 @@ import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
+import { platform } from '../lib/platform/index.js'
 import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
@@ -110,6 +111,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },
+    machine: { bootId: platform.bootId() },
     load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,

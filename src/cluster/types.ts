@@ -23,6 +23,12 @@ export interface Member {
   readonly absence?: Absence
 }
 
+/** What an agent tells the servers about its machine, besides its name and addresses. */
+export interface Machine {
+  /** Changes when the machine reboots. */
+  readonly bootId: string | undefined
+}
+
 /** What an agent announces to the servers before it restarts, so that its node does not fail in the meantime. */
 export interface RestartPlan {
   /** How long the member counts as alive without heartbeats, in milliseconds. */

@@ -12,6 +12,7 @@ import { plainTls } from '../checks/definition.js'
 import { version } from '../../src/version.js'
 import { ConfigSource, agentFlags, configPaths } from '../../src/config/index.js'
 import { openMemoryStore } from '../../src/store/index.js'
+import { machine } from '../cluster/membership/samples.js'
 import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -90,6 +91,7 @@ export async function startNode(
     server: true as const,
   }
   const membership = new ClusterMembership({
+    machine,
     self: () => self,
     expect: 1,
     store: 'single-server',

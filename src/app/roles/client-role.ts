@@ -146,6 +146,7 @@ function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft
     knownAddresses,
     guard: rpc.guard,
     probeKey: openProbeKey(deps),
+    machine: deps.machine,
     agentRpc: rpc.agentRpc,
     server: rpc.server,
     port: settings.ports.serfLan,

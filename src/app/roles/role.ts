@@ -7,6 +7,7 @@ import type {
   ClusterChange,
   EventFeed,
   KeyringOperator,
+  Machine,
   Membership,
   RpcTokenResolver,
   ServerCoordinates,
@@ -33,6 +34,7 @@ import type { PreviousStore } from './previous-store.js'
 export interface RoleDeps {
   readonly settings: Settings
   readonly nodeId: string
+  readonly machine: Machine
   /** Undefined on a single server, and on an agent that never was one. */
   readonly previousStore: PreviousStore | undefined
   readonly rpc: AgentRpc

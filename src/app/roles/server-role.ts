@@ -1,23 +1,11 @@
 import { catalogTarget } from '../../agent/index.js'
-import { managementPolicyId, preparedQueries, type Catalog, type SyncTarget } from '../../catalog/index.js'
+import { managementPolicyId, type Catalog, type SyncTarget } from '../../catalog/index.js'
 import { TokenPermissions } from '../../acl/store/index.js'
 import {
-  encodeServerReadiness,
-  registerAgeHandler,
-  registerDenialHandlers,
-  requiresNodeWrite,
   ClusterMembership,
   type RpcTokenResolver,
   createCoordinateBatch,
-  registerDatacenters,
-  registerQueryHandler,
-  registerSyncHandlers,
-  registerTokenHandler,
-  serveEvents,
-  ViewHub,
   Keyrings,
-  memberMethods,
-  openToAgents,
   type LeaderTask,
   type Formation,
   type Membership,
@@ -25,12 +13,10 @@ import {
   type ReadinessSource,
   type Wan,
 } from '../../cluster/index.js'
-import { registerServerTimes } from '../../compat/server-times.js'
 import type { Caller } from '../../model/acl/access.js'
 import { StallClock } from '../../lib/async/stall-clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { DnsPermissions, queryResultFilter } from '../../dns/index.js'
-import { registerCertificateHandler } from '../../cluster/rpc/index.js'
+import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
 import { mirrorTask } from '../mirror-consul.js'
@@ -48,6 +34,7 @@ import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, replicationProblems } from '../problems/server-problems.js'
 import { afterDeclarations, openDeclarations } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
+import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
 import type { Declarations } from '../../declared/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
@@ -160,11 +147,6 @@ function forwardingOf(
 const freshnessOf = ({ store, catalog, lastContact: age = () => 0 }: ServerBackend) =>
   store !== 'single-server' && { freshness: { barrier: () => catalog.barrier(), age } }
 
-const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | undefined) => ({
-  members: () => catalog.members.count,
-  ...(permissions && { callerOf: (token: string) => permissions.of(token) }),
-})
-
 const serverPermissionsOf = (
   { settings, clock }: RoleDeps,
   backend: ServerBackend,
@@ -208,20 +190,6 @@ function syncTargetOf(
   }
 }
 
-/** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
-const queriesFor =
-  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, permissions: ServerPermissions | undefined) =>
-  (nodeName: string, token: () => string) =>
-    preparedQueries({
-      catalog,
-      random,
-      datacenter: settings.datacenter,
-      nodeName,
-      others: wan.remote,
-      token,
-      ...(permissions && { sees: queryResultFilter({ of: secret => permissions.ofSync(secret) }, token) }),
-    })
-
 /**
  * Resolves tokens once the catalog is loaded. An unknown token is retried after a barrier, because another server may
  * have just created it.
@@ -258,6 +226,7 @@ function openClusterMembership(
     catalog: backend.catalog,
     calls: rpc,
     probeKey: openProbeKey(deps),
+    machine: deps.machine,
     hostResponds,
     ...(rpc.server.ports.wan > 0 && { wan }),
     encrypted: deps.identities.agent.keyring !== undefined,
@@ -313,54 +282,6 @@ const tokenPermissionsOf = (
 
 function monitorAcls({ settings, problems }: RoleDeps, catalog: Catalog): void {
   if (settings.acl.enabled) problems.add(replicationProblems(catalog, settings.primaryDatacenter))
-}
-
-/** Registers the RPC handlers for client agents and other servers. */
-function registerHandlers(
-  { settings: { autoEncrypt, datacenter }, rpc: { server }, identities: { raft }, clock, denials }: RoleDeps,
-  { catalog, readiness, lastContact: age = () => 0 }: ServerBackend,
-  {
-    membership,
-    wan,
-    views,
-    queriesOf,
-    permissions,
-  }: {
-    readonly membership: ClusterMembership
-    readonly permissions: ServerPermissions | undefined
-    readonly wan: Wan
-    readonly views: ReturnType<typeof serverRemoteViews>
-    readonly queriesOf: ReturnType<typeof queriesFor>
-  },
-): void {
-  registerSyncHandlers(server, catalog, recordSyncDenial(denials))
-  if (permissions !== undefined) {
-    registerTokenHandler(server, secret => permissions.describe(secret))
-    registerDenialHandlers(server, denials, clock)
-  }
-  serveEvents(server, catalog, clock, node => {
-    membership.connectionLost(node)
-  })
-  server.handle(memberMethods.readiness, { ...openToAgents, rejectDuringFailover: true }, () =>
-    readiness.readiness().then(encodeServerReadiness),
-  )
-  registerServerTimes(server, catalog, clock)
-  registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
-  registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
-  new ViewHub({ ...hubOptionsOf(catalog, permissions), catalog, clock, age }).register(server, datacenter =>
-    views.hub(datacenter),
-  )
-  registerDatacenters(server, async () => {
-    if (!catalog.loaded) await catalog.barrier()
-    return wan.datacenters().slice(1)
-  })
-  if (autoEncrypt.allowTls && raft !== undefined)
-    registerCertificateHandler(server, {
-      requires: requiresNodeWrite.requires,
-      key: () => raft.keys[0],
-      datacenter,
-      now: () => clock.now(),
-    })
 }
 
 /**

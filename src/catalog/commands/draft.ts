@@ -94,7 +94,7 @@ export class CatalogDraft extends KeyDraft {
     // Not a spread: with fields after a spread, V8 gives each check its own hidden class, which slows down every
     // reader.
     const stored: StoredCheck = Object.assign({}, data, ofService, since === undefined ? undefined : { since })
-    if (stored.status === 'critical') this.#invalidateSessionsOf(data.node, data.id)
+    if (stored.status === 'critical') this.invalidateSessionsOf(data.node, data.id)
     // `since` changes only with the status.
     const isSame = existing !== undefined && storedCheckFields.equal(existing, stored, ['since'])
     const written = this.#putIfChanged(key, existing, isSame, () => encodeCheck(stored))
@@ -155,8 +155,14 @@ export class CatalogDraft extends KeyDraft {
   }
 
   deleteCheck(check: Check): void {
-    this.#invalidateSessionsOf(check.node, check.id)
+    this.invalidateSessionsOf(check.node, check.id)
     this.delete(checkKey(check.node, check.id))
+  }
+
+  /** Invalidates the sessions that depend on a check. */
+  invalidateSessionsOf(node: string, checkId: string): void {
+    for (const session of this.state.sessions.ofCheck(node, checkId)) invalidateSession(this, session)
+    this.requireNoWrites(nodeSessionsRange(node))
   }
 
   /** Looks up a node by name only (case-insensitive), never by ID or ID prefix. */
@@ -192,11 +198,6 @@ export class CatalogDraft extends KeyDraft {
     this.writes.drop(key)
     this.unchanged.set(key, { test: 'unmodified', key, modified: existing.modified })
     return false
-  }
-
-  #invalidateSessionsOf(node: string, checkId: string): void {
-    for (const session of this.state.sessions.ofCheck(node, checkId)) invalidateSession(this, session)
-    this.requireNoWrites(nodeSessionsRange(node))
   }
 
   /** Returns a check's service. If this draft does not write the service, `condition` requires it to be unmodified. */

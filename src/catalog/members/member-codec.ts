@@ -28,8 +28,8 @@ const agentFields = new FieldTable<AgentInfo>({
   acls: { shape: 'boolean', oneOf: [true] },
 })
 
-export const encodeMember = ({ info, tags, state, probeKey, absence }: MemberData): Uint8Array =>
-  bytes({ info: agentFields.read(info), tags, state, probeKey, absence })
+export const encodeMember = ({ info, tags, state, probeKey, bootId, absence }: MemberData): Uint8Array =>
+  bytes({ info: agentFields.read(info), tags, state, probeKey, bootId, absence })
 
 /**
  * An unknown state decodes as failed.
@@ -44,6 +44,7 @@ export function decodeMember(entry: StoreEntry): MemberRecord {
     tags: stringMap(fields.tags) ?? {},
     state: isMemberStatus(state) ? state : 'failed',
     ...(typeof fields.probeKey === 'string' && { probeKey: fields.probeKey }),
+    ...(typeof fields.bootId === 'string' && { bootId: fields.bootId }),
     ...(absence && { absence }),
     ...revisionsOf(entry),
   }

@@ -42,6 +42,8 @@ export interface MemberData {
   readonly state: MemberStatus
   /** The secret that the agent shares with the servers to authenticate probes. Older agents have none. */
   readonly probeKey?: string | undefined
+  /** Changes when the member's machine reboots. Older agents have none. */
+  readonly bootId?: string | undefined
   readonly absence?: Absence | undefined
 }
 

@@ -18,6 +18,7 @@ import { encodeHelloResponse, methods, readHello, type HelloResponse } from '../
 import type {
   ClusterOperator,
   ClusterReadiness,
+  Machine,
   Member,
   Membership,
   ServerInfo,
@@ -34,6 +35,7 @@ import { asServer, lanMember, memberCounts } from '../member-entries.js'
 export interface ClientMembershipOptions extends ClientJoinerDeps {
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
+  readonly machine: Machine
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
   readonly startJoin: readonly string[]
@@ -90,7 +92,7 @@ export class ClientMembership implements Membership, ReadinessSource {
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, probeKey, agentRpc, server, knownAddresses, clock, random, log } = options
+    const { pool, self, probeKey, machine, agentRpc, server, knownAddresses, clock, random, log } = options
     this.#ignoredServersLog = new DeduplicatingLog(log, clock)
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
     this.cache = new MemberListCache({
@@ -112,7 +114,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const search = new ServerSearch({ ...options, cache: this.cache, joiner: this.#joiner })
     this.#heartbeats = new HeartbeatSender({
       pool,
-      message: () => ({ info: self(), tags: tags(), probeKey }),
+      message: () => ({ info: self(), tags: tags(), probeKey, bootId: machine.bootId }),
       clock,
       random,
       log,

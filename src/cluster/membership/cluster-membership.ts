@@ -323,8 +323,9 @@ export class ClusterMembership implements Membership {
   }
 
   #ownHeartbeat() {
-    const { self, expect, probeKey } = this.#options
-    return { info: self(), tags: serverTags(self(), expect), probeKey, isClone: isCloneError(this.conflict) }
+    const { self, expect, probeKey, machine } = this.#options
+    const isClone = isCloneError(this.conflict)
+    return { info: self(), tags: serverTags(self(), expect), probeKey, bootId: machine.bootId, isClone }
   }
 
   #joinWan(addresses: readonly string[]): Promise<number> {

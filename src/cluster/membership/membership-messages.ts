@@ -39,6 +39,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
     info: agent,
     tags: reader.has('tags') ? readTags(tags) : {},
     ...(reader.has('probeKey') && { probeKey: reader.text('probeKey') }),
+    ...(reader.has('bootId') && { bootId: reader.text('bootId') }),
     ...(reader.has('isClone') && { isClone: reader.flag('isClone') }),
   }
 }

@@ -108,28 +108,22 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
 }
 
 async function reconcileMember(
-  { info, tags, probeKey, state }: MemberRecord,
+  { info, state }: MemberRecord,
   { catalog, countsAsAlive, reconnectTimeout, clock }: ReconcileDeps,
 ): Promise<void> {
   switch (state) {
     case 'alive': {
       if (catalog.livenessMarkers.get(info.id) === undefined && !countsAsAlive(info.id)) return
       const service = consulService(info)
-      const alive = memberAlive({
-        info,
-        tags,
-        probeKey,
-        countsAsAlive,
-        now: clock.now(),
-        ...(service !== undefined && { service }),
-      })
       // Skip a member that is leaving or restarting: a marker can outlast a short restart, so it does not prove that
       // the agent is back. One `interval` after the restart was due to end, it does. `absence` is then still set only
       // because the agent sends its heartbeats to a server of an older release, which does not clear it.
       const command: CatalogCommand<boolean> = current => {
-        const { state: now, absence } = current.members.get(info.id) ?? {}
+        const record = current.members.get(info.id)
+        const { absence } = record ?? {}
         const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval
-        return now === 'alive' && !isRestarting ? alive(current) : { when: [], then: [], result: false }
+        if (record?.state !== 'alive' || isRestarting) return { when: [], then: [], result: false }
+        return memberAlive({ ...record, countsAsAlive, now: clock.now(), ...(service && { service }) })(current)
       }
       // A dry run: execute the command only if it has writes (`then`) or would be rejected.
       const plan = command(catalog)

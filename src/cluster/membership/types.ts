@@ -5,7 +5,7 @@ import type { Duration } from '../../lib/time/duration.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcClient, RpcServer } from '../rpc/index.js'
 import type { Formation } from '../bootstrap/types.js'
-import type { AgentInfo, AutopilotConfiguration, Member, MemberCounts, ServerInfo } from '../types.js'
+import type { AgentInfo, AutopilotConfiguration, Machine, Member, MemberCounts, ServerInfo } from '../types.js'
 
 /*
  * The options of a server's membership, and the membership RPCs that agents send to servers.
@@ -46,6 +46,7 @@ export interface MembershipOptions {
   }
   /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string
+  readonly machine: Machine
   /** Whether a host is up: true if a TCP connection succeeds or gets ECONNREFUSED. Never rejects. */
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   /** How long a failed member stays listed. */
@@ -70,6 +71,7 @@ export interface Heartbeat {
   readonly tags: Readonly<Record<string, string>>
   /** The secret with which the agent authenticates its responses to liveness probes. Older agents send none. */
   readonly probeKey?: string | undefined
+  readonly bootId?: string | undefined
   /** Whether a server has found another running agent with this node ID. */
   readonly isClone?: boolean
 }

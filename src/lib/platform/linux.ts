@@ -71,5 +71,6 @@ export const linux: Platform = {
   hostName: hostname,
   // The hardware UUID is readable only by root.
   machineIds: () => ['/sys/class/dmi/id/product_uuid', '/etc/machine-id'].map(file => tryReadFile(file)),
+  bootId: () => tryReadFile('/proc/sys/kernel/random/boot_id')?.trim(),
   defaultRoute: () => defaultInterface(tryReadFile('/proc/net/route') ?? ''),
 }

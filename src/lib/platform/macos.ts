@@ -56,5 +56,6 @@ export const macos: Platform = {
   machineIds: () => [
     /"IOPlatformUUID" = "(.+)"/.exec(outputOf('/usr/sbin/ioreg', '-rd1', '-c', 'IOPlatformExpertDevice'))?.[1],
   ],
+  bootId: () => outputOf('/usr/sbin/sysctl', '-n', 'kern.bootsessionuuid').trim() || undefined,
   defaultRoute: oncePerNetwork(() => /interface: (\S+)/.exec(outputOf('/sbin/route', '-n', 'get', 'default'))?.[1]),
 }

@@ -126,6 +126,8 @@ export interface Platform {
   hostName(): string
   /** Candidates for the machine's UUID, in order of preference. */
   machineIds(): readonly (string | undefined)[]
+  /** A value that changes with every boot, or undefined if the system has none. */
+  bootId(): string | undefined
   /** The name or an address of the interface that has the default route. */
   defaultRoute(): string | undefined
 }

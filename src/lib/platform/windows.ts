@@ -11,6 +11,9 @@ export const defaultAddress = (routes: string): string | undefined =>
     .sort((a, b) => Number(a[2]) - Number(b[2]))
     .at(0)?.[1]
 
+const registryValue = (key: string, name: string): string | undefined =>
+  /REG_\w+ +(\S+)/.exec(outputOf(system32('reg.exe'), 'query', `HKLM\\${key}`, '/v', name))?.[1]
+
 export const windows: Platform = {
   name: 'Windows',
   // No 'udp-error': libuv discards the error with which Windows reports a closed port.
@@ -56,10 +59,11 @@ export const windows: Platform = {
       `icacls "${file}" /reset; icacls "${file}" /inheritance:r /grant:r ${privateSids.map(sid => `"${sid}:F"`).join(' ')}`,
   },
   hostName: hostname,
-  machineIds: () => [
-    /REG_SZ +(\S+)/.exec(
-      outputOf(system32('reg.exe'), 'query', 'HKLM\\SOFTWARE\\Microsoft\\Cryptography', '/v', 'MachineGuid'),
-    )?.[1],
-  ],
+  machineIds: () => [registryValue('SOFTWARE\\Microsoft\\Cryptography', 'MachineGuid')],
+  bootId: () =>
+    registryValue(
+      'SYSTEM\\CurrentControlSet\\Control\\Session Manager\\Memory Management\\PrefetchParameters',
+      'BootId',
+    ),
   defaultRoute: oncePerNetwork(() => defaultAddress(outputOf(system32('route.exe'), 'print', '-4', '0.0.0.0'))),
 }

@@ -32,7 +32,7 @@ export interface ProcessTable {
 /** Uses /proc if available, otherwise signal 0. */
 export const systemProcesses: ProcessTable = {
   pid: process.pid,
-  boot: () => platform.files.readKernelFile('/proc/sys/kernel/random/boot_id')?.toString().trim(),
+  boot: () => platform.bootId(),
   started: pid => processStat(pid)?.started,
   isAlive: pid => {
     const stat = processStat(pid)

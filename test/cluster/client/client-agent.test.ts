@@ -35,7 +35,7 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import { newAutoJoin, scriptEntry } from '../../auto-join/lookups.js'
-import { agentInfo, serverInfo, uuid } from '../membership/samples.js'
+import { machine, agentInfo, serverInfo, uuid } from '../membership/samples.js'
 
 function calls(t: Test): RpcClient {
   const rpc = createRpcClient({ clock: systemClock })
@@ -62,6 +62,7 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
     server: true,
   })
   const membership = new ClusterMembership({
+    machine,
     self,
     expect: 1,
     store: 'single-server',
@@ -123,6 +124,7 @@ async function startClient(
   const log = new RecordingLog()
   let contacts = 0
   const membership = new ClientMembership({
+    machine,
     self,
     pool,
     probeKey: 'key',

@@ -5,7 +5,7 @@ import { countMembers, lanMember } from '../../../src/cluster/member-entries.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { MemoryNetwork } from '../../support/memory-rpc.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { agentInfo, serverInfo } from '../membership/samples.js'
+import { machine, agentInfo, serverInfo } from '../membership/samples.js'
 
 const access = { from: 'anyone', requires: 'server', filtersBy: 'nothing' } as const
 
@@ -48,6 +48,7 @@ async function connected(t: Test, ttl: number, others = 0) {
     log: new RecordingLog(),
   })
   const membership = new ClientMembership({
+    machine,
     ...{ self: () => self, probeKey: 'key', agentRpc: { call }, server: server as RpcServer, port: 8301, clock },
     ...{ startJoin: [], retryJoin: ['10.0.0.1'], retryInterval: 3_600_000, retryMax: 0, log: new RecordingLog() },
     ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5 },

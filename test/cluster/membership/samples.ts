@@ -5,6 +5,7 @@ import {
   ClusterMembership,
   clientTags,
   type AgentInfo,
+  type Machine,
   type MembershipOptions,
   type ServerInfo,
 } from '../../../src/cluster/index.js'
@@ -43,6 +44,8 @@ export const serverInfo = (name: string, digit: string, overrides: Partial<Agent
   }),
   server: true,
 })
+
+export const machine: Machine = { bootId: 'first' }
 
 /** Returns a client agent's heartbeat message. */
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })
@@ -122,6 +125,7 @@ export async function startServer(
     catalog,
     calls: { server: calls.server, client: network.client },
     probeKey: `key of ${self.name}`,
+    machine,
     hostResponds: (host, port) => Promise.resolve(!network.cut.has(`${host}:${port}`)),
     reconnectTimeout: hours(72),
     holdTimeout: milliseconds(7000),

@@ -19,6 +19,7 @@ export interface MemberArrival {
   readonly info: AgentInfo
   readonly tags: Readonly<Record<string, string>>
   readonly probeKey?: string | undefined
+  readonly bootId?: string | undefined
   /** The agent with the same ID but another name or address that this one may replace, because it has stopped. */
   readonly replaces?: AgentInfo | undefined
   /** The lease that keeps the member alive. If omitted, the current lease is unchanged. */
@@ -56,7 +57,7 @@ export const memberAlive =
   (arrival: MemberArrival): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
-      const { info, tags, probeKey, mark, service, now, countsAsAlive = () => false } = arrival
+      const { info, tags, probeKey, bootId, mark, service, now, countsAsAlive = () => false } = arrival
       const isAlive = (id: string): boolean =>
         state.livenessMarkers.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
       assertId('node id', info.id)
@@ -82,11 +83,16 @@ export const memberAlive =
       if (service !== undefined && mayOverwrite(service, state.services.get(node, service.id)))
         draft.putService({ ...service, node })
       draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
-      putMember(draft, existing, { info, tags, probeKey, state: 'alive' })
+      if (hasRebooted(existing, bootId)) draft.invalidateSessionsOf(node, serfHealthCheckId)
+      putMember(draft, existing, { info, tags, probeKey, bootId, state: 'alive' })
       if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
       if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
       return draft.size > 0
     })(state)
+
+/** No process that held a session survives a reboot, even one so quick that the node never failed. */
+const hasRebooted = (existing: MemberRecord | undefined, bootId: string | undefined): boolean =>
+  existing?.bootId !== undefined && bootId !== undefined && existing.bootId !== bootId
 
 const mayReplace = ({ info, replaces = info }: MemberArrival, existing: MemberRecord): boolean =>
   isSameAgent(info, existing.info) || isSameAgent(replaces, existing.info)
@@ -255,7 +261,7 @@ export const becomeLeader =
     })(state)
 
 function putMember(draft: CatalogDraft, existing: MemberRecord | undefined, data: MemberData): void {
-  const fields = ['state', 'info', 'tags', 'probeKey', 'absence'] as const
+  const fields = ['state', 'info', 'tags', 'probeKey', 'bootId', 'absence'] as const
   if (existing !== undefined && fields.every(field => sameData(existing[field], data[field]))) return
   draft.put(memberKey(data.info.id), encodeMember(data))
 }

@@ -162,7 +162,7 @@ export class HeartbeatProcessor {
   }
 
   /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
-  #isStillInSync({ info, tags, probeKey }: Heartbeat): boolean {
+  #isStillInSync({ info, tags, probeKey, bootId }: Heartbeat): boolean {
     const { members, nodes } = this.#deps.catalog
     const record = members.get(info.id)
     return (
@@ -171,6 +171,7 @@ export class HeartbeatProcessor {
       && sameData(record.info, info)
       && sameData(record.tags, tags)
       && record.probeKey === probeKey
+      && record.bootId === bootId
     )
   }
 

@@ -11,7 +11,7 @@ import { openMemoryStore } from '../../../../src/store/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
 import { MemoryNetwork } from '../../../support/memory-rpc.js'
 import { RecordingLog } from '../../../support/recording-log.js'
-import { agentInfo, serverInfo, startServer, uuid } from '../samples.js'
+import { agentInfo, machine, serverInfo, startServer, uuid } from '../samples.js'
 
 const hostOf = (name: string): string => `10.0.${name.startsWith('s') ? 0 : 1}.${name.slice(1)}`
 export const idOf = (name: string): string => uuid(`${name.startsWith('s') ? 'a' : 'c'}${name.slice(1)}`)
@@ -50,6 +50,7 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
       ...{
         self: () => self,
         probeKey: `key of ${self.id}`,
+        machine,
         agentRpc: end.client,
         server: end.calls.server,
         port: 8301,

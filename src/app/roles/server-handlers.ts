@@ -1,0 +1,95 @@
+import { preparedQueries, type Catalog } from '../../catalog/index.js'
+import {
+  encodeServerReadiness,
+  memberMethods,
+  openToAgents,
+  registerAgeHandler,
+  registerDatacenters,
+  registerDenialHandlers,
+  registerQueryHandler,
+  registerSyncHandlers,
+  registerTokenHandler,
+  requiresNodeWrite,
+  serveEvents,
+  ViewHub,
+  type ClusterMembership,
+  type Wan,
+} from '../../cluster/index.js'
+import { registerCertificateHandler } from '../../cluster/rpc/index.js'
+import { registerServerTimes } from '../../compat/server-times.js'
+import { queryResultFilter } from '../../dns/index.js'
+import { recordSyncDenial } from '../acl/acl-denials.js'
+import type { ServerPermissions } from '../acl/server-permissions.js'
+import type { serverRemoteViews } from '../cluster/remote-views.js'
+import type { AgentRole, RoleDeps } from './role.js'
+
+/** Registers the RPC handlers for client agents and other servers. */
+export function registerHandlers(
+  { settings: { autoEncrypt, datacenter }, rpc: { server }, identities: { raft }, clock, denials }: RoleDeps,
+  {
+    catalog,
+    readiness,
+    lastContact: age = () => 0,
+  }: { readonly catalog: Catalog } & Pick<AgentRole, 'readiness' | 'lastContact'>,
+  {
+    membership,
+    wan,
+    views,
+    queriesOf,
+    permissions,
+  }: {
+    readonly membership: ClusterMembership
+    readonly permissions: ServerPermissions | undefined
+    readonly wan: Wan
+    readonly views: ReturnType<typeof serverRemoteViews>
+    readonly queriesOf: ReturnType<typeof queriesFor>
+  },
+): void {
+  registerSyncHandlers(server, catalog, recordSyncDenial(denials))
+  if (permissions !== undefined) {
+    registerTokenHandler(server, secret => permissions.describe(secret))
+    registerDenialHandlers(server, denials, clock)
+  }
+  serveEvents(server, catalog, clock, node => {
+    membership.connectionLost(node)
+  })
+  server.handle(memberMethods.readiness, { ...openToAgents, rejectDuringFailover: true }, () =>
+    readiness.readiness().then(encodeServerReadiness),
+  )
+  registerServerTimes(server, catalog, clock)
+  registerQueryHandler(server, (node, { secret }) => queriesOf(node, () => secret))
+  registerAgeHandler(server, name => (name !== '' ? views.age(name) : catalog.loaded ? age() : Infinity))
+  new ViewHub({ ...hubOptionsOf(catalog, permissions), catalog, clock, age }).register(server, datacenter =>
+    views.hub(datacenter),
+  )
+  registerDatacenters(server, async () => {
+    if (!catalog.loaded) await catalog.barrier()
+    return wan.datacenters().slice(1)
+  })
+  if (autoEncrypt.allowTls && raft !== undefined)
+    registerCertificateHandler(server, {
+      requires: requiresNodeWrite.requires,
+      key: () => raft.keys[0],
+      datacenter,
+      now: () => clock.now(),
+    })
+}
+
+export const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | undefined) => ({
+  members: () => catalog.members.count,
+  ...(permissions && { callerOf: (token: string) => permissions.of(token) }),
+})
+
+/** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
+export const queriesFor =
+  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, permissions: ServerPermissions | undefined) =>
+  (nodeName: string, token: () => string) =>
+    preparedQueries({
+      catalog,
+      random,
+      datacenter: settings.datacenter,
+      nodeName,
+      others: wan.remote,
+      token,
+      ...(permissions && { sees: queryResultFilter({ of: secret => permissions.ofSync(secret) }, token) }),
+    })
