@@ -6,7 +6,6 @@ import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
 import { createHttpServer, type HttpServer } from '../http/index.js'
-import { platform } from '../lib/platform/index.js'
 import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
@@ -17,6 +16,7 @@ import { Closers } from './lifecycle/closers.js'
 import { registerClusterMetrics } from './cluster/cluster-metrics.js'
 import { RateLimitedViews } from './cluster/rate-limited-views.js'
 import { markFormat, removeStaleTempFiles } from './lifecycle/data-dir.js'
+import { openMachine } from './cluster/open-machine.js'
 import { openIdentities } from './cluster/identity.js'
 import { persistRole } from './lifecycle/role-file.js'
 import { isSingleServer, type Settings } from '../config/index.js'
@@ -38,6 +38,8 @@ export interface DaemonOptions {
   readonly config: StartConfig
   readonly logs: LogHub
   readonly moveFailures: MoveFailures
+  /** What earlier runs in this process have done. */
+  readonly history: { hasChangedAddress: boolean }
   /** Whether a service manager runs the agent, so that the machine may still be booting. */
   readonly isService: boolean
   /** Whether other agents run in this process, as in a simulation. The agent then has no metrics of the process. */
@@ -49,7 +51,7 @@ export interface DaemonOptions {
   readonly stop: () => void
   /** Does what a stop signal does, or the restart signal. */
   readonly stopOnCommand: (isRestart: boolean) => Promise<string | undefined>
-  /** Restarts the agent within the process, after a join has changed its role. */
+  /** Restarts the agent within the process, in another role or with another node ID or address. */
   readonly restart: () => void
   /** Exits the process with a fatal error. */
   readonly onFatal: (error: MusterError) => void
@@ -111,7 +113,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },
-    machine: { bootId: platform.bootId() },
+    machine: openMachine({ ...options, log, problems, closers }),
     load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,

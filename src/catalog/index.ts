@@ -72,6 +72,7 @@ export {
   memberRestarting,
   membersFailed,
   membersSilent,
+  memberWithoutAddress,
   restoreLivenessMarkers,
   reapMember,
   isServerService,

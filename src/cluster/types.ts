@@ -27,6 +27,8 @@ export interface Member {
 export interface Machine {
   /** Changes when the machine reboots. */
   readonly bootId: string | undefined
+  /** Whether the machine had the advertised address and has lost it. */
+  isAddressLost(): boolean
 }
 
 /** What an agent announces to the servers before it restarts, so that its node does not fail in the meantime. */

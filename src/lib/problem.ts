@@ -4,6 +4,7 @@ export const problemSeverities = {
   'config-warning': 'warning',
   'restart-required': 'warning',
   'not-listening': 'error',
+  'address-lost': 'error',
   'certificate-expiring': 'warning',
   'certificate-expired': 'error',
   'sync-denied': 'error',

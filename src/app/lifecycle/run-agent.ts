@@ -5,7 +5,7 @@ import { pause } from '../../lib/async/pause.js'
 import { report, type Settings } from '../../config/index.js'
 import { createLogHub, type Logger, type LogHub } from '../../lib/telemetry/index.js'
 import { banner } from './banner.js'
-import { startDaemon, type Daemon } from '../daemon.js'
+import { startDaemon, type Daemon, type DaemonOptions } from '../daemon.js'
 import { revertToSingleServer, isClusterOnlyError } from '../roles/revert-to-single-server.js'
 import { MoveFailures } from '../roles/move-failures.js'
 import { warnIfDataDirShared } from './data-dir.js'
@@ -32,9 +32,10 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   ignoreOutputErrors()
   const manager = new ServiceManager(process.env, systemClock)
   const moveFailures = new MoveFailures(systemClock)
+  const history = { hasChangedAddress: false }
   try {
     for (;;) {
-      const outcome = await runOnce(flags, io, { manager, moveFailures })
+      const outcome = await runOnce(flags, io, { manager, moveFailures, history })
       if (outcome !== 'restart') return outcome
     }
   } finally {
@@ -42,13 +43,13 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   }
 }
 
-/** State that survives an in-process restart in another role. */
-interface ProcessState {
+/** State that survives an in-process restart. */
+interface ProcessState extends Pick<DaemonOptions, 'history'> {
   readonly manager: ServiceManager
   readonly moveFailures: MoveFailures
 }
 
-/** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart in another role. */
+/** Runs the agent once. Resolves with the exit code, or 'restart' if the agent must restart. */
 async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): Promise<number | 'restart'> {
   const { manager, moveFailures } = shared
   const earlyLog = new EarlyLog()
@@ -73,9 +74,9 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
     warnIfScriptChecksExposed(settings, logs)
     warnIfDataDirShared(settings.dataDir, logs.root.child('agent'))
     const daemon = await startDaemon({
+      ...shared,
       config,
       logs,
-      moveFailures,
       isService: manager.isPresent,
       clock: systemClock,
       random: Math.random,

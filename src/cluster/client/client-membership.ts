@@ -7,6 +7,7 @@ import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { RpcRequirements, RpcCaller, RpcServer } from '../rpc/index.js'
+import { machineFields } from '../machine-fields.js'
 import { clientTags } from '../member-tags.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
@@ -114,7 +115,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const search = new ServerSearch({ ...options, cache: this.cache, joiner: this.#joiner })
     this.#heartbeats = new HeartbeatSender({
       pool,
-      message: () => ({ info: self(), tags: tags(), probeKey, bootId: machine.bootId }),
+      message: () => ({ info: self(), tags: tags(), probeKey, ...machineFields(machine) }),
       clock,
       random,
       log,

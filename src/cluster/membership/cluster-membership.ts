@@ -16,6 +16,7 @@ import { joinMembers, singleServerJoinError, externalEtcdJoinError } from './lan
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
 import { byName, preferredRecord, wanMember } from '../member-entries.js'
+import { machineFields } from '../machine-fields.js'
 import { serverTags } from '../member-tags.js'
 import { MemberLists } from './member-lists.js'
 import { OverloadMonitor } from './overload-monitor.js'
@@ -80,7 +81,10 @@ export class ClusterMembership implements Membership {
     const investigate = this.#setUpInvestigator()
     const guard = { ...deps, investigate, agentRpc: options.calls?.agentRpc ?? options.calls?.client }
     this.#localHeartbeat = new LocalHeartbeat({
-      beat: () => this.#heartbeats.beat(this.#ownHeartbeat()),
+      beat: () =>
+        options.store === 'single-server'
+          ? this.#heartbeats.beatWithoutLease(this.#ownHeartbeat())
+          : this.#heartbeats.beat(this.#ownHeartbeat()),
       clock,
       random,
       log,
@@ -231,9 +235,8 @@ export class ClusterMembership implements Membership {
     if (this.#options.store === 'single-server') {
       await removePreviousIds(this.#options)
       await this.#heartbeats.registerWithoutLease(this.#ownHeartbeat())
-    } else {
-      this.#localHeartbeat.start()
     }
+    this.#localHeartbeat.start()
     this.#election.start()
     this.#leaderTasks.start()
   }
@@ -325,7 +328,7 @@ export class ClusterMembership implements Membership {
   #ownHeartbeat() {
     const { self, expect, probeKey, machine } = this.#options
     const isClone = isCloneError(this.conflict)
-    return { info: self(), tags: serverTags(self(), expect), probeKey, bootId: machine.bootId, isClone }
+    return { info: self(), tags: serverTags(self(), expect), probeKey, isClone, ...machineFields(machine) }
   }
 
   #joinWan(addresses: readonly string[]): Promise<number> {

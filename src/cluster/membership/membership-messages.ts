@@ -40,6 +40,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
     tags: reader.has('tags') ? readTags(tags) : {},
     ...(reader.has('probeKey') && { probeKey: reader.text('probeKey') }),
     ...(reader.has('bootId') && { bootId: reader.text('bootId') }),
+    ...(reader.has('isAddressLost') && { isAddressLost: reader.flag('isAddressLost') }),
     ...(reader.has('isClone') && { isClone: reader.flag('isClone') }),
   }
 }

@@ -72,6 +72,8 @@ export interface Heartbeat {
   /** The secret with which the agent authenticates its responses to liveness probes. Older agents send none. */
   readonly probeKey?: string | undefined
   readonly bootId?: string | undefined
+  /** Whether the agent's machine no longer has its address, so that the node must fail. */
+  readonly isAddressLost?: boolean
   /** Whether a server has found another running agent with this node ID. */
   readonly isClone?: boolean
 }

@@ -45,7 +45,7 @@ export const serverInfo = (name: string, digit: string, overrides: Partial<Agent
   server: true,
 })
 
-export const machine: Machine = { bootId: 'first' }
+export const machine: Machine = { bootId: 'first', isAddressLost: () => false }
 
 /** Returns a client agent's heartbeat message. */
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })

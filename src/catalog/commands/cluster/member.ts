@@ -57,38 +57,68 @@ export const memberAlive =
   (arrival: MemberArrival): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
-      const { info, tags, probeKey, bootId, mark, service, now, countsAsAlive = () => false } = arrival
-      const isAlive = (id: string): boolean =>
-        state.livenessMarkers.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
-      assertId('node id', info.id)
-      const existing = state.members.get(info.id)
-      if (existing?.info.server === true && !info.server && isAlive(info.id)) throw idTaken(info, existing)
-      if (existing !== undefined && existing.state !== 'left' && !mayReplace(arrival, existing))
-        throw nodeIdInUse(existing.info)
-      const superseded = state.members
-        .named(info.name)
-        .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
-      for (const other of superseded) {
-        if (other.state !== 'left' && isAlive(other.info.id))
-          throw nameTaken(info, other, state.livenessMarkers.get(other.info.id)?.ttl)
-        draft.requireUnchanged(aliveKey(other.info.id), undefined)
-        deleteMember(draft, state, other)
-      }
-      draft.requireUnchanged(memberKey(info.id), existing?.modified)
-      const node = upsertMemberNode(
-        draft,
-        info,
-        superseded.some(other => nodeOf(draft, other.info) !== undefined),
-      )
-      if (service !== undefined && mayOverwrite(service, state.services.get(node, service.id)))
-        draft.putService({ ...service, node })
+      const { info, mark, now } = arrival
+      const node = putArrival(draft, state, arrival, 'alive')
       draft.putCheck({ ...liveness.passing, node, ...(now !== undefined && { since: now }) })
-      if (hasRebooted(existing, bootId)) draft.invalidateSessionsOf(node, serfHealthCheckId)
-      putMember(draft, existing, { info, tags, probeKey, bootId, state: 'alive' })
       if (mark !== undefined) draft.put(aliveKey(info.id), encodeLeaseMark(mark), { lease: mark.lease })
       if (state.reapMarks.get(info.id) !== undefined) draft.delete(reapKey(info.id))
       return draft.size > 0
     })(state)
+
+/**
+ * Marks a member as failed because its agent has lost the address that it advertises. Otherwise like
+ * {@link memberAlive}.
+ * @param reapAfter how long it stays listed after its last heartbeat, at most
+ */
+export const memberWithoutAddress =
+  (arrival: MemberArrival, reapAfter: Duration): CatalogCommand<boolean> =>
+  state =>
+    drafted(draft => {
+      const { info, now } = arrival
+      const node = putArrival(draft, state, arrival, 'failed')
+      const output = `Agent's machine no longer has the address ${info.address}`
+      draft.putCheck({ ...liveness.critical, output, node, ...(now !== undefined && { since: now }) })
+      if (state.livenessMarkers.get(info.id) !== undefined) draft.delete(aliveKey(info.id))
+      if (state.reapMarks.get(info.id) === undefined) draft.put(reapKey(info.id), noValue, { ttl: reapAfter })
+      return draft.size > 0
+    })(state)
+
+/** Writes a member's record, its node and a server's service. Returns the node name. */
+function putArrival(
+  draft: CatalogDraft,
+  state: CatalogReads,
+  arrival: MemberArrival,
+  status: 'alive' | 'failed',
+): string {
+  const { info, tags, probeKey, bootId, service, countsAsAlive = () => false } = arrival
+  const isAlive = (id: string): boolean =>
+    state.livenessMarkers.get(id) !== undefined || state.members.get(id)?.absence !== undefined || countsAsAlive(id)
+  assertId('node id', info.id)
+  const existing = state.members.get(info.id)
+  if (existing?.info.server === true && !info.server && isAlive(info.id)) throw idTaken(info, existing)
+  if (existing !== undefined && existing.state !== 'left' && !mayReplace(arrival, existing))
+    throw nodeIdInUse(existing.info)
+  const superseded = state.members
+    .named(info.name)
+    .filter(other => other.info.id.toLowerCase() !== info.id.toLowerCase())
+  for (const other of superseded) {
+    if (other.state !== 'left' && isAlive(other.info.id))
+      throw nameTaken(info, other, state.livenessMarkers.get(other.info.id)?.ttl)
+    draft.requireUnchanged(aliveKey(other.info.id), undefined)
+    deleteMember(draft, state, other)
+  }
+  draft.requireUnchanged(memberKey(info.id), existing?.modified)
+  const node = upsertMemberNode(
+    draft,
+    info,
+    superseded.some(other => nodeOf(draft, other.info) !== undefined),
+  )
+  if (service !== undefined && mayOverwrite(service, state.services.get(node, service.id)))
+    draft.putService({ ...service, node })
+  if (hasRebooted(existing, bootId)) draft.invalidateSessionsOf(node, serfHealthCheckId)
+  putMember(draft, existing, { info, tags, probeKey, bootId, state: status })
+  return node
+}
 
 /** No process that held a session survives a reboot, even one so quick that the node never failed. */
 const hasRebooted = (existing: MemberRecord | undefined, bootId: string | undefined): boolean =>

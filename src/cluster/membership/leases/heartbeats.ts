@@ -1,7 +1,9 @@
 import {
   memberAlive,
+  memberWithoutAddress,
   type AgentInfo,
   type Catalog,
+  type CatalogCommand,
   type LeaseMarker,
   type MemberArrival,
   type MemberRecord,
@@ -37,6 +39,8 @@ export interface HeartbeatDeps {
   readonly holder: string
   /** Returns the stopped agent that the sender of a heartbeat replaces. Rejects if that agent may be running. */
   readonly replacedAgent: (beat: Heartbeat) => Promise<AgentInfo | undefined>
+  /** How long a failed member stays listed. */
+  readonly reconnectTimeout: Duration
   readonly overload: LostConnectionsDeps['overload']
   readonly stalls: StallClock
   readonly log: Logger
@@ -101,8 +105,16 @@ export class HeartbeatProcessor {
   async registerWithoutLease(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
-    const { result } = await catalog.execute(memberAlive(this.#arrival({ ...beat, replaces: known?.info })))
+    const { result } = await catalog.execute(this.#withoutLease({ ...beat, replaces: known?.info }))
     if (result) this.#logJoinOrReturn(beat, known?.state)
+  }
+
+  /** Registers such a member again if it has lost or regained its address. Resolves with the usual TTL. */
+  async beatWithoutLease(beat: Heartbeat): Promise<Duration> {
+    const { members } = this.#deps.catalog
+    if ((members.get(beat.info.id)?.state === 'failed') !== (beat.isAddressLost === true))
+      await this.registerWithoutLease(beat)
+    return memberTtl(members.count)
   }
 
   /** The client agents that send their heartbeats to this server. */
@@ -141,6 +153,10 @@ export class HeartbeatProcessor {
         `the datacenter has ${members} members, at most ${maxMembers} are allowed`,
         { status: 503 },
       )
+    }
+    if (beat.isAddressLost === true) {
+      await catalog.execute(this.#withoutLease(beat))
+      return ttl
     }
     const isRenewed = marker?.ttl === ttl && (await this.#renewLease(beat, marker, known))
     if (isRenewed && this.#isStillInSync(beat)) return ttl
@@ -208,6 +224,13 @@ export class HeartbeatProcessor {
     } catch (error) {
       this.#deps.log.debug('failed to revoke an unused lease', { error: errorMessage(error) })
     }
+  }
+
+  #withoutLease(beat: CheckedHeartbeat): CatalogCommand<boolean> {
+    const arrival = this.#arrival(beat)
+    return beat.isAddressLost === true
+      ? memberWithoutAddress(arrival, this.#deps.reconnectTimeout)
+      : memberAlive(arrival)
   }
 
   #arrival(beat: CheckedHeartbeat): MemberArrival {

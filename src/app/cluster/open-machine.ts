@@ -1,0 +1,36 @@
+import os from 'node:os'
+import type { Machine } from '../../cluster/index.js'
+import { machineInterfaces } from '../../config/index.js'
+import { platform } from '../../lib/platform/index.js'
+import type { StartConfig } from '../lifecycle/read-config.js'
+import { readHistory } from '../lifecycle/role-file.js'
+import type { RoleDeps } from '../roles/role.js'
+import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
+
+interface MachineDeps
+  extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'restart' | 'clock' | 'log'> {
+  readonly config: Pick<StartConfig, 'settings' | 'preview'>
+}
+
+/** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
+export function openMachine({ config, problems, closers, ...deps }: MachineDeps): Machine {
+  const watch = new AddressWatch({
+    ...deps,
+    log: deps.log.child('cluster'),
+    settings: config.settings,
+    addresses: isComplete =>
+      (isComplete ? machineInterfaces() : Object.values(os.networkInterfaces()).flatMap(one => one ?? [])).map(
+        ({ address }) => address,
+      ),
+    preview: () => {
+      const { mayStart, settings } = config.preview(readHistory(config.settings.dataDir))
+      return mayStart ? settings : undefined
+    },
+  })
+  problems.add(watch.problems)
+  closers.add('address watch', () => {
+    watch.close()
+  })
+  watch.start()
+  return { bootId: platform.bootId(), isAddressLost: () => watch.isLost }
+}

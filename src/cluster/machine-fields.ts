@@ -1,0 +1,8 @@
+import type { Heartbeat } from './membership/types.js'
+import type { Machine } from './types.js'
+
+/** Returns what a heartbeat says about the machine. */
+export const machineFields = (machine: Machine): Pick<Heartbeat, 'bootId' | 'isAddressLost'> => ({
+  bootId: machine.bootId,
+  ...(machine.isAddressLost() && { isAddressLost: true }),
+})
