@@ -158,6 +158,7 @@ const sources: Readonly<Record<string, string>> = {
   'Time that failures are held while the servers reach no client agent':
     'cluster/membership/probes/suspects maxDeferralMs',
   'Members that a client agent persists': 'cluster/client/known-addresses maxAddresses',
+  'Services and checks that a node reports in response to a probe': 'model/catalog/status-report maxReportedEntries',
   'File with the DNS views of a client agent': 'cluster/client/views/views-file maxViewsFileBytes',
   'Age of the views in that file': 'cluster/client/views/views-types maxRestoredAgeMs',
   'Results of prepared queries that a client agent caches for an outage': 'cluster/client/remote-queries maxCached',

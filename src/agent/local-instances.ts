@@ -1,9 +1,10 @@
-import type { Instance, Node } from '../catalog/index.js'
+import type { Check, Instance, Node } from '../catalog/index.js'
 import { sameName } from '../lib/text/same-name.js'
+import { maxReportedEntries, type ReportedCheck, type StatusReport } from '../model/catalog/status-report.js'
 import type { AgentApi } from './api.js'
 import { checkData, nodeData, serviceData } from './sync/catalog-data.js'
 
-type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'checks' | 'readiness'>
+type LocalAgent = Pick<AgentApi, 'settings' | 'nodeId' | 'services' | 'checks' | 'checksOfService' | 'readiness'>
 
 const unsynced = { created: 1, modified: 1 } as Pick<Node, 'created' | 'modified'>
 
@@ -19,13 +20,38 @@ export function localInstances(agent: LocalAgent, name: string): readonly Instan
   const node = localNode(agent)
   if (node === undefined) return []
   const services = [...agent.services().values()].filter(({ definition }) => sameName(definition.name, name))
-  const ids = new Set(['', ...services.map(({ definition }) => definition.id)])
-  const checks = [...agent.checks().values()].filter(({ serviceId }) => ids.has(serviceId))
   return services.map(({ definition }) => ({
     node,
     service: { ...serviceData(node.node, definition), ...unsynced },
-    checks: checks
-      .filter(({ serviceId }) => serviceId === '' || serviceId === definition.id)
-      .map(check => ({ ...checkData(node.node, check), ...unsynced, serviceName: '', serviceTags: [] })),
+    checks: localChecks(agent, definition.id),
   }))
 }
+
+/** Replaces the checks of this node's instances with their local state, and omits those that have been deregistered. */
+export function withLocalChecks(agent: LocalAgent, instances: readonly Instance[]): readonly Instance[] {
+  if (localNode(agent) === undefined) return instances
+  return instances.flatMap(instance => {
+    const { node, service } = instance
+    if (!sameName(node.node, agent.settings.nodeName)) return instance
+    return agent.services().has(service.id) ? { ...instance, checks: localChecks(agent, service.id) } : []
+  })
+}
+
+/** Returns undefined while the agent is starting or leaving. */
+export function statusReport(agent: LocalAgent): StatusReport | undefined {
+  if (localNode(agent) === undefined) return undefined
+  const isComplete = agent.services().size + agent.checks().size <= maxReportedEntries
+  const checks = [...agent.checks().values()]
+    .sort((a, b) => (b.since ?? 0) - (a.since ?? 0))
+    .slice(0, maxReportedEntries)
+    .map(({ id, serviceId, status }): ReportedCheck => [id, serviceId, status])
+  return { checks, ...(isComplete && { services: [...agent.services().keys()] }) }
+}
+
+const localChecks = (agent: LocalAgent, serviceId: string): readonly Check[] =>
+  [...agent.checksOfService(''), ...agent.checksOfService(serviceId)].map(check => ({
+    ...checkData(agent.settings.nodeName, check),
+    ...unsynced,
+    serviceName: '',
+    serviceTags: [],
+  }))

@@ -113,7 +113,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },
-    machine: openMachine({ ...options, log, problems, closers }),
+    machine: openMachine({ ...options, log, problems, closers, agent: () => running }),
     load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,

@@ -77,6 +77,7 @@ export {
   reapMember,
   isServerService,
 } from './commands/cluster/member.js'
+export { applyStatusReport } from './commands/cluster/status-report.js'
 export { decodeAbsence } from './members/member-codec.js'
 export type { MemberArrival } from './commands/cluster/member.js'
 export * from './acl/types.js'

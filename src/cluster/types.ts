@@ -1,3 +1,4 @@
+import type { StatusReport } from '../model/catalog/status-report.js'
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
 
@@ -29,6 +30,8 @@ export interface Machine {
   readonly bootId: string | undefined
   /** Whether the machine had the advertised address and has lost it. */
   isAddressLost(): boolean
+  /** Returns undefined until the agent has loaded its services and checks. */
+  statusReport(): StatusReport | undefined
 }
 
 /** What an agent announces to the servers before it restarts, so that its node does not fail in the meantime. */

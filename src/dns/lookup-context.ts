@@ -50,6 +50,10 @@ export interface FallbackEntries {
   readonly isCutOff: boolean
   instances(service: string): readonly Instance[]
   node(name: string): Node | undefined
+  /** Whether an instance of the local datacenter is the agent's own. */
+  isOwn(instance: Instance): boolean
+  /** Gives the agent's own instances their local state if the cached one may be outdated. */
+  corrected(instances: readonly Instance[]): readonly Instance[]
 }
 
 export interface DnsSources {
@@ -199,7 +203,12 @@ export class DnsLookupContext {
     const found = catalog.health.instances(service)
     // For an unknown name, depend on the table's topic: a topic for each made-up name would cost memory.
     this.topics.add(found.length === 0 ? catalog.services.topics.names() : catalog.health.topics.instances(service))
-    return this.#readable(found)
+    const { fallback } = this.#sources
+    if (fallback === undefined || !this.isLocal(datacenter) || !found.some(one => fallback.isOwn(one)))
+      return this.#readable(found)
+    // No topic covers the local state, or the start of an outage.
+    this.limitMaxAge(1000)
+    return this.#readable(fallback.corrected(found))
   }
 
   #readable(found: readonly Instance[]): readonly Instance[] {
@@ -250,7 +259,7 @@ export class DnsLookupContext {
     this.maxAge = 0
     if (this.#sources.queries === undefined) return undefined
     if (this.#fetched.failed) this.unavailable = true
-    if (this.#fetched.queries.has(name)) return this.#fetched.queries.get(name)
+    if (this.#fetched.queries.has(name)) return this.#withoutOwnFailures(this.#fetched.queries.get(name))
     const client = this.profile.servesAnyCritical ? { ...this.#client, withCritical: true } : this.#client
     const outcome = this.#sources.queries.resolve(name, client, this.profile.maxStale)
     if (!(outcome instanceof Promise)) return outcome
@@ -285,6 +294,18 @@ export class DnsLookupContext {
 
   limitMaxAge(milliseconds: number): void {
     this.maxAge = Math.min(this.maxAge, milliseconds)
+  }
+
+  /** Omits own instances that have failed since a result was cached. A check that was critical then is ignored. */
+  #withoutOwnFailures(result: ResolvedQuery | undefined): ResolvedQuery | undefined {
+    const { fallback } = this.#sources
+    if (result === undefined || fallback === undefined || !this.isLocal(result.datacenter?.toLowerCase() ?? ''))
+      return result
+    const critical = ({ checks }: Instance): readonly string[] =>
+      checks.flatMap(({ id, status }) => (status === 'critical' ? id : []))
+    const isStillHealthy = (cached: Instance): boolean =>
+      fallback.corrected([cached]).some(now => critical(now).every(id => critical(cached).includes(id)))
+    return { ...result, instances: result.instances.filter(one => !fallback.isOwn(one) || isStillHealthy(one)) }
   }
 
   /** Whether the catalog has the entry. If not, records that it must be fetched. */

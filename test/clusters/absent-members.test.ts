@@ -45,15 +45,18 @@ void t.test(
     t.strictSame(await instances(), ['restarted', 'revoked'])
 
     const { out } = await server.cli('members')
-    t.match(out, /^restarted: restarting since \d{4}-.*; the results of its checks are frozen$/m)
+    t.match(out, /^restarted: restarting since \d{4}-.*; the results of its checks may be outdated$/m)
     t.match(out, /^revoked: not in contact with a server since \d{4}-/m)
     t.match((await server.cli('explain', 'web')).out, /^Note: the agent of revoked is not in contact with a server/m)
     t.match(await (await server.api('/metrics')).text(), /^consul_cluster_silent_members 1$/m)
+    await revoked.put('/v1/agent/check/fail/service:web')
     const page = await (await startBrowser(t)).newPage()
     page.setDefaultTimeout(120_000)
     await page.goto(`${server.url}/ui/`)
     await page.getByRole('link', { name: /revoked is not in contact with a server/ }).waitFor()
     await page.getByRole('row', { name: /restarted.*alive.*restarting/ }).waitFor()
+
+    await until('a probe has brought the failure', async () => !(await instances()).includes('revoked'))
 
     await restarted.start()
     await revoked.put(`/v1/agent/token/agent?token=${root}`, { Token: root })

@@ -115,7 +115,13 @@ void t.test('an agent that knows only its own critical instance answers SERVFAIL
   const dns = await startDns(t, {
     settings: on(),
     views: { partial: () => true, ready: async () => false, age: () => 0, barrier: async () => false },
-    fallback: { isCutOff: true, instances: name => own.health.instances(name), node: () => undefined },
+    fallback: {
+      isCutOff: true,
+      instances: name => own.health.instances(name),
+      node: () => undefined,
+      isOwn: () => true,
+      corrected: found => found,
+    },
   })
   t.equal(await lookUp(dns), 'SERVFAIL')
 })

@@ -1,6 +1,6 @@
 import type { Test } from 'tap'
 import t from 'tap'
-import { Catalog, register } from '../../src/catalog/index.js'
+import { Catalog, register, type Instance } from '../../src/catalog/index.js'
 import { createRpcClient } from '../../src/cluster/rpc/index.js'
 import { openViews, ViewHub } from '../../src/cluster/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
@@ -186,6 +186,8 @@ void t.test("if a client agent cannot fetch a service, DNS answers with the agen
       isCutOff: false,
       instances: (name: string) => local.health.instances(name),
       node: (name: string) => local.nodes.find(name),
+      isOwn: () => false,
+      corrected: () => [],
     },
     access: { epoch: 0, node: () => true, service: (name: string) => name !== 'hidden' },
   }
@@ -205,6 +207,31 @@ void t.test("if a client agent cannot fetch a service, DNS answers with the agen
   t.equal(await result('own.service', 'AAAA'), 'NOERROR')
   const strict = await withFixedViews(t, { ...deps, settings: dnsSettings({ dns: { allowStale: false } }) })
   t.equal(await strict.result('own.service'), 'SERVFAIL', 'the fallback requires allow_stale')
+})
+
+void t.test("an agent's own instance leaves its cached answers and query results once it has failed", async t => {
+  const cached = await openCatalog(t)
+  for (const entry of [web(1), web(2)]) await cached.execute(register(entry))
+  const instances = cached.health.instances('web')
+  let status = 'passing'
+  const isOwn = ({ node }: Instance) => node === instances[0]?.node
+  const corrected = (found: readonly Instance[]) =>
+    found.map(one => (isOwn(one) ? { ...one, checks: one.checks.map(check => ({ ...check, status })) } : one))
+  const { query } = await start(t, {
+    catalog: cached,
+    views: { partial: () => false, ready: () => true, age: () => 0, barrier: () => Promise.resolve(false) },
+    fallback: { isCutOff: true, instances: () => [], node: () => undefined, isOwn, corrected },
+    queries: { resolve: () => Promise.resolve({ instances, ttl: undefined }) },
+  })
+  for (let i = 0; i < 3; i++) t.equal(shortAnswer(await query('web.service.consul')), '1 2')
+  t.equal(shortAnswer(await query('web.query.consul')), '1 2')
+  status = 'critical'
+  t.equal(shortAnswer(await query('web.query.consul')), '2')
+  await until(
+    'the cached answer has expired',
+    async () => shortAnswer(await query('web.service.consul')) === '2',
+    10_000,
+  )
 })
 
 void t.test('if no server can resolve the ACL token used for DNS, queries get SERVFAIL, not NXDOMAIN', async t => {

@@ -1,5 +1,6 @@
 import type { Caller } from '../../model/acl/access.js'
-import { localInstances, localNode } from '../../agent/index.js'
+import { localInstances, localNode, withLocalChecks, type AgentApi } from '../../agent/index.js'
+import type { Instance } from '../../catalog/index.js'
 import {
   PersistedViews,
   rejectingOverLimit,
@@ -68,13 +69,27 @@ export function openClientDns(
       remote: datacenter => remote.of(datacenter),
       queries: remoteQueries({ pool: limitedPool, nodeName: settings.nodeName, token, mayUseCache, clock }),
     },
-    localEntries: agent => ({
-      get isCutOff() {
-        return pool.isDown
-      },
-      instances: service => (mayUseCache() ? localInstances(agent, service) : []),
-      node: name => (mayUseCache() && sameName(name, settings.nodeName) ? localNode(agent) : undefined),
-    }),
+    localEntries: agent => localEntries(deps, agent, { pool, views, mayUseCache }),
+  }
+}
+
+function localEntries(
+  { settings, machine }: RoleDeps,
+  agent: AgentApi,
+  { pool, views, mayUseCache }: Pick<ClientDnsDeps, 'pool' | 'views'> & { readonly mayUseCache: () => boolean },
+): ReturnType<NonNullable<AgentRole['localEntries']>> {
+  const isOwn = ({ node }: Instance): boolean => sameName(node.node, settings.nodeName)
+  return {
+    get isCutOff() {
+      return pool.isDown
+    },
+    isOwn,
+    corrected: instances => {
+      if (!pool.isDown && views.age() === 0) return instances
+      return machine.isAddressLost() ? instances.filter(one => !isOwn(one)) : withLocalChecks(agent, instances)
+    },
+    instances: service => (mayUseCache() && !machine.isAddressLost() ? localInstances(agent, service) : []),
+    node: name => (mayUseCache() && sameName(name, settings.nodeName) ? localNode(agent) : undefined),
   }
 }
 

@@ -1,4 +1,5 @@
 import os from 'node:os'
+import { statusReport, type AgentApi } from '../../agent/index.js'
 import type { Machine } from '../../cluster/index.js'
 import { machineInterfaces } from '../../config/index.js'
 import { platform } from '../../lib/platform/index.js'
@@ -9,11 +10,13 @@ import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
 interface MachineDeps
   extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'restart' | 'clock' | 'log'> {
+  /** Returns undefined until the agent exists. */
+  readonly agent: () => AgentApi | undefined
   readonly config: Pick<StartConfig, 'settings' | 'preview'>
 }
 
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
-export function openMachine({ config, problems, closers, ...deps }: MachineDeps): Machine {
+export function openMachine({ config, agent, problems, closers, ...deps }: MachineDeps): Machine {
   const watch = new AddressWatch({
     ...deps,
     log: deps.log.child('cluster'),
@@ -32,5 +35,12 @@ export function openMachine({ config, problems, closers, ...deps }: MachineDeps)
     watch.close()
   })
   watch.start()
-  return { bootId: platform.bootId(), isAddressLost: () => watch.isLost }
+  return {
+    bootId: platform.bootId(),
+    isAddressLost: () => watch.isLost,
+    statusReport: () => {
+      const running = agent()
+      return running && statusReport(running)
+    },
+  }
 }

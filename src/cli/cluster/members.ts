@@ -95,7 +95,7 @@ export function unknownStatusNote(members: readonly Pick<MemberRow, 'Name' | 'Un
 function absenceNote({ Name, Absence }: MemberRow): string {
   if (Absence === undefined) return ''
   const state = Absence.Reason === 'restarting' ? 'restarting' : 'not in contact with a server'
-  return `${Name}: ${state} since ${Absence.Since}; the results of its checks are frozen\n`
+  return `${Name}: ${state} since ${Absence.Since}; the results of its checks may be outdated\n`
 }
 
 function pattern(text: string): RegExp {

@@ -273,7 +273,7 @@ const isSilent = ({ Checks }: HealthServiceRow): boolean =>
 
 const silentNotes = (health: readonly HealthServiceRow[]): readonly string[] =>
   [...new Set(health.filter(isSilent).map(({ Node }) => Node.Node))].map(
-    node => `the agent of ${node} is not in contact with a server, so the results of its checks are frozen`,
+    node => `the agent of ${node} is not in contact with a server, so the results of its checks may be outdated`,
   )
 
 async function declaredOn(

@@ -139,7 +139,11 @@ export class ClientMembership implements Membership, ReadinessSource {
     server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
       Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
     )
-    registerProbeHandler(server, probeKey, () => this.#isLeaving || this.#heartbeats.conflict !== undefined)
+    registerProbeHandler(server, {
+      probeKey,
+      isMember: () => !this.#isLeaving && this.#heartbeats.conflict === undefined,
+      statusReport: () => (this.connected ? undefined : machine.statusReport()),
+    })
     registerIndirectProbeHandler(server, { probeKey, find: ids => this.cache.find(ids), rpc: agentRpc })
   }
 

@@ -1,7 +1,15 @@
-import { deregister, memberLeft, memberRestarting, startSessionReaper, type Catalog } from '../../catalog/index.js'
+import {
+  applyStatusReport,
+  deregister,
+  memberLeft,
+  memberRestarting,
+  startSessionReaper,
+  type Catalog,
+} from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
-import { MusterError } from '../../lib/errors.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
 import { maxAbsenceMs } from '../../model/catalog/health.js'
+import type { StatusReport } from '../../model/catalog/status-report.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
@@ -80,15 +88,7 @@ export class ClusterMembership implements Membership {
     })
     const investigate = this.#setUpInvestigator()
     const guard = { ...deps, investigate, agentRpc: options.calls?.agentRpc ?? options.calls?.client }
-    this.#localHeartbeat = new LocalHeartbeat({
-      beat: () =>
-        options.store === 'single-server'
-          ? this.#heartbeats.beatWithoutLease(this.#ownHeartbeat())
-          : this.#heartbeats.beat(this.#ownHeartbeat()),
-      clock,
-      random,
-      log,
-    })
+    this.#localHeartbeat = new LocalHeartbeat({ beat: () => this.#beat(), clock, random, log })
     this.#leaderTasks = new LeaderTasks({
       election: this.#election,
       isCatalogLoaded: () => catalog.loaded,
@@ -288,12 +288,18 @@ export class ClusterMembership implements Membership {
 
   /** Returns the function that probes members whose leases have expired, to find out whether they are really dead. */
   #setUpInvestigator(): Investigator['investigate'] {
-    const { calls, self, catalog, hostResponds, clock } = this.#options
+    const { calls, self, catalog, hostResponds, clock, log } = this.#options
     if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
     const { server, client, agentRpc = client } = calls
     const otherServers = (): readonly ServerInfo[] =>
       this.#lists.servers().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
-    const local = { catalog, agents: this.#heartbeats.agents, overload: this.#overload }
+    // The next probe brings a new report.
+    const onStatusReport = (id: string, report: StatusReport): void => {
+      catalog.execute(applyStatusReport(id, report, clock.now())).catch((error: unknown) => {
+        log.debug('failed to apply the status report of a member', { id, error: errorMessage(error) })
+      })
+    }
+    const local = { catalog, agents: this.#heartbeats.agents, overload: this.#overload, onStatusReport }
     const investigator = new Investigator({ ...local, otherServers, client, agentRpc, hostResponds, clock })
     investigator.register(server)
     return (members, recentMs) => investigator.investigate(members, recentMs)
@@ -307,9 +313,13 @@ export class ClusterMembership implements Membership {
   }
 
   #registerHandlers(server: RpcServer): void {
-    const { self, formation, probeKey, log } = this.#options
+    const { self, formation, probeKey, machine, log } = this.#options
     server.setLoad(() => this.#overload.retryAfterMs)
-    registerProbeHandler(server, probeKey, () => this.#status !== 'alive' || this.conflict !== undefined)
+    registerProbeHandler(server, {
+      probeKey,
+      isMember: () => this.#status === 'alive' && this.conflict === undefined,
+      statusReport: () => (this.#localHeartbeat.isAccepted ? undefined : machine.statusReport()),
+    })
     registerMembershipHandlers(server, {
       membership: this,
       lists: this.#lists,
@@ -323,6 +333,13 @@ export class ClusterMembership implements Membership {
       handlesHello: formation === undefined,
       log,
     })
+  }
+
+  #beat(): ReturnType<HeartbeatProcessor['beat']> {
+    const beat = this.#ownHeartbeat()
+    return this.#options.store === 'single-server'
+      ? this.#heartbeats.beatWithoutLease(beat)
+      : this.#heartbeats.beat(beat)
   }
 
   #ownHeartbeat() {

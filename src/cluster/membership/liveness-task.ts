@@ -199,7 +199,7 @@ class Liveness {
     for (const chunk of chunks(ids.silent, batchSize)) {
       const { result: nodes } = await catalog.execute(membersSilent(chunk, clock.now()))
       if (nodes.length > 0)
-        log.warn('members send no heartbeats but may be alive; the results of their checks are frozen', {
+        log.warn('members send no heartbeats but may be alive; the results of their checks may be outdated', {
           nodes: nodes.join(', '),
           remedy: 'check their logs, their agent tokens and their connection to the servers',
         })

@@ -10,7 +10,7 @@ export const nodeMaintenanceCheckId = '_node_maintenance'
 /** Check ID prefix of a service's maintenance marker, followed by the service ID. */
 export const serviceMaintenancePrefix = '_service_maintenance:'
 
-/** The output of the liveness check of a node that counts as alive without heartbeats. */
+/** The output of the liveness check of a node that is alive without heartbeats. Every release's CLI compares it. */
 export const silentAgentOutput = 'Agent is not in contact with a server; the results of its checks are frozen'
 
 /** How long a node counts as alive without heartbeats, in milliseconds. */

@@ -45,7 +45,7 @@ export const serverInfo = (name: string, digit: string, overrides: Partial<Agent
   server: true,
 })
 
-export const machine: Machine = { bootId: 'first', isAddressLost: () => false }
+export const machine: Machine = { bootId: 'first', isAddressLost: () => false, statusReport: () => undefined }
 
 /** Returns a client agent's heartbeat message. */
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })

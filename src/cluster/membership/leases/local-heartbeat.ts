@@ -21,6 +21,7 @@ export class LocalHeartbeat {
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   #lastError = ''
+  #acceptedUntil = -Infinity
   #conflict: MusterError | undefined
 
   constructor(deps: LocalHeartbeatDeps) {
@@ -30,6 +31,11 @@ export class LocalHeartbeat {
   /** The last rejection for a node ID that another agent has, until a heartbeat succeeds. */
   get conflict(): MusterError | undefined {
     return this.#conflict
+  }
+
+  /** Whether a heartbeat has succeeded within the lifetime of a liveness marker. */
+  get isAccepted(): boolean {
+    return this.#deps.clock.monotonic() < this.#acceptedUntil
   }
 
   start(): void {
@@ -57,6 +63,7 @@ export class LocalHeartbeat {
       const ttl = await this.#deps.beat()
       this.#lastError = ''
       this.#conflict = undefined
+      this.#acceptedUntil = this.#deps.clock.monotonic() + timings(ttl).markerMs
       return timings(ttl).heartbeatMs
     } catch (error) {
       if (isIdConflict(error)) this.#conflict = error

@@ -4,6 +4,7 @@ import { respondsToHandshake } from '../../../compat/keyless-probe.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import { sameSecret } from '../../../lib/text/same-secret.js'
+import type { StatusReport } from '../../../model/catalog/status-report.js'
 import { lanAddress } from '../../addresses.js'
 import { isPortClosed, isUnreachable, MessageReader, type RpcClient, type RpcServer } from '../../rpc/index.js'
 import { serversOnly } from '../../rpc-requirements.js'
@@ -20,7 +21,8 @@ import {
   readIds,
   type Evidence,
 } from './probe-messages.js'
-import { probe } from './probe.js'
+import { noResponse, probe, readWitnessResponse, type ProbeResponse } from './probe.js'
+import { openReport } from './sealed-report.js'
 import type { Finding } from './suspects.js'
 
 /*
@@ -39,15 +41,20 @@ export interface InvestigatorDeps {
   readonly client: Pick<RpcClient, 'call'>
   readonly agentRpc: Pick<RpcClient, 'call'>
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
+  /** Called with the statuses that a member has reported in its response. */
+  readonly onStatusReport: (id: string, report: StatusReport) => void
   readonly clock: Clock
 }
 
 interface WitnessReport {
-  /** The proof that the witness got from each member; none after an error, undefined if it is unreachable. */
-  readonly proofs: readonly string[] | undefined
+  /** What the witness got from each member; nothing after an error, undefined if it is unreachable. */
+  readonly responses: readonly ProbeResponse[] | undefined
   /** Whether the witness's own port refused the connection. */
   readonly isClosed: boolean
 }
+
+/** `reached` is for a member without a probe key, which can give no proof. */
+type ProbeResult = ProbeResponse | 'reached' | 'closed'
 
 /** Witnesses per server. A server picks those with the latest heartbeats, which it is most likely to reach. */
 const witnessCount = 3
@@ -128,9 +135,8 @@ export class Investigator {
       Promise.all(silent.map(member => this.#probe(member, nonce))),
       Promise.all(this.#witnesses(ids).map(witness => this.#probeThrough(witness, silent, nonce))),
     ])
-    const reached = silent.filter(
-      (member, at) => direct[at] === 'reached' || reports.some(({ proofs }) => isProof(member, nonce, proofs?.[at])),
-    )
+    const responses = silent.map((_, at) => [direct[at], ...reports.map(report => report.responses?.[at])])
+    const reached = silent.filter((member, at) => this.#accept(member, nonce, responses[at] ?? []))
     // The witnesses are alive. If their ports are closed too, a firewall rejects the connections.
     const hasFirewall = reports.length > 0 && reports.every(({ isClosed }) => isClosed)
     const closed = silent.filter((_, at) => direct[at] === 'closed' && !hasFirewall)
@@ -142,7 +148,9 @@ export class Investigator {
       reached: reached.map(({ info }) => info.id),
       closed: closed.map(({ info }) => info.id),
       hasAgents:
-        hasHeartbeats || reports.some(({ proofs }) => proofs !== undefined) || reached.some(({ info }) => !info.server),
+        hasHeartbeats
+        || reports.some(report => report.responses !== undefined)
+        || reached.some(({ info }) => !info.server),
       wasOverloaded: wasOverloaded(),
     }
   }
@@ -158,16 +166,23 @@ export class Investigator {
     return witnesses
   }
 
-  async #probe(member: MemberRecord, nonce: string): Promise<'reached' | 'closed' | 'silent'> {
+  /** Returns whether a member has responded on any path, and passes on its status report. */
+  #accept({ info, probeKey }: MemberRecord, nonce: string, results: readonly (ProbeResult | undefined)[]): boolean {
+    if (probeKey === undefined) return results.includes('reached')
+    const proof = proofOfLife(probeKey, nonce)
+    const proven = results.flatMap(one => (typeof one === 'object' && sameSecret(one.proof, proof) ? one : []))
+    const [report] = proven.flatMap(one => (one.report === '' ? [] : (openReport(probeKey, nonce, one.report) ?? [])))
+    if (report !== undefined) this.#deps.onStatusReport(info.id, report)
+    return proven.length > 0
+  }
+
+  async #probe({ info, probeKey }: MemberRecord, nonce: string): Promise<ProbeResult> {
     const { agentRpc } = this.#deps
     try {
-      const isAlive =
-        member.probeKey === undefined
-          ? await respondsToHandshake(agentRpc, member.info, fixedTimings.probeMs)
-          : isProof(member, nonce, await probe(agentRpc, lanAddress(member.info), nonce))
-      return isAlive ? 'reached' : 'silent'
+      if (probeKey !== undefined) return await probe(agentRpc, lanAddress(info), nonce)
+      return (await respondsToHandshake(agentRpc, info, fixedTimings.probeMs)) ? 'reached' : noResponse
     } catch (error) {
-      return isPortClosed(error) ? 'closed' : 'silent'
+      return isPortClosed(error) ? 'closed' : noResponse
     }
   }
 
@@ -181,12 +196,9 @@ export class Investigator {
     const options = { timeout: fixedTimings.witnessMs }
     try {
       const response = await this.#deps.agentRpc.call(lanAddress(info), probeMethods.witness, request, options)
-      return { proofs: readIds(new MessageReader(response, 'the report of a witness'), 'proofs'), isClosed: false }
+      return { responses: readWitnessResponse(response), isClosed: false }
     } catch (error) {
-      return { proofs: isUnreachable(error) ? undefined : [], isClosed: isPortClosed(error) }
+      return { responses: isUnreachable(error) ? undefined : [], isClosed: isPortClosed(error) }
     }
   }
 }
-
-const isProof = ({ probeKey }: MemberRecord, nonce: string, proof = ''): boolean =>
-  probeKey !== undefined && sameSecret(proof, proofOfLife(probeKey, nonce))
