@@ -92,7 +92,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       reports: {
         report,
         reap: (serviceId, checkId) => {
-          reapService({ local, registrations, log }, serviceId, checkId)
+          reapService({ local, registrations, log, clock }, serviceId, checkId)
         },
       },
     })
@@ -193,9 +193,8 @@ function reapService(
     local,
     registrations,
     log,
-  }: Pick<AgentComponents, 'local' | 'registrations'> & {
-    readonly log: Logger
-  },
+    clock,
+  }: Pick<AgentComponents, 'local' | 'registrations'> & Pick<AgentDependencies, 'log' | 'clock'>,
   serviceId: string,
   checkId: string,
 ): void {
@@ -208,6 +207,9 @@ function reapService(
       ? { returns: `with the next reload, it is declared at ${originText(service.origin)}` }
       : {}),
   })
+  const { definition, origin } = service
+  if (origin.source.isDeclarative)
+    registrations.reaped.set(serviceId, { id: serviceId, name: definition.name, origin, checkId, since: clock.now() })
   registrations.removeService(serviceId).catch((error: unknown) => {
     log.error('failed to remove a deregistered service from disk', {
       service: serviceId,

@@ -23,6 +23,7 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
+import type { ReapedService } from './registrations.js'
 import { apiKind } from './sources/api/kind.js'
 import type { SourceStatus } from './sources/source.js'
 import type { ServiceSources } from './sources/sources.js'
@@ -94,6 +95,9 @@ export class Agent implements AgentApi {
   /** How long the oldest local change has waited for the catalog. */
   get syncLagMs(): number {
     return this.#components.sync.lagMs
+  }
+  reapedServices(): readonly ReapedService[] {
+    return [...this.#components.registrations.reaped.values()]
   }
   sources(): readonly SourceStatus[] {
     return this.#sources?.statuses() ?? []

@@ -10,7 +10,7 @@ import { maintenanceCheckId, maintenanceType } from './checks/maintenance.js'
 import type { PersistedCheck } from './persistence/persisted-format.js'
 import type { Persistence } from './persistence/persistence.js'
 import { apiKind, apiOrigin } from './sources/api/kind.js'
-import { originText, type SourceKind } from './sources/source.js'
+import { originText, type EntryOrigin, type SourceKind } from './sources/source.js'
 
 export interface RegistrationsDependencies {
   readonly local: LocalState
@@ -20,12 +20,24 @@ export interface RegistrationsDependencies {
   readonly log: Logger
 }
 
+/** A declared service that `deregister_critical_service_after` has removed. */
+export interface ReapedService {
+  readonly id: string
+  readonly name: string
+  readonly origin: EntryOrigin
+  readonly checkId: string
+  /** Unix milliseconds. */
+  readonly since: number
+}
+
 /**
  * Handles every registration and deregistration: updates the local state, starts and stops checks, and persists API
  * registrations. A config file takes precedence over an API registration with the same ID.
  */
 export class Registrations {
   readonly containerMaintenance: ContainerMaintenance
+  /** By ID. An entry lasts until its service is registered again or no longer declared. */
+  readonly reaped = new Map<string, ReapedService>()
   readonly #deps: RegistrationsDependencies
   readonly #restore: RestoreStatus
   /** Checks of API services that a config file has overridden since startup. They must not be restored. */
@@ -86,6 +98,7 @@ export class Registrations {
         this.#logDeleteFailure(persistence.deleteCheck(check.id))
       }
     }
+    this.reaped.delete(definition.id)
     const previous = local.registered(definition.id)?.container
     this.#updateRunner(
       local.putService(definition, { source, at: origin }, { replaceChecks: 'own', restore: this.#restore }),
@@ -117,6 +130,7 @@ export class Registrations {
 
   /** Removes a service that its source no longer declares, unless another source has taken it over. */
   withdrawService(source: SourceKind, id: string): void {
+    if (this.reaped.get(id)?.origin.source === source) this.reaped.delete(id)
     if (this.#deps.local.services().get(id)?.origin.source !== source) return
     this.containerMaintenance.withdrawing(id)
     this.#removeService(id)
@@ -141,6 +155,7 @@ export class Registrations {
         at: originText(before),
       })
     }
+    this.reaped.delete(definition.id)
     const affected = local.putService(definition, apiOrigin, { replaceChecks: replaceExistingChecks ? 'all' : 'none' })
     this.#updateRunner(affected)
     const service = awaitSave(`service ${definition.id}`, persistence.putService(definition))

@@ -1,7 +1,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { reapedServiceProblems } from '../../src/app/problems/source-problems.js'
 import { pushNode } from '../../src/catalog/index.js'
+import { callerAllowed } from '../support/caller.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { check, service } from './definitions.js'
@@ -276,8 +278,17 @@ t.test('a service that is critical for too long is deregistered, and a reload re
     { message: 'deregistered a service that was critical for too long', fields: { service: 'web', check: 'web-ttl' } },
   )
   reap('web', 'web-ttl')
+  const problems = reapedServiceProblems(agent)
+  t.match(problems(callerAllowed('service:read:web')), [{ code: 'service-deregistered', cause: /web\.json:1/ }])
+  t.strictSame(problems(callerAllowed()), [])
   await agent.reload('signal')
   t.ok(catalog.services.get('n1', 'web'))
+  t.strictSame(agent.reapedServices(), [])
+
+  reap('web', 'web-ttl')
+  at.write('web.json', undefined)
+  await agent.reload('signal')
+  t.strictSame(agent.reapedServices(), [], 'a service that is no longer declared is not missing')
 })
 
 t.test('an agent that leaves removes its node from the catalog, and continues to run if the leave fails', async t => {

@@ -8,10 +8,11 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { RoleDeps } from '../roles/role.js'
 import { certificateProblems } from './certificate-problems.js'
 import { configProblems } from './config-problems.js'
+import { diskProblems } from './disk-problems.js'
 import { dnsProblems } from './dns-problems.js'
 import { moveProblems, unusedCatalogProblems } from './move-problems.js'
 import type { ProblemSource } from './problem-list.js'
-import { sourceProblems } from './source-problems.js'
+import { reapedServiceProblems, sourceProblems } from './source-problems.js'
 import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './sync-problems.js'
 import { templateProblems } from './template-problems.js'
 import { viewProblems } from './view-problems.js'
@@ -35,8 +36,10 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     deniedSyncProblems(agent),
     syncLagProblems(agent),
     unsavedProblems(deps.config.persistence, settings.dataDir),
+    diskProblems(settings.dataDir),
     templateProblems(deps.templates),
     sourceProblems(agent),
+    reapedServiceProblems(agent),
     viewProblems(deps.views.all, settings.datacenter, clock),
     dnsProblems(deps.dns),
     () => deps.http.problems(),

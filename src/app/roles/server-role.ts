@@ -32,6 +32,8 @@ import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, replicationProblems } from '../problems/server-problems.js'
+import { isSecondary } from '../../config/index.js'
+import { initialTokenProblems } from '../problems/token-problems.js'
 import { afterDeclarations, openDeclarations } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
@@ -281,7 +283,9 @@ const tokenPermissionsOf = (
     : undefined
 
 function monitorAcls({ settings, problems }: RoleDeps, catalog: Catalog): void {
-  if (settings.acl.enabled) problems.add(replicationProblems(catalog, settings.primaryDatacenter))
+  if (!settings.acl.enabled) return
+  problems.add(replicationProblems(catalog, settings.primaryDatacenter))
+  if (!isSecondary(settings)) problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }
 
 /**
