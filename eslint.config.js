@@ -33,6 +33,13 @@ const looseAssertions = [
   },
 ]
 
+/** A sum, difference or comparison with the time of day. */
+const wallClockArithmetic = {
+  selector:
+    "BinaryExpression[operator=/^[-+<>]/] > CallExpression[callee.property.name='now']:matches([callee.object.name=/^(Date|clock)$/], [callee.object.property.name='clock'])",
+  message: 'The wall clock can jump, and differs between machines. Measure with clock.monotonic().',
+}
+
 const dnsTerms = ['answer', 'answers', 'answered', 'question', 'questions', 'authority', 'authorities']
 
 // The rules that need types are in .oxlintrc.json.
@@ -102,6 +109,25 @@ export default tseslint.config(
         { object: 'process', property: 'platform', message: 'Add what differs to src/lib/platform.' },
       ],
     },
+  },
+  {
+    files: ['{src,client/src}/**/*.ts'],
+    ignores: [
+      // Expiry dates of tokens and certificates.
+      'src/acl/store/reaper.ts',
+      'src/cluster/client/token-resolver.ts',
+      'src/{app/cluster,cli/doctor}/certificates.ts',
+      'src/lib/{text/pem-certificates,tls/file-identity}.ts',
+      'src/store/etcd/supervisor/peers/peer-credentials.ts',
+      // Ages and deadlines from before a restart.
+      'src/agent/{agent,checks/check-states}.ts',
+      'src/checks/kinds/ttl/runner.ts',
+      'src/cluster/client/views/persisted-views.ts',
+      'src/consumers/template/source-writers.ts',
+      // Times that are only displayed.
+      'src/app/problems/*.ts',
+    ],
+    rules: { 'no-restricted-syntax': ['error', wallClockArithmetic] },
   },
   {
     // A test describes a story from start to end; cutting it into pieces hides the order.

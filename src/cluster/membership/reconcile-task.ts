@@ -121,7 +121,7 @@ async function reconcileMember(
       const command: CatalogCommand<boolean> = current => {
         const record = current.members.get(info.id)
         const { absence } = record ?? {}
-        const isRestarting = absence?.reason === 'restarting' && clock.now() < absence.until + interval
+        const isRestarting = absence?.reason === 'restarting' && current.members.absenceLeftMs(info.id) > -interval
         if (record?.state !== 'alive' || isRestarting) return { when: [], then: [], result: false }
         return memberAlive({ ...record, countsAsAlive, now: clock.now(), ...(service && { service }) })(current)
       }

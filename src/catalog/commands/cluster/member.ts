@@ -150,7 +150,7 @@ export const membersFailed =
     drafted(draft => {
       const failed: string[] = []
       for (const id of ids) {
-        const record = lapsedMember(draft, state, id, now)
+        const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
         if (record === undefined) continue
         if (record.state !== 'failed') {
           putMember(draft, record, { ...record, state: 'failed', absence: undefined })
@@ -176,7 +176,7 @@ export const membersSilent =
   state =>
     drafted(draft =>
       ids.flatMap(id => {
-        const record = lapsedMember(draft, state, id, now)
+        const record = isInRestartGrace(state, id) ? undefined : lapsedMember(draft, state, id)
         if (record?.state !== 'alive' || record.absence?.reason === 'silent') return []
         putMember(draft, record, { ...record, absence: { reason: 'silent', since: now } })
         const node = nodeOf(draft, record.info)
@@ -199,11 +199,13 @@ export const memberRestarting =
       putMember(draft, record, { ...record, absence })
     })(state)
 
-/** Returns a member that has neither a lease nor a restart's grace, and makes the draft depend on that. */
-function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string, now = Infinity): MemberRecord | undefined {
+const isInRestartGrace = ({ members }: CatalogReads, id: string): boolean =>
+  members.get(id)?.absence?.reason === 'restarting' && members.absenceLeftMs(id) > 0
+
+/** Returns a member that has no lease, and makes the draft depend on that. */
+function lapsedMember(draft: CatalogDraft, state: CatalogReads, id: string): MemberRecord | undefined {
   const record = state.members.get(id)
   if (record === undefined || record.state === 'left' || state.livenessMarkers.get(id) !== undefined) return undefined
-  if (record.absence?.reason === 'restarting' && now < record.absence.until) return undefined
   draft.requireUnchanged(aliveKey(id), undefined)
   draft.requireUnchanged(memberKey(id), record.modified)
   return record
