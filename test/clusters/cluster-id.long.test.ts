@@ -88,3 +88,20 @@ t.test('a server without a role stores a cluster ID only once it has another mem
   await (await cluster.add({ name: 'c1', role: 'client', flags: [`-retry-join=${server.address}`] })).start()
   await until('the ID is stored', hasId)
 })
+
+t.test('a join on a server moves a client agent of another cluster that has lost its servers', async t => {
+  const { cluster, server: lost } = await startSingleServer(t)
+  const client = await (await cluster.add({ name: 'c1', role: 'client', conf: web })).start()
+  await until('the first server has joined the agent', async () => (await lost.cli('join', client.address)).code === 0)
+  await until('the service is registered', async () => (await instancesAt(lost)) === 1)
+  const first = await (await cluster.add({ name: 's2', role: 'server', expect: 1 })).start()
+  await (await cluster.add({ name: 's3', role: 'server', flags: [`-retry-join=${first.address}`] })).start()
+  await until('both servers vote', async () => (await first.get<string[]>('/v1/status/peers')).length === 2)
+  await lost.crash()
+  await until('the agent has no servers', async () => (await problemsOf(client)).includes('no-servers'))
+  await until('the service has moved', async () => {
+    await first.cli('join', client.address)
+    return (await instancesAt(first)) === 1
+  })
+  t.ok((await problemsOf(client)).includes('cluster-changed'))
+})

@@ -326,7 +326,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     const addServers = (): void => {
       pool.add(servers)
       this.#retryNow()
-      if (requesters.length > 0) this.#joiner.join(requesters.map(lanAddress), 'retry').catch(ignore)
+      if (requesters.length > 0) this.join(requesters.map(lanAddress), false).catch(ignore)
     }
     const ignore = (error: unknown): void => {
       const [why, addresses] = [
