@@ -43,6 +43,7 @@ async function start(number: number): Promise<void> {
   const flags = parseFlags(agentFlags, ['-hcl', JSON.stringify(config)])
   const daemon = await startDaemon({
     history: { hasChangedAddress: false },
+    restartAtNewAddress: () => undefined,
     ...{ config: readStartConfig(flags, systemClock, logs.root), logs, clock: systemClock, random: Math.random },
     ...{ moveFailures: new MoveFailures(systemClock), isService: false, stop: ignore, restart: ignore },
     sharesProcess: true,

@@ -273,8 +273,10 @@ export class Agent implements AgentApi {
     await this.#sources?.close()
     // Close this while the checks still run, since it reads the deadlines of TTL checks.
     this.#components.states.close()
+    const synced = this.#components.sync.stop()
     await Promise.all([
-      this.#components.sync.stop(),
+      // A request on a dead connection would delay a restart until it times out.
+      isSingleServer(this.settings) ? synced : waitAtMost(this.#deps.clock, maxSyncWaitMs, synced),
       this.#components.runner.close(),
       this.#components.tagChecks.close(),
     ])

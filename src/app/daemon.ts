@@ -51,8 +51,9 @@ export interface DaemonOptions {
   readonly stop: () => void
   /** Does what a stop signal does, or the restart signal. */
   readonly stopOnCommand: (isRestart: boolean) => Promise<string | undefined>
-  /** Restarts the agent within the process, in another role or with another node ID or address. */
+  /** Restarts the agent within the process, in another role or with another node ID. */
   readonly restart: () => void
+  readonly restartAtNewAddress: () => void
   /** Exits the process with a fatal error. */
   readonly onFatal: (error: MusterError) => void
 }

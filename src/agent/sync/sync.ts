@@ -253,6 +253,7 @@ export class Sync {
     } catch (error) {
       for (const id of services) this.#services.add(id)
       for (const id of checks) this.#checks.add(id)
+      if (this.#state === 'stopped') return 'failed'
       this.#failures.add()
       this.#failureLog.log(
         isJoinPending(error) ? 'warn' : 'error',

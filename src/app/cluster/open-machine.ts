@@ -9,9 +9,10 @@ import type { RoleDeps } from '../roles/role.js'
 import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
 interface MachineDeps
-  extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'restart' | 'clock' | 'log'> {
+  extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'clock' | 'log'> {
   /** Returns undefined until the agent exists. */
   readonly agent: () => AgentApi | undefined
+  readonly restartAtNewAddress: () => void
   readonly config: Pick<StartConfig, 'settings' | 'preview'>
 }
 
@@ -21,6 +22,7 @@ export function openMachine({ config, agent, problems, closers, ...deps }: Machi
     ...deps,
     log: deps.log.child('cluster'),
     settings: config.settings,
+    restart: deps.restartAtNewAddress,
     addresses: isComplete =>
       (isComplete ? machineInterfaces() : Object.values(os.networkInterfaces()).flatMap(one => one ?? [])).map(
         ({ address }) => address,

@@ -20,6 +20,8 @@ interface StopRequest {
 const leaveTimeoutMs = 15_000
 /** How long to wait for a server to acknowledge a restart. The agent serves requests meanwhile. */
 const announceTimeoutMs = 8000
+/** The same after a change of address, which may have broken every connection. */
+const readdressTimeoutMs = 1000
 
 /**
  * Coordinates shutdown, which is awaited in one place and triggered from several. Signals are handled from the
@@ -78,6 +80,21 @@ export class Lifecycle {
   /** Whether `muster stop` asked the agent to stay down, which a service manager learns from the exit code. */
   get isStoppedOnCommand(): boolean {
     return this.#request?.isCommand === true && this.#request.signal !== restartSignal
+  }
+
+  /** Restarts within the process. The announcement spares the servers a search for the agent at its lost address. */
+  async restartAtNewAddress(): Promise<void> {
+    if (this.isStopping) return
+    if (this.#daemon !== undefined) {
+      const { agent, membership } = this.#daemon
+      const announced = membership.announceRestart({ grace: agent.settings.restartGrace, leaves: false })
+      await waitAtMost(
+        systemClock,
+        readdressTimeoutMs,
+        announced.catch(() => undefined),
+      )
+    }
+    if (!this.isStopping) this.requestStop('restart')
   }
 
   requestStop(reason: StopReason): void {

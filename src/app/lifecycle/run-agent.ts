@@ -87,6 +87,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
       restart: () => {
         lifecycle.requestStop('restart')
       },
+      restartAtNewAddress: () => void lifecycle.restartAtNewAddress(),
       onFatal: error => {
         printError(error, io)
         lifecycle.requestStop('aborted')
