@@ -16,6 +16,8 @@ export interface JoinAddressOptions {
   readonly port: number
   /** Handshakes with the agent at `ip:port`. */
   readonly handshake: (address: string) => Promise<unknown>
+  /** Called for each address, with undefined if it responded. */
+  readonly onResult?: (address: string, error: unknown) => void
   /** Resolves a host name to IP addresses. Defaults to the system resolver. */
   readonly resolve?: (host: string) => Promise<readonly string[]>
 }
@@ -29,7 +31,7 @@ const maxResolved = 64
  */
 export async function joinAddresses(
   addresses: readonly string[],
-  { port, handshake, resolve = resolveHost }: JoinAddressOptions,
+  { port, handshake, onResult, resolve = resolveHost }: JoinAddressOptions,
 ): Promise<number> {
   const attempts = await Promise.all(
     addresses.map(async address => {
@@ -53,6 +55,7 @@ export async function joinAddresses(
     }),
   )
   const all = attempts.flat()
+  for (const { address, error } of all) onResult?.(address, error)
   const failures = all.filter(({ error }) => error !== undefined)
   if (failures.length > 0 && failures.length === all.length) {
     const hint = failures

@@ -21,6 +21,7 @@ export const maxServers = 64
  * - `updateAddress`, `remove`, `moveLeader`: change a Raft member's peer URL, remove a member, and transfer leadership.
  * - `left`: the sender has left the cluster.
  * - `recovery`: compare log positions during a recovery from `raft/peers.json`.
+ * - `checkPorts`, `compareLog`: check the ports between two servers, and compare a server's Raft log with the leader's.
  * - `security`, `setSecurity`: read and change the TLS keys of a server's etcd peer port.
  */
 export const methods = {
@@ -37,6 +38,8 @@ export const methods = {
   moveLeader: 'servers/move-leader',
   health: 'servers/health',
   recovery: 'servers/recovery',
+  checkPorts: 'servers/check-ports',
+  compareLog: 'servers/compare-log',
   security: 'servers/security',
   setSecurity: 'servers/secure',
 } as const
@@ -76,11 +79,15 @@ export interface HelloResponse {
 
 /**
  * The response to `methods.joinRaft`, with which a server requests to become a Raft member. `wait` is the reason why
- * the request must be retried shortly.
+ * the request must be retried shortly. A new cluster serves no requests until it has `minVoters` voters.
  */
 export type RaftJoinResponse =
   | { readonly wait: string }
-  | { readonly cluster: string; readonly members: readonly { readonly name: string; readonly peerUrl: string }[] }
+  | {
+      readonly cluster: string
+      readonly members: readonly { readonly name: string; readonly peerUrl: string }[]
+      readonly minVoters?: number
+    }
 
 /**
  * A server's status according to its own etcd. `id` is its node ID; `cluster`, `member` and `leader` are etcd's IDs.
@@ -171,7 +178,11 @@ export function readRaftJoinResponse(body: unknown): RaftJoinResponse {
     const reader = new MessageReader(item, 'a member')
     return { name: reader.text('name'), peerUrl: reader.text('peerUrl') }
   }
-  return { cluster: response.text('cluster'), members: response.list('members', maxServers, member) }
+  return {
+    cluster: response.text('cluster'),
+    members: response.list('members', maxServers, member),
+    ...(response.has('minVoters') && { minVoters: response.number('minVoters') }),
+  }
 }
 
 /** @throws MusterError CLUSTER_MESSAGE */

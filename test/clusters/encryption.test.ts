@@ -59,6 +59,7 @@ t.test(
 const serverOnlyMethods = [
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
+  ...['servers/check-ports', 'servers/compare-log'],
   ...['enter', 'entering', 'gone', 'health', 'meant', 'members', 'move-leader', 'promise', 'readdress', 'recovery'].map(
     name => `servers/${name}`,
   ),

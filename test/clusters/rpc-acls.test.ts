@@ -69,6 +69,8 @@ const expected: Readonly<Record<string, Expected>> = {
   'reads/follow': open,
   'refusals/list': { gets: 'refused', requires: 'acl:read' },
   'refusals/report': { gets: 'blind', body: () => ({ refused: [] }) },
+  'servers/check-ports': open,
+  'servers/compare-log': operatorOnly,
   'servers/enter': {
     gets: 'refused',
     requires: 'acl:write',

@@ -16,6 +16,9 @@ export interface MemoryDisk {
   data: { readonly cluster: MemoryCluster; readonly member: string; term: number; index: number } | undefined
   /** Makes the next start fail with damaged data. */
   damaged: boolean
+  /** Set if the data has committed entries that its cluster lacks. */
+  hasDiverged?: boolean
+  divergedCopies?: readonly string[]
 }
 
 /** The committed Raft state and the store of one cluster. */
@@ -39,6 +42,8 @@ export class MemoryRaft {
   readonly clusters: MemoryCluster[] = []
   readonly #running = new Map<string, MemoryEtcd>()
   readonly #connects: (one: string, other: string) => boolean
+  /** The hosts whose Raft port accepts no connections. */
+  readonly closedPorts = new Set<string>()
   #ids = 0
 
   /** `connects`: whether packets pass between two hosts. */
@@ -219,13 +224,27 @@ export class MemoryEtcd implements EtcdProcess {
     return Promise.resolve(false)
   }
 
+  connectError(address: string): Promise<string | undefined> {
+    return Promise.resolve(this.raft.closedPorts.has(address.split(':')[0] ?? '') ? 'no connection' : undefined)
+  }
+
+  committedEntry(index = this.disk.data?.index ?? 0): Promise<{ readonly index: number; readonly digest: string }> {
+    return Promise.resolve({ index, digest: this.disk.hasDiverged === true ? this.name : 'shared' })
+  }
+
+  get divergedCopies(): readonly string[] {
+    return this.disk.divergedCopies ?? []
+  }
+
   lastEntry(): Promise<{ readonly term: number; readonly index: number } | undefined> {
     return Promise.resolve(this.disk.data)
   }
 
-  discardData(): void {
+  discardData({ hasDiverged = false } = {}): void {
     if (this.state === 'running' || this.state === 'starting') throw new Error('it runs')
     this.disk.data = undefined
+    if (hasDiverged) this.disk.divergedCopies = [...this.divergedCopies, 'diverged']
+    this.disk.hasDiverged = false
     this.disk.damaged = false
     this.isDamaged = false
   }

@@ -1,6 +1,13 @@
 import path from 'node:path'
 import type { DenialTracker } from '../../policy/index.js'
-import { registerKeyringHandlers, registerKeylessHandlers, RpcAccess, ClusterKey } from '../../cluster/index.js'
+import {
+  registerKeyringHandlers,
+  registerKeylessHandlers,
+  RpcAccess,
+  ClusterKey,
+  joinFailureOf,
+  RecentFailures,
+} from '../../cluster/index.js'
 import {
   ClusterGuard,
   createRpcClient,
@@ -20,6 +27,8 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 
 const fileName = 'cluster-key'
+/** Longer than the default `retry_interval`, after which a rejected agent tries again. */
+const rejectionTtlMs = 45_000
 
 /**
  * Opens the key with which this server authenticates to the other servers, starting from its persisted value. A server
@@ -56,6 +65,8 @@ export interface AgentRpc {
   readonly remote: RpcClient
   /** Connects to any agent. */
   readonly agentRpc: RpcClient
+  /** The agents that recently failed authentication on the cluster port, one for each cause. */
+  readonly rejections: Pick<RecentFailures, 'list'>
   /** Authorizes incoming RPCs. */
   readonly access: Pick<RpcAccess, 'setResolver'>
   /** The shared key with which servers authenticate to each other. */
@@ -80,9 +91,10 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     },
   })
   const guard = new ClusterGuard({ isServer: settings.server, clock: deps.clock, log: deps.log.child('cluster') })
-  const shared = { ...openClients(deps, { isServer: settings.server, key, guard }), access, key, guard }
+  const rejections = new RecentFailures(deps.clock, rejectionTtlMs)
+  const shared = { ...openClients(deps, { isServer: settings.server, key, guard }), access, key, guard, rejections }
   try {
-    return { server: await listen(settings, deps, { access, guard, bindPorts: true }), ...shared }
+    return { server: await listen(settings, deps, { ...shared, bindPorts: true }), ...shared }
   } catch (error) {
     const optional = settings.dev || settings.hasNoRole
     if (
@@ -93,7 +105,7 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
     )
       throw error
     deps.log.warn('other agents cannot join this agent: its cluster ports are in use', { reason: error.message })
-    return { server: await listen(settings, deps, { access, guard, bindPorts: false }), ...shared }
+    return { server: await listen(settings, deps, { ...shared, bindPorts: false }), ...shared }
   }
 }
 
@@ -131,8 +143,14 @@ async function listen(
   {
     access,
     guard,
+    rejections,
     bindPorts,
-  }: { readonly access: RpcAuthorizer; readonly guard: ClusterGuard; readonly bindPorts: boolean },
+  }: {
+    readonly access: RpcAuthorizer
+    readonly guard: ClusterGuard
+    readonly rejections: RecentFailures
+    readonly bindPorts: boolean
+  },
 ): Promise<RpcServer> {
   const { ports, cluster, limits } = settings
   const server = createRpcServer({
@@ -144,6 +162,9 @@ async function listen(
     },
     connectionsPerClient: connectionsPerClient(settings),
     authorizer: access,
+    onRejected: (reason, caller) => {
+      rejections.set(reason.code, joinFailureOf(reason, `rejected the agent at ${caller}`))
+    },
     guard,
     secured: { identity, handshakeMs: limits.rpcHandshakeTimeout },
     clock,

@@ -3,21 +3,23 @@ import path from 'node:path'
 import { flushFolderSync, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
+import type { JoinFailure } from '../../cluster/index.js'
 import type { Settings } from '../../config/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { Keyring, readEncryptionKey, type KeyringKeys } from '../../lib/tls/index.js'
 
-/** Consul's keyring file: a JSON array with the primary key first. */
-const keyringPath = (dataDir: string): string => path.join(dataDir, 'serf', 'local.keyring')
+/** Consul's keyring file: a JSON array with the primary key first. Undefined if the agent uses none. */
+const keyringFileOf = ({ dataDir, encryption }: Pick<Settings, 'dataDir' | 'encryption'>): string | undefined =>
+  dataDir === '' || encryption.disableKeyringFile ? undefined : path.join(dataDir, 'serf', 'local.keyring')
 
 /**
  * Opens the agent's keyring; undefined if it has no keys. The keyring file takes precedence because the keys may have
  * been rotated. `encrypt` only initializes it.
  * @throws MusterError KEYRING_FILE if the file is unusable
  */
-export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Keyring | undefined {
-  const { encrypt, disableKeyringFile } = encryption
-  const file = dataDir === '' || disableKeyringFile ? undefined : keyringPath(dataDir)
+export function openKeyring(settings: Settings, log: Logger): Keyring | undefined {
+  const { encrypt } = settings.encryption
+  const file = keyringFileOf(settings)
   const persist = (encodedKeys: readonly string[]): void => {
     if (file !== undefined) write(file, encodedKeys)
   }
@@ -38,6 +40,27 @@ export function openKeyring({ dataDir, encryption }: Settings, log: Logger): Key
   if (encrypt === '') return undefined
   persist([encrypt])
   return new Keyring([readEncryptionKey(encrypt)], persist)
+}
+
+/**
+ * Adds to failures that concern encryption that the keyring file overrides `encrypt`, because correcting the setting
+ * then has no effect. The override alone is no problem: it is normal after a key rotation.
+ */
+export function withKeyringOverride(failures: readonly JoinFailure[], deps: KeyringDeps): readonly JoinFailure[] {
+  const { settings, identities } = deps
+  const key = identities.agent.keyring?.keys[0].text
+  const isOverridden = key !== undefined && key !== settings.encryption.encrypt && keyringFileOf(settings) !== undefined
+  return isOverridden && failures.some(({ hint }) => hint?.includes('"encrypt"')) ? [overridden, ...failures] : failures
+}
+
+interface KeyringDeps {
+  readonly settings: Pick<Settings, 'dataDir' | 'encryption'>
+  readonly identities: { readonly agent: { readonly keyring?: Pick<Keyring, 'keys'> | undefined } }
+}
+
+const overridden: JoinFailure = {
+  reason: 'the keyring file serf/local.keyring in the data directory of this agent overrides its "encrypt" setting',
+  hint: 'if "encrypt" is right on this agent, remove that keyring file and restart it',
 }
 
 function readKeys(file: string): KeyringKeys | undefined {

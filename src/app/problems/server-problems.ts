@@ -1,5 +1,5 @@
 import type { Catalog } from '../../catalog/index.js'
-import { serverReadiness, type ServerReadinessInput } from '../../cluster/index.js'
+import { serverReadiness, summarizeFailures, type JoinFailure, type ServerReadinessInput } from '../../cluster/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { ProblemSource } from './problem-list.js'
@@ -21,6 +21,35 @@ export const readinessProblems =
       { subject: datacenter, cause, remedy, ...(isOnlyFull ? { code: 'etcd-full' } : { code: 'no-leader', since }) },
     ]
   }
+
+/** Why other servers cannot work with this one, although it works itself. */
+export const peerProblems =
+  (failures: () => readonly JoinFailure[], datacenter: string): ProblemSource =>
+  () => {
+    const { reason: cause, hint: remedy } = summarizeFailures(failures())
+    return cause === '' ? [] : [{ code: 'server-unreachable', subject: datacenter, cause, remedy }]
+  }
+
+/** Why the cluster does not accept this server as a member, for example because another node has its name. */
+export const rejectionProblems =
+  (failure: () => JoinFailure | undefined, nodeName: string): ProblemSource =>
+  () => {
+    const { reason, hint: remedy = 'see the log of this agent' } = failure() ?? {}
+    if (reason === undefined) return []
+    return [{ code: 'node-rejected', subject: nodeName, cause: `this server is not a member: ${reason}`, remedy }]
+  }
+
+/** The data that a server has moved aside because the cluster had continued without it. */
+export const divergedDataProblems =
+  (process: Pick<EtcdProcess, 'divergedCopies'>): ProblemSource =>
+  () =>
+    process.divergedCopies.map(subject => ({
+      code: 'data-diverged',
+      subject,
+      cause:
+        "this server's data had diverged from the cluster's, as after a restore from disk copies of different ages, so it was moved aside to rejoin; it has writes that the cluster lacks",
+      remedy: 'repeat the writes that are missing, and then delete this directory',
+    }))
 
 /** Why a server's own etcd is not running. */
 export const etcdProcessProblems =

@@ -15,6 +15,7 @@ import {
 } from '../../cluster/index.js'
 import { FairLimiter } from '../../lib/async/fair-limiter.js'
 import { savedJoinAddresses } from '../lifecycle/role-file.js'
+import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
@@ -157,6 +158,7 @@ function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft
     retryMax: cluster.retryMax,
     onConnected: serversChanged,
     onLeft,
+    extendFailures: failures => withKeyringOverride(failures, deps),
     onCloned: takeNewNodeId(deps),
     onJoinExhausted: onFatal,
     clock,

@@ -15,8 +15,9 @@ import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
 import { revertToSingleServer, type RevertDeps } from './revert-to-single-server.js'
 import type { RoleDeps } from './role.js'
-import { etcdProcessProblems, quotaProblems } from '../problems/server-problems.js'
+import { divergedDataProblems, etcdProcessProblems, peerProblems, quotaProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
+import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
@@ -32,7 +33,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   const catalog = openSharedCatalog(deps, store.promise)
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
-  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, quota, targets, error => {
+  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, quota, targets, move.restart, error => {
     if (deps.previousStore === undefined) return
     move.moveFailures.attemptFailed(error)
     if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
@@ -56,6 +57,8 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   registerRaftMetrics(deps, formation)
   deps.problems.add(
     etcdProcessProblems(process),
+    divergedDataProblems(process),
+    peerProblems(() => formation.peerFailures(), deps.settings.datacenter),
     quotaProblems(() => formation.databaseSize, deps.settings.etcd.quotaBytes),
   )
   startFailover(deps, formation, process)
@@ -124,6 +127,7 @@ function openRaftMembership(
   catalog: Catalog,
   quota: { isExhausted: boolean },
   targets: ReturnType<typeof openAutoJoin>,
+  restart: () => void,
   onBootstrapFailed: (error: unknown) => void,
 ): OpenedFormation {
   const { settings, nodeId, rpc, clock, log, onFatal } = deps
@@ -139,6 +143,7 @@ function openRaftMembership(
     retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
     onJoinExhausted: onFatal,
     onBootstrapFailed,
+    restart,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
     aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
     server: rpc.server,
@@ -170,6 +175,7 @@ function raftReadiness(
     loaded: catalog.loaded,
     isQuotaExhausted: quota.isExhausted,
     isDiskFull: () => isDiskLow(deps.settings.dataDir),
+    failures: () => withKeyringOverride([...formation.failures(), ...deps.rpc.rejections.list()], deps),
     lookupFailures: autoJoin?.failures ?? [],
     now: deps.clock.now(),
     reachable: formation

@@ -31,9 +31,10 @@ import { openWan, withWan } from '../cluster/server-wan.js'
 import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
-import { overloadProblems, replicationProblems } from '../problems/server-problems.js'
+import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
 import { isSecondary } from '../../config/index.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
+import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
@@ -79,7 +80,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   return {
     catalog,
     membership: withWan(membership, wan),
-    readiness,
+    readiness: unlessRejected(readiness, () => membership.rejection),
     declarations,
     externalChecks,
     syncTarget: syncTargetOf(deps, backend, callers),
@@ -248,7 +249,10 @@ function openClusterMembership(
     ],
   })
   closers.add('membership', () => membership.close())
-  deps.problems.add(overloadProblems(() => membership.overloadedMs, settings.nodeName, clock))
+  deps.problems.add(
+    overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
+    rejectionProblems(() => membership.rejection, settings.nodeName),
+  )
   return membership
 }
 

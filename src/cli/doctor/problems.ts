@@ -23,6 +23,14 @@ const topics: Readonly<Record<string, string>> = {
   no: 'cluster',
 }
 
+/** An agent without a working cluster cannot resolve the tokens of the catalog. */
+const unresolvedToken = (body: string): DoctorResult => ({
+  topic: 'agent',
+  state: 'warning',
+  message: `it cannot list its problems: ${printable(body.trim())}`,
+  remedy: 'with ACLs, pass its acl.tokens.agent_recovery token, which works without the servers',
+})
+
 /** Reports the agent's own list of problems. */
 export async function examineProblems(context: AgentContext): Promise<readonly DoctorResult[]> {
   if (!context.isReachable) return []
@@ -32,6 +40,7 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   // An older agent has no list, and a token without agent:read sees only denied syncs.
   if (!Array.isArray(problems)) {
     const isLocal = ['127.0.0.1', '::1', 'localhost'].includes(context.client.host)
+    if (status >= 500) return [unresolvedToken(body), ...(isLocal ? await examineAgentUnit() : []), ...sources]
     return [...(isLocal && status === 403 ? await examineAgentUnit() : []), ...(await examineSync(context)), ...sources]
   }
   return [

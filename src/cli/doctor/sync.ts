@@ -5,7 +5,8 @@ const unchecked: DoctorResult = {
   topic: 'sync',
   state: 'warning',
   message: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
-  remedy: 'pass a token that may read the agent, its node and its services, with -token-file',
+  remedy:
+    'pass a token that may read the agent, its node and its services, with -token-file; without servers, only acl.tokens.agent_recovery works',
 }
 
 /** Reports the entries that the agent may not write to the catalog. */

@@ -1,10 +1,12 @@
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
+import type { JoinFailure } from '../join-failure.js'
 import { Admission } from './join/admission.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { PendingCalls, EffectDeps } from './state-machine/effect-deps.js'
 import { createFormationDeps, type FormationDeps } from './formation-deps.js'
 import { registerServerHandlers } from './member-rpcs.js'
+import { awaitedVoters, checkFirstMajority } from './raft/first-majority.js'
 import { MemberStore } from './raft/member-store.js'
 import type { FormationOptions } from './options.js'
 import { raftStats } from './raft/raft-stats.js'
@@ -35,7 +37,9 @@ export class EtcdFormation implements OpenedFormation {
   constructor(options: FormationOptions) {
     this.#expect = options.expect
     const deps = (this.#deps = createFormationDeps(options, () => {
-      if (this.#cluster !== undefined) void deps.leaderTasks.tick(deps.context.member)
+      if (this.#cluster === undefined) return
+      if (checkFirstMajority(deps.context)) store.open()
+      void deps.leaderTasks.tick(deps.context.member)
     }))
     const { context } = deps
     this.#registerHandlers(options)
@@ -61,6 +65,8 @@ export class EtcdFormation implements OpenedFormation {
   get state(): FormationState {
     const { state } = this.#runner
     const phase = reportedPhase(state)
+    const needed = phase === 'member' ? awaitedVoters(this.#deps.context) : undefined
+    if (needed !== undefined) return { phase: 'forming', voters: { count: this.peers().length, needed } }
     if (phase === 'member') return { phase, cluster: clusterOf(state) ?? '' }
     const { conflict } = this.#deps.search
     if (phase === 'waiting')
@@ -74,10 +80,20 @@ export class EtcdFormation implements OpenedFormation {
     return this.#deps.raft
   }
   get leader(): { readonly address: string; readonly isSelf: boolean } {
-    return this.#deps.context.member.leader
+    const { context } = this.#deps
+    return awaitedVoters(context) === undefined ? context.member.leader : { address: '', isSelf: false }
   }
   get databaseSize(): number | undefined {
     return this.#deps.context.member.status?.size
+  }
+  failures(): readonly JoinFailure[] {
+    const { serverGroup, context, portChecks } = this.#deps
+    // The addresses of `retry_join` may be outdated once the server has a cluster.
+    const joins = this.#cluster === undefined ? serverGroup.failures() : []
+    return [...portChecks.failures, ...context.failures.list(), ...joins]
+  }
+  peerFailures(): readonly JoinFailure[] {
+    return this.#isStuck() ? [] : this.#deps.portChecks.failures
   }
   servers(): readonly ServerInfo[] {
     return this.#deps.context.knownServers.list()
@@ -119,22 +135,29 @@ export class EtcdFormation implements OpenedFormation {
     return clusterOf(this.#runner.state)
   }
 
+  #isStuck(): boolean {
+    return !this.isLeaving && (this.#cluster === undefined || this.leader.address === '')
+  }
+
   async #start(): Promise<void> {
     // Let the caller register its handlers first.
     await Promise.resolve()
     const joined = this.#deps.serverGroup.joinAtStart()
     joined.catch(() => undefined)
     void this.#deps.serverGroup.rejoinWhile(() => this.leader.address === '' && !this.isLeaving)
+    void this.#deps.serverGroup.retryFailedJoins(() => this.#runner.state.phase === 'searching')
+    void this.#deps.portChecks.run(() => this.#isStuck())
     await this.#pendingCalls.start.promise
     await joined
   }
 
   #registerHandlers({ etcdProcess: { admin }, client: rpc, log }: FormationOptions): void {
-    const { serverGroup, context, search, raft } = this.#deps
+    const { serverGroup, context, search, raft, portChecks } = this.#deps
     registerServerHandlers(serverGroup, {
       context,
       admission: new Admission({ admin, knownServers: context.knownServers, rpc, log }),
       operator: raft,
+      portChecks,
       cluster: () => this.#cluster,
       bootstrapState: () => search.state,
       updateBootstrapState: bootstrapState => {

@@ -7,6 +7,9 @@ import { Autopilot } from './autopilot/index.js'
 import { lanAddress, raftAddress } from '../addresses.js'
 import { voterClusterOf } from './formation-record.js'
 import { ServerGroup } from './discovery/server-group.js'
+import { PortChecks } from './discovery/port-checks.js'
+import { RecentFailures } from '../recent-failures.js'
+import { HistoryCheck } from './join/history-check.js'
 import { Learners } from './join/learners.js'
 import { localServerStatus } from './member-rpcs.js'
 import { hasCatalogToImport, type MemberContext } from './member-context.js'
@@ -62,6 +65,8 @@ export interface FormationDeps {
   readonly context: MemberContext
   /** Finds a cluster to join, or elects the server that bootstraps one. */
   readonly search: ClusterSearch
+  readonly portChecks: PortChecks
+  readonly history: HistoryCheck
   readonly raft: RaftOperator
   readonly leaderTasks: RaftLeaderTasks
   /**
@@ -72,6 +77,8 @@ export interface FormationDeps {
 }
 
 const callTimeoutMs = 2000
+/** Longer than an attempt to bootstrap, which repeats its failure. */
+const failureTtlMs = 60_000
 
 /**
  * `onPoll` runs after each poll of the local etcd.
@@ -103,6 +110,8 @@ export function createFormationDeps(options: FormationOptions, onPoll: () => voi
     serverGroup: group,
     context,
     search: new ClusterSearch(context, options.expect),
+    portChecks: new PortChecks(context),
+    history: new HistoryCheck(context),
     updatePeerAddresses,
     ...createRaftOperations(options, context),
   }
@@ -114,12 +123,14 @@ const createMemberContext = (
   member: LocalEtcdMember,
 ): MemberContext => ({
   self: options.self,
+  expect: options.expect,
   files: group.files,
   etcdProcess: options.etcdProcess,
   admin: options.etcdProcess.admin,
   member,
   knownServers: group.knownServers,
   record: group.record,
+  failures: new RecentFailures(options.clock, failureTtlMs),
   rpc: options.client,
   clock: options.clock,
   log: options.log,
@@ -136,6 +147,7 @@ const createMemberContext = (
     }),
   singleServerCatalog: options.singleServerCatalog,
   onBootstrapFailed: options.onBootstrapFailed,
+  restart: options.restart,
 })
 
 /** Builds the Raft operator API, which any server serves, and the periodic tasks that only the leader runs. */

@@ -19,6 +19,8 @@ export interface FormationData {
   readonly peerUrl?: string
   /** The server's vote in the election of the one server that bootstraps the cluster. */
   readonly bootstrap: BootstrapRecord
+  /** The number of voters that the server's new cluster must reach before it serves requests. Deleted once it has. */
+  readonly minVoters?: number
   /** The server has requested to join a cluster and is not a voter yet. */
   readonly joining?: true
   /** The server was removed from a cluster and has not rejoined, so it must not bootstrap another. */
@@ -111,6 +113,7 @@ function readData(value: unknown): FormationData {
       ...(vote !== undefined && { vote: { to: vote.text('to'), token: vote.text('token') } }),
       ...(bootstrap.has('decided') && { decided: true as const }),
     },
+    ...(reader.has('minVoters') && { minVoters: reader.number('minVoters') }),
     ...(reader.has('entering') && { joining: true as const }),
     ...(reader.has('removed') && { removed: true as const }),
     ...(reader.has('left') && { left: true as const }),

@@ -2,6 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { EtcdAdmin, Store } from '../../store/index.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { EtcdProcess } from '../../store/etcd/supervisor/index.js'
+import type { RecentFailures } from '../recent-failures.js'
 import type { RpcClient } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import { pause } from '../../lib/async/pause.js'
@@ -15,6 +16,8 @@ import type { LocalEtcdMember } from './raft/local-member.js'
 export interface MemberContext {
   /** This server. */
   readonly self: ServerInfo
+  /** Its `bootstrap_expect`, or 0. */
+  readonly expect: number
   readonly files: FormationFiles
   /** The local etcd process. */
   readonly etcdProcess: EtcdProcess
@@ -24,6 +27,8 @@ export interface MemberContext {
   readonly knownServers: KnownLanServers
   /** The state persisted in `servers.json`: cluster ID, bootstrap vote and known servers. */
   readonly record: FormationRecord
+  /** Why the last attempt to bootstrap or join has failed or is waiting, under the key `job`. */
+  readonly failures: RecentFailures
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
@@ -37,6 +42,8 @@ export interface MemberContext {
   /** The catalog from this server's time as a single server without etcd, if any. */
   readonly singleServerCatalog: SingleServerCatalog | undefined
   readonly onBootstrapFailed: ((error: unknown) => void) | undefined
+  /** Restarts the agent in place. */
+  readonly restart: () => void
 }
 
 /** Whether the server has single-server data that would be lost if it did not bootstrap the cluster. */
@@ -63,11 +70,11 @@ export async function pollUntil(
 }
 
 /** Stops the local etcd, if it is running, and moves its data aside. */
-export async function stopAndDiscardData({
-  etcdProcess,
-  member,
-}: Pick<MemberContext, 'etcdProcess' | 'member'>): Promise<void> {
+export async function stopAndDiscardData(
+  { etcdProcess, member }: Pick<MemberContext, 'etcdProcess' | 'member'>,
+  options?: { readonly hasDiverged: boolean },
+): Promise<void> {
   member.stop()
   await etcdProcess.stop()
-  if (etcdProcess.hasData) etcdProcess.discardData()
+  if (etcdProcess.hasData) etcdProcess.discardData(options)
 }

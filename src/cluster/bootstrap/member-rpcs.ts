@@ -7,6 +7,9 @@ import type { Caller } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
+import type { PortChecks } from './discovery/port-checks.js'
+import { compareLog } from './join/history-check.js'
+import { awaitedVoters } from './raft/first-majority.js'
 import type { ServerGroup } from './discovery/server-group.js'
 import { encodeVoteResponse, encodeVoteValidity, readVoteRequest } from './discovery/vote-messages.js'
 import type { MemberContext } from './member-context.js'
@@ -26,6 +29,7 @@ export interface MemberRpcDeps {
   /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
   readonly operator: RaftOperator
+  readonly portChecks: PortChecks
   /** The ID of the cluster in which this server is a voter, if any. */
   readonly cluster: () => string | undefined
   readonly bootstrapState: () => BootstrapState
@@ -102,7 +106,8 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
     if (conflict !== undefined) throw conflict
     context.knownServers.add(server)
     context.member.expectChange()
-    return admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
+    const response = await admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
+    return { ...response, minVoters: awaitedVoters(context) }
   })
   // A callback from the cluster. `entering` is whether this server is joining with the given attempt ID.
   group.handle(methods.joinStatus, openToServers, body =>
@@ -144,7 +149,9 @@ export const checkMayJoin = (caller: Caller, { name }: ServerInfo): void => {
   })
 }
 
-function registerMemberHandlers(group: ServerGroup, { context, operator, cluster }: MemberRpcDeps): void {
+function registerMemberHandlers(group: ServerGroup, { context, operator, portChecks, cluster }: MemberRpcDeps): void {
+  group.handle(methods.checkPorts, openToServers, body => portChecks.handle(body))
+  group.handle(methods.compareLog, serversOnly, body => compareLog(context, body))
   group.handle(methods.status, openToServers, async () => localServerStatus(context))
   group.handle(methods.members, openToServers, async () => {
     assertClusterHasLeader(context)

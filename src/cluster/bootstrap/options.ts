@@ -37,6 +37,8 @@ export interface FormationOptions {
   readonly retryJoin: RetryJoin
   /** Called when the `retryJoin` attempts are exhausted. The agent must exit with this error. */
   readonly onJoinExhausted: (error: MusterError) => void
+  /** Restarts the agent in place, after its catalog may have been loaded from data that has since been moved aside. */
+  readonly restart: () => void
   /** Whether a server that left contacts its previously known servers when it restarts. */
   readonly rejoinAfterLeave: boolean
   /** The ACL token for joining a cluster that does not know this server, or ''. */

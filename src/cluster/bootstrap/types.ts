@@ -1,5 +1,6 @@
 import type { MusterError } from '../../lib/errors.js'
 import type { Store } from '../../store/index.js'
+import type { JoinFailure } from '../join-failure.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 
 /**
@@ -14,7 +15,11 @@ export type FormationState =
       /** Why the known servers cannot bootstrap. */
       readonly conflict?: MusterError
     }
-  | { readonly phase: 'forming' | 'entering' }
+  | {
+      readonly phase: 'forming' | 'entering'
+      /** Set while a new cluster waits for its first majority. */
+      readonly voters?: { readonly count: number; readonly needed: number }
+    }
   | { readonly phase: 'member'; readonly cluster: string }
   | { readonly phase: 'left' }
 
@@ -23,11 +28,15 @@ export type FormationState =
  */
 export interface Formation {
   readonly state: FormationState
+  /** What prevents this server from joining its cluster or from reaching a leader. */
+  failures(): readonly JoinFailure[]
+  /** What prevents other servers, which have reported that they are stuck, from working with this one. */
+  peerFailures(): readonly JoinFailure[]
   /** Whether the server is leaving or stopping, or has done so. Its etcd and store stop with it. */
   readonly isLeaving: boolean
   /**
    * Resolves once this server belongs to a cluster: immediately after a restart, even without a quorum, and otherwise
-   * when enough servers know each other.
+   * when enough servers have joined it.
    */
   readonly store: Promise<Store>
   /** Returns all known servers, including this one, with their latest addresses. */

@@ -1,6 +1,5 @@
 import { checkPermission } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
-import type { AutoJoin } from '../../auto-join/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
@@ -14,6 +13,8 @@ import { readServerReadiness } from '../membership/server-readiness.js'
 import { cloneCodes } from '../membership/clone-guard.js'
 import { memberMethods } from '../membership/types.js'
 import { lanAddress } from '../addresses.js'
+import { joinFailureOf } from '../join-failure.js'
+import { ConnectionDiagnosis, joinHint, type DiagnosisDeps } from './connection-diagnosis.js'
 import { retryJoin } from '../join.js'
 import { encodeHelloResponse, methods, readHello, type HelloResponse } from '../server-messages.js'
 import type {
@@ -33,7 +34,7 @@ import { MemberListCache } from './member-list.js'
 import { ServerSearch } from './server-search.js'
 import { asServer, lanMember, memberCounts } from '../member-entries.js'
 
-export interface ClientMembershipOptions extends ClientJoinerDeps {
+export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps {
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
   readonly machine: Machine
@@ -41,8 +42,6 @@ export interface ClientMembershipOptions extends ClientJoinerDeps {
   readonly server: RpcServer
   readonly startJoin: readonly string[]
   readonly retryJoin: readonly string[]
-  /** The auto-join entries of `retry_join`. */
-  readonly autoJoin?: AutoJoin | undefined
   /** In milliseconds. */
   readonly retryInterval: number
   /** 0 means unlimited. */
@@ -71,7 +70,6 @@ const handshakeAccess: RpcRequirements = {
   },
   filtersBy: 'nothing',
 }
-const joinHint = 'check that a server is running and reachable, or join one with "muster join ADDRESS"'
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
 const leaveTimeoutMs = 5000
 /** Timeout in ms for announcing a restart to one server. */
@@ -84,6 +82,7 @@ export class ClientMembership implements Membership, ReadinessSource {
   readonly #options: ClientMembershipOptions
   readonly #heartbeats: HeartbeatSender
   readonly #joiner: ClientJoiner
+  readonly #diagnosis: ConnectionDiagnosis
   readonly #closing = closingController()
   #leader = ''
   #peers: readonly string[] = []
@@ -111,6 +110,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       this.cache.reset()
       this.#heartbeats.sendAfterDisconnect()
     })
+    this.#diagnosis = new ConnectionDiagnosis(options)
     this.#joiner = new ClientJoiner(options)
     const search = new ServerSearch({ ...options, cache: this.cache, joiner: this.#joiner })
     this.#heartbeats = new HeartbeatSender({
@@ -124,6 +124,7 @@ export class ClientMembership implements Membership, ReadinessSource {
         this.#peers = response.peers
         this.#datacenters = response.datacenters
         this.cache.onHeartbeat(response)
+        this.#diagnosis.reset()
         if (reconnected || hasMoved) options.onConnected()
         hasMoved = false
       },
@@ -175,7 +176,11 @@ export class ClientMembership implements Membership, ReadinessSource {
         await pool.call(memberMethods.readiness, {}, { timeout: statusTimeoutMs, mayRetry: true }),
       )
       const { failure, conflict } = this.#heartbeats
-      if (!readiness.writable || failure === undefined || !(failure.isDenied || conflict !== undefined))
+      if (
+        !readiness.writable
+        || failure === undefined
+        || !(failure.isDenied || failure.isNameTaken || conflict !== undefined)
+      )
         return readiness
       const reason = `the servers deny the heartbeats of this agent: ${failure.reason}`
       return { writable: false, serving: true, reachable: [self().id], reason, hint: failure.hint ?? joinHint }
@@ -188,8 +193,7 @@ export class ClientMembership implements Membership, ReadinessSource {
         serving: false,
         reachable: [self().id],
         ...(since !== undefined && { since }),
-        reason: `no server is responding: ${errorMessage(error)}`,
-        hint: joinHint,
+        ...this.#diagnosis.unready(joinFailureOf(error)),
       }
     }
   }
@@ -205,10 +209,8 @@ export class ClientMembership implements Membership, ReadinessSource {
   problems(): readonly Problem[] {
     const { failure, lastResponseAt: since } = this.#heartbeats
     if (failure === undefined) return []
-    const reasons = [failure.reason, ...(this.#options.autoJoin?.failures ?? [])]
-    const cause = `no server accepts the heartbeats of this agent: ${reasons.join('; ')}`
     return [
-      { code: 'no-servers', subject: this.#options.self().datacenter, cause, remedy: failure.hint ?? joinHint, since },
+      { code: 'no-servers', subject: this.#options.self().datacenter, ...this.#diagnosis.problem(failure), since },
     ]
   }
 
@@ -369,7 +371,7 @@ export class ClientMembership implements Membership, ReadinessSource {
     try {
       const joined = await retryJoin(
         { addresses, autoJoin, interval: retryInterval, maxAttempts: retryMax },
-        targets => this.#joinThrough(targets, reason),
+        targets => this.#diagnosis.observeJoin(this.#joinThrough(targets, reason)),
         {
           clock,
           signal: this.#closing.signal,

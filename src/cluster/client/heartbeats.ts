@@ -1,5 +1,5 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { jittered } from '../../lib/async/jittered.js'
 import { LightSignal } from '../../lib/async/light-signal.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
@@ -60,7 +60,12 @@ export class HeartbeatSender {
 
   /** Why the last heartbeat failed; undefined if it did not. */
   get failure():
-    | { readonly reason: string; readonly hint: string | undefined; readonly isDenied: boolean }
+    | {
+        readonly reason: string
+        readonly hint: string | undefined
+        readonly isDenied: boolean
+        readonly isNameTaken: boolean
+      }
     | undefined {
     return this.#consecutiveFailures === 0 ? undefined : this.#lastFailure
   }
@@ -157,7 +162,7 @@ export class HeartbeatSender {
     const isDenied = status === 403
     // The hint of an ACL denial names the rule that the agent token lacks.
     const hint = isDenied ? [errorHint, tokensHint].filter(Boolean).join('; ') : errorHint
-    this.#lastFailure = { reason: text, hint, isDenied }
+    this.#lastFailure = { reason: text, hint, isDenied, isNameTaken: errorCode(error) === 'CLUSTER_NAME_TAKEN' }
     this.#failureLog.log('warn', 'no server accepted the heartbeat of this agent', text, {
       error: text,
       ...(hint !== undefined && { hint }),

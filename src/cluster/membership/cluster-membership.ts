@@ -12,6 +12,7 @@ import { maxAbsenceMs } from '../../model/catalog/health.js'
 import type { StatusReport } from '../../model/catalog/status-report.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
+import type { JoinFailure } from '../join-failure.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
 import { Investigator } from './probes/investigator.js'
 import { registerProbeHandler } from './probes/probe.js'
@@ -133,6 +134,11 @@ export class ClusterMembership implements Membership {
   /** Why this server is not a member, if another agent has its node ID. That member is not this server's to change. */
   get conflict(): MusterError | undefined {
     return this.#localHeartbeat.conflict
+  }
+
+  /** Why the cluster does not accept this server as a member, if it does not. */
+  get rejection(): JoinFailure | undefined {
+    return this.#localHeartbeat.rejection
   }
 
   /** Reports that a node's agent dropped its event long poll to this server, so it may have failed. */

@@ -1,5 +1,6 @@
-import { MessageReader } from '../rpc/index.js'
+import { asMessageText, MessageReader } from '../rpc/index.js'
 import type { FormationState } from '../bootstrap/types.js'
+import { summarizeFailures, type JoinFailure } from '../join-failure.js'
 import { fixedTimings } from '../timings.js'
 import type { ClusterReadiness, LostContact } from '../types.js'
 import { renameKeys } from '../../lib/data/plain-data.js'
@@ -23,6 +24,8 @@ export interface ServerReadinessInput {
   readonly isDiskFull?: () => boolean
   /** The auto-join errors of `retry_join`. Only `readinessProblems` reports them, since the readiness is public. */
   readonly lookupFailures?: readonly string[]
+  /** What is known to prevent it from joining, or from reaching a leader. */
+  readonly failures?: () => readonly JoinFailure[]
   /** Wall-clock milliseconds. */
   readonly now: number
   /** IDs of the agents that responded directly in the last few seconds. */
@@ -38,32 +41,13 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
     reachable,
     ...(msSinceQuorum !== undefined && { since: now - msSinceQuorum }),
   } as const
-  if (state?.phase === 'waiting' && state.conflict !== undefined)
-    return {
-      ...notWritable,
-      reason: `the cluster has not formed: ${state.conflict.message}`,
-      hint: state.conflict.hint ?? '',
-    }
-  if (state?.phase === 'waiting') {
-    return {
-      ...notWritable,
-      reason: `the cluster has not formed: ${state.known.length} of the ${state.expect} servers that bootstrap_expect waits for are known`,
-      hint: 'start the other servers and point each at one of them with -retry-join or "muster join"',
-    }
+  if (state !== undefined && state.phase !== 'member') {
+    const { reason, hint } = explainFormation(state)
+    // Any other hint is a guess, which a known cause replaces.
+    const hasConflict = state.phase === 'waiting' && state.conflict !== undefined
+    const known = summarizeFailures([{ reason, hint: hasConflict ? hint : undefined }, ...(input.failures?.() ?? [])])
+    return { ...notWritable, reason: known.reason, hint: known.hint || hint }
   }
-  // `forming` is bootstrapping or recovering a cluster, and `entering` is joining one.
-  if (state?.phase === 'forming' || state?.phase === 'entering')
-    return {
-      ...notWritable,
-      reason: 'this server is becoming part of the cluster',
-      hint: 'wait for it to finish; check its log for the cause of a delay',
-    }
-  if (state?.phase === 'left')
-    return {
-      ...notWritable,
-      reason: 'this server has left the cluster',
-      hint: 'start it with -rejoin to make it a member again',
-    }
   if (!hasQuorum(input) && input.isDiskFull?.() === true)
     return {
       ...notWritable,
@@ -71,14 +55,16 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
       hint: 'free space on that disk; etcd restarts automatically',
     }
   if (!hasQuorum(input)) {
-    return {
-      ...notWritable,
-      reason: `there is no leader: ${silenceText(input)}`,
-      hint:
-        state === undefined
-          ? 'check that store.etcd.endpoints are reachable and have a leader'
-          : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them',
-    }
+    const failures = input.failures?.() ?? []
+    const { reason } = summarizeFailures([
+      { reason: `there is no leader: ${silenceText(input)}`, hint: undefined },
+      ...failures,
+    ])
+    const hint =
+      state === undefined
+        ? 'check that store.etcd.endpoints are reachable and have a leader'
+        : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them'
+    return { ...notWritable, reason, hint: [summarizeFailures(failures).hint, hint].filter(Boolean).join('; ') }
   }
   if (!loaded) return { ...notWritable, reason: 'the catalog is being loaded', hint: 'wait for it' }
   if (isQuotaExhausted)
@@ -88,6 +74,36 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
       hint: 'delete keys or raise store.etcd.quota; the log shows what the agent is doing about it',
     }
   return { writable: true }
+}
+
+function explainFormation(state: Exclude<FormationState, { readonly phase: 'member' }>): {
+  readonly reason: string
+  readonly hint: string
+} {
+  if (state.phase === 'left')
+    return { reason: 'this server has left the cluster', hint: 'start it with -rejoin to make it a member again' }
+  if (state.phase === 'waiting') {
+    const { conflict, known, expect } = state
+    if (conflict !== undefined)
+      return { reason: `the cluster has not formed: ${conflict.message}`, hint: conflict.hint ?? '' }
+    return {
+      reason:
+        known.length >= expect
+          ? 'this server has not joined a cluster'
+          : `the cluster has not formed: ${known.length} of the ${expect} servers that bootstrap_expect waits for are known`,
+      hint: 'start the other servers and point each at one of them with -retry-join or "muster join"',
+    }
+  }
+  if (state.voters !== undefined)
+    return {
+      reason: `the cluster has not formed: ${state.voters.count} of the ${state.voters.needed} servers that are a majority of bootstrap_expect have joined Raft`,
+      hint: 'check the problems of the other servers; to continue without them, restart this one with a lower bootstrap_expect',
+    }
+  // `forming` is bootstrapping or recovering a cluster, and `entering` is joining one.
+  return {
+    reason: 'this server is becoming part of the cluster',
+    hint: 'wait for it to finish; check its log for the cause of a delay',
+  }
 }
 
 function silenceText({ state, msSinceQuorum, now }: ServerReadinessInput): string {
@@ -112,8 +128,11 @@ const hasQuorum = ({ hasLeader, msSinceQuorum }: ServerReadinessInput): boolean 
 const timeOf = (ms: number): string => new Date(ms).toISOString()
 
 /** `heard` is the wire name of `reachable`. */
-export const encodeServerReadiness = (readiness: ClusterReadiness): object =>
-  readiness.writable ? readiness : renameKeys(readiness, { reachable: 'heard' })
+export function encodeServerReadiness(readiness: ClusterReadiness): object {
+  if (readiness.writable) return readiness
+  const { reason, hint } = readiness
+  return renameKeys({ ...readiness, reason: asMessageText(reason), hint: asMessageText(hint) }, { reachable: 'heard' })
+}
 
 /**
  * Parses the response to `memberMethods.readiness`.

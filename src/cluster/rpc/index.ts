@@ -24,5 +24,5 @@ export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './
 export { ClusterGuard } from './cluster-guard.js'
 export { createRpcClient } from './client.js'
 export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from './unreachable.js'
-export { invalidMessage, MessageReader } from './message-reader.js'
+export { asMessageText, invalidMessage, MessageReader } from './message-reader.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'

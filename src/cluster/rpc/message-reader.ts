@@ -2,6 +2,11 @@ import { MusterError } from '../../lib/errors.js'
 import { isObject } from '../../lib/data/plain-data.js'
 import { isPrintable, printable } from '../../lib/text/printable.js'
 
+const maxTextLength = 512
+
+/** Shortens and escapes an explanation, so that {@link MessageReader.text} accepts it. */
+export const asMessageText = (text: string): string => printable(text).slice(0, maxTextLength)
+
 /**
  * Reads and validates the fields of a JSON message from another agent. A missing or mistyped field throws an error that
  * names it.
@@ -23,7 +28,8 @@ export class MessageReader {
    */
   text(name: string): string {
     const value = this.#fields[name]
-    if (typeof value !== 'string' || value.length > 512) throw malformed(this.#subject, `has no string '${name}'`)
+    if (typeof value !== 'string' || value.length > maxTextLength)
+      throw malformed(this.#subject, `has no string '${name}'`)
     if (!isPrintable(value))
       throw malformed(
         this.#subject,

@@ -59,6 +59,8 @@ export interface RpcServerOptions {
   /** TLS identity and settings; absent if all RPCs are plaintext. */
   readonly secured?: Pick<PeerAcceptorDeps, 'identity' | 'handshakeMs'> | undefined
   readonly guard?: ClusterGuard
+  /** Called for each agent that fails authentication on the LAN port, with its IP address. */
+  readonly onRejected?: (reason: MusterError, caller: string) => void
   readonly log: Logger
   readonly metrics: Metrics
   readonly clock: Clock
@@ -263,7 +265,9 @@ class HttpRpcServer implements RpcServer {
     this.#rejectionLog.log('error', 'failed to serve a cluster connection', error, { error })
   }
 
-  #logRejection(portName: RpcPort, { code, message, hint }: MusterError, caller: string): void {
+  #logRejection(portName: RpcPort, reason: MusterError, caller: string): void {
+    const { code, message, hint } = reason
+    if (portName === 'lan') this.#options.onRejected?.(reason, caller)
     const fields = { port: portName, caller, reason: message, ...(hint !== undefined && { remedy: hint }) }
     this.#rejectionLog.log('warn', 'rejected agent connection', code, fields)
   }

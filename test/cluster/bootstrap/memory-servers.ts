@@ -62,6 +62,8 @@ export class MemoryServer {
   formation!: OpenedFormation
   etcd!: MemoryEtcd
   exhausted: string | undefined
+  /** How often it has requested a restart of its agent. */
+  restarts = 0
   #endpoint: MemoryEndpoint | undefined
 
   constructor(
@@ -121,6 +123,9 @@ export class MemoryServer {
       },
       onJoinExhausted: error => {
         this.exhausted = error.message
+      },
+      restart: () => {
+        this.restarts++
       },
       rejoinAfterLeave: false,
       server: endpoint.server,

@@ -97,6 +97,7 @@ export class TestServer {
       self: this.info,
       dataDir: this.directory,
       expect: 0,
+      restart: () => undefined,
       etcdProcess: this.process,
       startJoin: [],
       retryJoin: { addresses: [], interval: 100, maxAttempts: 0 },

@@ -176,7 +176,7 @@ const allReportCatalogs = ({ reachable }: PeerSnapshot): boolean =>
  * Returns the `bootstrap_expect` in effect. A server that has a catalog but no such setting uses the highest value of
  * the others, which would otherwise bootstrap without its catalog.
  */
-const expectedServers = ({ catalogSize }: BootstrapState, peers: PeerSnapshot): number =>
+export const expectedServers = ({ catalogSize }: BootstrapState, peers: PeerSnapshot): number =>
   peers.expect === 0 && catalogSize > 0 && allReportCatalogs(peers)
     ? Math.max(0, ...peers.reachable.map(({ expect }) => expect))
     : peers.expect

@@ -1,6 +1,8 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { lanAddress } from '../../addresses.js'
+import { quorum } from '../autopilot/health-rules.js'
 import {
+  expectedServers,
   initialBootstrapState,
   planBootstrap,
   recordVote,
@@ -61,9 +63,13 @@ export class ClusterSearch {
     this.#election = this.#loadElectionState()
   }
 
-  /** Replaces the election state. A changed vote is persisted before this returns. */
+  /** Replaces the election state. A changed vote is persisted before this returns, a victory with its `minVoters`. */
   setElectionState(state: BootstrapState): void {
-    if (state.record !== this.#election.record) this.#context.record.set({ bootstrap: state.record })
+    if (state.record !== this.#election.record) {
+      const minVoters = quorum(expectedServers(state, { ...this.#peers(), token: '' }))
+      const mustWait = state.record.decided === true && minVoters > 1
+      this.#context.record.set({ bootstrap: state.record, minVoters: mustWait ? minVoters : undefined })
+    }
     this.#election = state
   }
 

@@ -39,6 +39,7 @@ export function decideToBootstrap(dataDir: string, nodeId: string): void {
     known: [],
     cluster: undefined,
     peerUrl: undefined,
+    minVoters: undefined,
     joining: undefined,
     removed: undefined,
     left: undefined,

@@ -1,3 +1,4 @@
+import { closingController } from '../../../lib/async/closing-controller.js'
 import { pause } from '../../../lib/async/pause.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
@@ -6,12 +7,16 @@ import { KnownLanServers, type HandshakeInfo } from './known-servers.js'
 import { directoryFiles, type FormationFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
 import { joinAddresses, describeTargets, retryJoin } from '../../join.js'
+import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
+import { RecentFailures } from '../../recent-failures.js'
 import { encodeHelloResponse, methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
 import { serversOnly, openToAgents } from '../../rpc-requirements.js'
 
 const leaderPollMs = 1000
+/** How long a failed join is remembered beyond the retry interval. It covers the timeouts of the next attempt. */
+const failureGraceMs = 30_000
 
 /**
  * This server's link to the other servers of its datacenter, apart from etcd: handles their handshakes and leave
@@ -22,7 +27,9 @@ export class ServerGroup {
   readonly files: FormationFiles
   readonly record: FormationRecord
   readonly #options: FormationOptions
-  readonly #stopped = new AbortController()
+  readonly #stopped = closingController()
+  readonly #failures: RecentFailures
+  #hasJoined = false
 
   /**
    * @param onChange called when the set of known servers or one of their addresses changes
@@ -31,6 +38,7 @@ export class ServerGroup {
   constructor(options: FormationOptions, handshakeInfo: () => HandshakeInfo, onChange: () => void) {
     this.#options = options
     const { self, client, agentRpc = client, clock, log } = options
+    this.#failures = new RecentFailures(clock, options.retryJoin.interval + failureGraceMs)
     this.files = options.files ?? directoryFiles(options.dataDir)
     this.record = FormationRecord.open(this.files)
     const { left, known } = this.record.data
@@ -80,21 +88,33 @@ export class ServerGroup {
   }
 
   /** Handshakes with the agents at these addresses, and resolves with the number that responded. */
-  join(addresses: readonly string[]): Promise<number> {
+  join(addresses: readonly string[], onResult?: (address: string, error: unknown) => void): Promise<number> {
     const { self, resolve } = this.#options
     return joinAddresses(addresses, {
       port: self.ports.lan,
       handshake: address => this.knownServers.joinThrough(address, this.signal),
+      ...(onResult !== undefined && { onResult }),
       ...(resolve !== undefined && { resolve }),
     })
   }
+
+  /** Why addresses of `retry_join` did not respond, apart from those of servers that have responded since. */
+  failures(): readonly JoinFailure[] {
+    const responding = this.knownServers.responding().map(({ info }) => ` ${lanAddress(info)}:`)
+    return this.#failures.list().filter(({ reason }) => !responding.some(address => reason.includes(address)))
+  }
+
+  readonly #joinConfigured = (addresses: readonly string[]): Promise<number> =>
+    this.join(addresses, (address, error) => {
+      this.#failures.set(address, error === undefined ? undefined : joinFailureOf(error, `failed to join ${address}`))
+    })
 
   /** Runs the configured joins: `startJoin` once and `retryJoin` in the background. Rejects if `startJoin` fails. */
   async joinAtStart(): Promise<void> {
     const { startJoin, retryJoin: retry, clock, log, onJoinExhausted } = this.#options
     if (retry.addresses.length > 0 || retry.autoJoin !== undefined) {
       const failures = new DeduplicatingLog(log, clock)
-      retryJoin(retry, addresses => this.join(addresses), {
+      retryJoin(retry, this.#joinConfigured, {
         clock,
         signal: this.signal,
         onFailure: (error, attempt) => {
@@ -106,6 +126,7 @@ export class ServerGroup {
         },
       }).then(
         count => {
+          this.#hasJoined = true
           if (count > 0)
             log.info('joined', { addresses: describeTargets(retry.addresses, retry.autoJoin), answered: count })
         },
@@ -125,8 +146,21 @@ export class ServerGroup {
   async rejoinWhile(isLeaderless: () => boolean): Promise<void> {
     const { retryJoin: retry, clock } = this.#options
     while (retry.autoJoin !== undefined && !this.signal.aborted) {
-      if (isLeaderless()) retry.autoJoin.rejoin(addresses => this.join(addresses))
+      if (isLeaderless()) retry.autoJoin.rejoin(this.#joinConfigured)
       await pause(clock, leaderPollMs, this.signal)
+    }
+  }
+
+  /**
+   * Repeats a `retry_join` in which only some addresses responded, whenever `isSearching`, until the server stops. The
+   * one that responded may be this server's own.
+   */
+  async retryFailedJoins(isSearching: () => boolean): Promise<void> {
+    const { retryJoin: retry, clock } = this.#options
+    while (retry.addresses.length > 0 && !this.signal.aborted) {
+      await pause(clock, Math.max(retry.interval, leaderPollMs), this.signal)
+      if (this.#hasJoined && isSearching() && this.failures().length > 0)
+        await this.#joinConfigured(retry.addresses).catch(() => undefined)
     }
   }
 

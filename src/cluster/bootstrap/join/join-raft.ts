@@ -6,6 +6,7 @@ import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import { pause } from '../../../lib/async/pause.js'
 import { hasCatalogToImport, stopAndDiscardData, pollUntil, type MemberContext } from '../member-context.js'
+import { checkRaftPort } from '../discovery/port-checks.js'
 import { methods, maxServers, readRaftJoinResponse } from '../../server-messages.js'
 import { MessageReader } from '../../rpc/index.js'
 
@@ -25,6 +26,7 @@ export async function joinRaft(
 ): Promise<string | undefined> {
   const { etcdProcess, record, rpc, clock, log, signal, aclToken } = context
   if (etcdProcess.hasData) await stopAndDiscardData(context)
+  await assertRaftReachable(context, viaServer)
   const deadline = clock.monotonic() + timingMs.admission
   while (!signal.aborted && clock.monotonic() < deadline) {
     const response = readRaftJoinResponse(
@@ -42,11 +44,13 @@ export async function joinRaft(
     )
     if ('wait' in response) {
       log.debug('waiting to be admitted to Raft', { reason: response.wait })
+      context.failures.set('job', { reason: `it waits for its admission: ${response.wait}`, hint: undefined })
       await pause(clock, timingMs.retry, signal)
       continue
     }
     log.info('joining Raft', { cluster: response.cluster, through: viaServer.name })
-    record.set({ joining: true, peerUrl: etcdProcess.peerUrl })
+    context.failures.set('job', undefined)
+    record.set({ joining: true, peerUrl: etcdProcess.peerUrl, minVoters: response.minVoters })
     try {
       await etcdProcess.start({ how: 'join', members: response.members })
     } catch (error) {
@@ -56,6 +60,19 @@ export async function joinRaft(
     return await becomeVoter(context)
   }
   return undefined
+}
+
+/**
+ * Rejects with CLUSTER_JOIN_FAILED if the Raft port of every server is closed to this one. etcd admits one server at a
+ * time, so its attempt would hold up the others.
+ */
+async function assertRaftReachable(context: MemberContext, viaServer: ServerInfo): Promise<void> {
+  const failure = await checkRaftPort(context, viaServer)
+  if (failure === undefined) return
+  const others = context.knownServers.responding().filter(one => one.id !== viaServer.id && one.cluster !== undefined)
+  const failures = await Promise.all(others.map(({ info }) => checkRaftPort(context, info)))
+  if (!failures.includes(undefined))
+    throw new MusterError('CLUSTER_JOIN_FAILED', failure.reason, { hint: failure.hint ?? '' })
 }
 
 /**

@@ -136,6 +136,8 @@ export class LocalEtcdMember {
       const status = await admin.status()
       const readMembers =
         status.leader !== before.leader
+        // The leader promotes learners, which another server may have added.
+        || status.leader === status.member
         || before.count === 0
         || before.learners
         || this.#isChanging()

@@ -30,6 +30,7 @@ export async function recover(
     member.stop()
     await etcdProcess.stop()
   }
+  context.record.set({ minVoters: undefined })
   await etcdProcess.start({ how: 'force-new-cluster' })
   member.start()
   if (!(await pollUntil(context, () => member.leader.isSelf)))

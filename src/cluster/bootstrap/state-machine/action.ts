@@ -61,7 +61,7 @@ export type FormationStep =
   | { readonly do: 'persist-membership'; readonly cluster: string }
   /** Moves aside the store that this server used without etcd, if it has imported that store into the cluster. */
   | { readonly do: 'archive-imported-store' }
-  /** Opens the key-value store on the local etcd. */
+  /** Opens the key-value store on the local etcd, unless a new cluster still waits for its first majority. */
   | { readonly do: 'open-store' }
   /** Rejects callers that wait for the store. */
   | { readonly do: 'reject-store-waiters' }

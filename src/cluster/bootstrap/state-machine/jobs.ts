@@ -10,7 +10,7 @@ import { releaseMembership, leaveCluster } from '../join/leave-cluster.js'
 import { stopAndDiscardData, type MemberContext } from '../member-context.js'
 import { recover } from '../recovery/recover-cluster.js'
 import { loadRecoveryPeers } from '../recovery/recovery-request.js'
-import { awaitPromotion, resume, isDamagedAndReplaceable } from '../join/resume.js'
+import { awaitPromotion, resume, isDamagedAndReplaceable, moveDivergedDataAside } from '../join/resume.js'
 import type { Effects } from './runner.js'
 import type { DiskState, JobOutcome } from './event.js'
 
@@ -21,10 +21,16 @@ const nonMemberTimeoutMs = 60_000
  * A voter's periodic job: handshakes with the other servers and checks that this one is still a Raft member. `member`
  * caches the local etcd's Raft status, and `voterSince` is in monotonic milliseconds.
  */
-async function checkMembership(context: MemberContext, voterSince: number): Promise<JobOutcome> {
+async function checkMembership({ context, history }: EffectDeps, voterSince: number): Promise<JobOutcome> {
   const { knownServers, member, clock, signal, etcdProcess } = context
   await knownServers.handshakeAll(signal)
   recordPeerUrl(context)
+  if (await history.afterStart()) {
+    const outcome = await moveDivergedDataAside(context)
+    // The catalog in memory may have been loaded from that data.
+    context.restart()
+    return outcome
+  }
   const { status } = member
   if (await isDamagedAndReplaceable(context)) return { type: 'membership-lost', reason: 'its data is damaged' }
   if (etcdProcess.state === 'removed') return { type: 'membership-lost', reason: 'the cluster has removed it' }
@@ -57,7 +63,7 @@ export const jobEffects = (deps: EffectDeps, etcdStop: { readonly promise: Promi
   ...shutdownJobs(deps, etcdStop),
 })
 
-const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
+const startJobs = ({ context, history, dispatch }: EffectDeps): StartJobs => ({
   'read-disk': async () => ({ type: 'disk-read', disk: await readDisk(context) }),
   'recover': async ({ recoveryPeers }) => {
     const outcome = await recover(context, recoveryPeers, raftLogPosition => {
@@ -71,10 +77,11 @@ const startJobs = ({ context, dispatch }: EffectDeps): StartJobs => ({
     await announceAddress(context)
     return { type: 'address-announcement-finished' }
   },
-  'resume': () => resume(context),
+  'resume': () => resume(context, history),
 })
 
-function memberJobs({ context, search }: EffectDeps): MemberJobs {
+function memberJobs(deps: EffectDeps): MemberJobs {
+  const { context, search, history } = deps
   const { clock, signal, knownServers, newId } = context
   return {
     'search': async () => {
@@ -95,12 +102,13 @@ function memberJobs({ context, search }: EffectDeps): MemberJobs {
       return cluster === undefined ? { type: 'join-incomplete' } : { type: 'joined', cluster, at: clock.monotonic() }
     },
     'await-promotion': () => awaitPromotion(context),
-    'check-membership': ({ voterSince }) => checkMembership(context, voterSince),
+    'check-membership': ({ voterSince }) => checkMembership(deps, voterSince),
     'pause': async ({ ms }) => {
       await pause(clock, ms, signal)
       return { type: 'pause-elapsed' }
     },
     'discard-data': async () => {
+      history.forget()
       await stopAndDiscardData(context)
       return { type: 'data-discarded' }
     },

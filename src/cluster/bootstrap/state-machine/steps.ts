@@ -4,8 +4,10 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'
 import type { EffectDeps } from './effect-deps.js'
+import { joinFailureOf } from '../../join-failure.js'
 import type { MemberContext } from '../member-context.js'
 import { deleteRecoveryFile } from '../recovery/recovery-request.js'
+import { checkFirstMajority } from '../raft/first-majority.js'
 import type { Effects } from './runner.js'
 
 type StepEffects = Effects['steps']
@@ -34,13 +36,15 @@ export const stepEffects = (deps: EffectDeps, etcdStop: { promise: Promise<void>
   ...lifecycleSteps(deps, etcdStop),
 })
 
-function logSteps({ log, clock }: MemberContext): LogSteps {
+function logSteps({ log, clock, failures: recent, singleServerCatalog }: MemberContext): LogSteps {
   const failures = new DeduplicatingLog(log, clock)
   return {
     'log': ({ level, message, fields }) => {
       log[level](message, fields)
     },
     'log-failure': ({ phase, error }) => {
+      // The error of an import may name a key. The problem `move-failed` shows it to those who may read that.
+      if (phase !== 'forming' || singleServerCatalog === undefined) recent.set('job', joinFailureOf(error))
       failures.log('warn', 'failed to join or maintain Raft membership; retrying', errorMessage(error), {
         phase,
         error: errorMessage(error),
@@ -48,6 +52,7 @@ function logSteps({ log, clock }: MemberContext): LogSteps {
       })
     },
     'reset-failure-log': () => {
+      recent.set('job', undefined)
       failures.reset()
     },
   }
@@ -96,7 +101,7 @@ function lifecycleSteps(
   const { member, etcdProcess } = context
   return {
     'open-store': () => {
-      store.open()
+      if (checkFirstMajority(context)) store.open()
     },
     'reject-store-waiters': () => {
       store.rejectWaiters()

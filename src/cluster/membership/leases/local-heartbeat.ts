@@ -4,6 +4,7 @@ import type { Duration } from '../../../lib/time/duration.js'
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
+import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
 import { heartbeatJitter, shortestTimings, timings } from '../../timings.js'
 import { isIdConflict } from '../clone-guard.js'
 
@@ -15,12 +16,15 @@ export interface LocalHeartbeatDeps {
   readonly log: Logger
 }
 
+const isOutage = (error: unknown): boolean => error instanceof MusterError && error.code.startsWith('STORE_')
+
 /** Sends a server's own heartbeats. If the server stops, its lease expires like any member's. */
 export class LocalHeartbeat {
   readonly #deps: LocalHeartbeatDeps
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   #lastError = ''
+  #rejection: JoinFailure | undefined
   #acceptedUntil = -Infinity
   #conflict: MusterError | undefined
 
@@ -36,6 +40,11 @@ export class LocalHeartbeat {
   /** Whether a heartbeat has succeeded within the lifetime of a liveness marker. */
   get isAccepted(): boolean {
     return this.#deps.clock.monotonic() < this.#acceptedUntil
+  }
+
+  /** Why the cluster rejected the last heartbeat, such as for a name that is taken. An outage is no rejection. */
+  get rejection(): JoinFailure | undefined {
+    return this.#rejection
   }
 
   start(): void {
@@ -62,11 +71,13 @@ export class LocalHeartbeat {
     try {
       const ttl = await this.#deps.beat()
       this.#lastError = ''
+      this.#rejection = undefined
       this.#conflict = undefined
       this.#acceptedUntil = this.#deps.clock.monotonic() + timings(ttl).markerMs
       return timings(ttl).heartbeatMs
     } catch (error) {
       if (isIdConflict(error)) this.#conflict = error
+      if (!isOutage(error)) this.#rejection = joinFailureOf(error)
       this.#logFailure(error)
       return shortestTimings.renewalMs
     }
@@ -78,8 +89,7 @@ export class LocalHeartbeat {
     if (message === this.#lastError || this.#closed.signal.aborted) return
     this.#lastError = message
     const hint = error instanceof MusterError && error.hint !== undefined ? { hint: error.hint } : {}
-    const expected = error instanceof MusterError && error.code.startsWith('STORE_')
-    this.#deps.log[expected ? 'debug' : 'error']('failed to register this server as a member; retrying', {
+    this.#deps.log[isOutage(error) ? 'debug' : 'error']('failed to register this server as a member; retrying', {
       error: message,
       ...hint,
     })

@@ -1,5 +1,6 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { hostPort, parseHostPort } from '../../../lib/net/host-port.js'
+import { connectError } from '../../../lib/net/connect-error.js'
 import { ensureFolder } from '../../../lib/fs/folder.js'
 import { milliseconds } from '../../../lib/time/duration.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
@@ -12,7 +13,8 @@ import { mayStart } from './state-machine/next.js'
 import { publicState } from './state-machine/phases.js'
 import { SupervisorRunner } from './state-machine/runner.js'
 import { afterSnapshotMs, probeTimeoutMs } from './state-machine/timing.js'
-import { discardEtcdData, etcdRunningError, hasEtcdData } from './data/data-directory.js'
+import { committedEntry, type CommittedEntry } from './data/committed-entry.js'
+import { discardEtcdData, divergedCopies, etcdRunningError, hasEtcdData } from './data/data-directory.js'
 import { restartFromSnapshot } from './data/first-revision.js'
 import { EtcdProbes } from './etcd-probes.js'
 import { LockedDirectory } from './data/locked-directory.js'
@@ -24,13 +26,16 @@ import { PeerCredentials } from './peers/peer-credentials.js'
 import { sameKeys, type PeerSecurity } from './peers/peer-security.js'
 import { PeerRelocation } from './peers/peer-relocation.js'
 import { socketPath } from './socket-path.js'
-import type { EtcdProcess, EtcdStart, EtcdState, KnownPeer } from './types.js'
+import type { DiscardOptions, EtcdProcess, EtcdStart, EtcdState, KnownPeer } from './types.js'
 import { withStartupFallback } from './startup-fallback.js'
 import type { EntryPosition } from './data/wal-records.js'
 import { lastEntry } from './data/wal-recovery.js'
 
 /** Before a planned restart: how long to wait for in-flight writes, and the maximum time that new writes are paused. */
 const writePauseMs = { drain: 1000, max: 4000 } as const
+
+/** Allows for one lost packet, which TCP repeats after a second. */
+const connectTimeoutMs = 1500
 
 /**
  * Creates the supervisor that starts, monitors and restarts a server's etcd process. Does not start etcd yet.
@@ -141,6 +146,9 @@ class EtcdSupervisor implements EtcdProcess {
   get lastMembers(): readonly KnownPeer[] {
     return this.#members.list
   }
+  get divergedCopies(): readonly string[] {
+    return divergedCopies(this.#directory)
+  }
   get isDamaged(): boolean {
     const { phase } = this.#runner
     return (phase.kind === 'stopped' || phase.kind === 'halted') && phase.isDamaged
@@ -196,11 +204,20 @@ class EtcdSupervisor implements EtcdProcess {
     return responses.some(response => response !== undefined)
   }
 
+  async connectError(address: string): Promise<string | undefined> {
+    const target = parseHostPort(address, 0)
+    return target === undefined ? 'not a valid ip:port' : connectError(target, this.#options.clock, connectTimeoutMs)
+  }
+
+  committedEntry(index?: number): Promise<CommittedEntry | undefined> {
+    return committedEntry(this.#directory, index)
+  }
+
   async lastEntry(): Promise<EntryPosition | undefined> {
     return this.hasData ? lastEntry(this.#directory) : undefined
   }
 
-  discardData(options?: { readonly erase: boolean }): void {
+  discardData(options?: DiscardOptions): void {
     if (!mayStart(this.#runner.phase)) throw etcdRunningError()
     discardEtcdData(this.#directory, options)
     this.#members.clear()

@@ -1,5 +1,6 @@
 import type { PauseWrites, EtcdAdmin } from '../../index.js'
 import type { PeerSecurity } from './peers/peer-security.js'
+import type { CommittedEntry } from './data/committed-entry.js'
 import type { EntryPosition } from './data/wal-records.js'
 
 /** How to start an etcd member: as a new cluster, as a new member of an existing one, or from its own data. */
@@ -62,6 +63,8 @@ export interface EtcdProcess {
   setWritePauser(pauseWrites: PauseWrites): void
   /** Whether the etcd at the Raft address `ip:port` responds to peers. */
   isPeerReachable(address: string): Promise<boolean>
+  /** Why no TCP connection to the Raft address `ip:port` can be opened; undefined if one can. */
+  connectError(address: string): Promise<string | undefined>
   /**
    * The last known members with their stored peer URLs, available before the start and without a quorum. Empty if this
    * server was never a member.
@@ -69,11 +72,22 @@ export interface EtcdProcess {
   readonly lastMembers: readonly KnownPeer[]
   /** Returns the last Raft log entry on disk, committed or not; undefined if none can be read. */
   lastEntry(): Promise<EntryPosition | undefined>
+  /** Returns the committed entry at `index`, by default the last one on disk; undefined if the log does not have it. */
+  committedEntry(index?: number): Promise<CommittedEntry | undefined>
+  /** The directories to which diverged data was moved. */
+  readonly divergedCopies: readonly string[]
   /**
    * Moves the member's data aside, retaining one old copy, so that it can join a cluster as a new member. Call only
-   * while stopped. With `erase`, deletes the data instead.
+   * while stopped.
    */
-  discardData(options?: { readonly erase: boolean }): void
+  discardData(options?: DiscardOptions): void
+}
+
+export interface DiscardOptions {
+  /** Deletes the data instead. */
+  readonly erase?: boolean
+  /** The data has writes that the cluster lacks, so no later copy replaces this one. */
+  readonly hasDiverged?: boolean
 }
 
 /**

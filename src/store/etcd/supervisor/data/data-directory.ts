@@ -4,6 +4,7 @@ import { MusterError } from '../../../../lib/errors.js'
 import { flushFolderSync } from '../../../../lib/fs/durable-files.js'
 import { dataFolder, socketName } from '../arguments.js'
 import { findEtcds } from '../etcd-processes.js'
+import type { DiscardOptions } from '../types.js'
 import { removeMembersFile } from './member-file.js'
 
 /*
@@ -31,17 +32,35 @@ export function moveDataAside(directory: string): void {
   for (const generation of previous) rmSync(join(directory, `former-${generation}`), { recursive: true, force: true })
 }
 
+/** Returns the paths of the data that was moved aside because it had diverged. Only the operator deletes it. */
+export function divergedCopies(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory).flatMap(name => (/^diverged-\d+$/.test(name) ? join(directory, name) : []))
+  } catch {
+    return []
+  }
+}
+
+function retainDivergedData(directory: string): void {
+  let number = 1
+  while (existsSync(join(directory, `diverged-${number}`))) number++
+  renameSync(dataFolder(directory), join(directory, `diverged-${number}`))
+  flushFolderSync(directory)
+  removeMembersFile(directory)
+}
+
 /**
  * Moves the data aside, or deletes it with `erase`.
  * @throws MusterError ETCD_FAILED if an etcd is using it, or the system error
  */
-export function discardEtcdData(directory: string, { erase = false } = {}): void {
+export function discardEtcdData(directory: string, { erase = false, hasDiverged = false }: DiscardOptions = {}): void {
   if (findEtcds(directory).length > 0) throw etcdRunningError()
   if (erase) {
     rmSync(dataFolder(directory), { recursive: true, force: true })
     flushFolderSync(directory)
     removeMembersFile(directory)
-  } else moveDataAside(directory)
+  } else if (hasDiverged) retainDivergedData(directory)
+  else moveDataAside(directory)
 }
 
 export const etcdRunningError = (): MusterError =>

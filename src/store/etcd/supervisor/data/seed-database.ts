@@ -6,9 +6,9 @@ import { endianness } from 'node:os'
  */
 
 const pageSize = 4096
-const pageHeader = 16
-const leafHeader = 16
-const pageFlags = { leaf: 0x02, meta: 0x04, freelist: 0x10 } as const
+export const pageHeader = 16
+export const leafHeader = 16
+export const pageFlags = { leaf: 0x02, meta: 0x04, freelist: 0x10 } as const
 const bucketFlag = 0x01
 /** Pages 0 and 1 hold two copies of the metadata. */
 const pages = { freelist: 2, root: 3, bucket: 4, count: 5 } as const
@@ -55,5 +55,5 @@ function uint(size: 2 | 4 | 8, value: number | bigint): Buffer {
   return endianness() === 'LE' ? bytes.subarray(0, size) : bytes.subarray(0, size).reverse()
 }
 
-const fnv1a = (bytes: Buffer): bigint =>
+export const fnv1a = (bytes: Buffer): bigint =>
   bytes.reduce((hash, byte) => BigInt.asUintN(64, (hash ^ BigInt(byte)) * 0x100000001b3n), 0xcbf29ce484222325n)

@@ -7,7 +7,7 @@ import { MalformedMessage, ProtobufReader, ProtobufWriter } from '../../../../li
  */
 
 /** Record types (`wal.go`). Each file starts with a checksum record that holds the previous file's final checksum. */
-const recordTypes = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
+export const recordTypes = { metadata: 1, entry: 2, state: 3, checksum: 4, snapshot: 5 } as const
 
 export interface EntryPosition {
   readonly term: number
@@ -102,7 +102,7 @@ export function stateRecord({ term, vote, commit }: RaftState, checksum: number)
   return Buffer.concat([length, record, Buffer.alloc(padding)])
 }
 
-interface Frame {
+export interface Frame {
   readonly kind: number
   readonly sum: number
   readonly data: Buffer
@@ -110,7 +110,7 @@ interface Frame {
 }
 
 /** Returns undefined if there is no complete record at this offset. */
-function readFrame(bytes: Buffer, at: number): Frame | undefined {
+export function readFrame(bytes: Buffer, at: number): Frame | undefined {
   const field = bytes.readBigUInt64LE(at)
   if (field === 0n) return undefined
   const length = Number(field & 0x00ff_ffff_ffff_ffffn)
@@ -133,7 +133,7 @@ interface ProtobufFields {
  * Parses the varint and bytes fields of a protobuf message, the only types that these messages use. Returns undefined
  * for malformed input.
  */
-function readFields(message: Buffer): ProtobufFields | undefined {
+export function readFields(message: Buffer): ProtobufFields | undefined {
   const numbers = new Map<number, bigint>()
   const bytes = new Map<number, Buffer>()
   const reader = new ProtobufReader(message)

@@ -30,6 +30,9 @@ const expectedWarnings = new Set([
 /** Matches what a member logs about a removed member that does not know of its removal yet. */
 const removedMemberPattern = /(?:from|of) removed member|remote peer because it was removed/
 
+/** What an encrypted peer port logs when another server checks that it is open. */
+const portCheckWarning = 'rejected connection: EOF'
+
 /** Maximum length of a field. etcd's warning about a slow request quotes the request, which can be huge. */
 const maxFieldLength = 1000
 
@@ -47,7 +50,9 @@ export function parseLine(text: string): EtcdLine {
   const message = typeof msg === 'string' ? msg : ''
   const line: EtcdLine = { level: levels[String(level)] ?? 'error', message, fields: truncateFields(fields) }
   const isExpected =
-    expectedWarnings.has(message) || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
+    expectedWarnings.has(message)
+    || lineText(line) === portCheckWarning
+    || (line.level === 'warn' && removedMemberPattern.test(lineText(line)))
   return isExpected ? { ...line, level: 'debug' } : line
 }
 

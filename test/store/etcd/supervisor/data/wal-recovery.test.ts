@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
+import { appliedIndex } from '../../../../../src/store/etcd/supervisor/data/applied-index.js'
 import { crc32c, readWalSegment, stateRecord } from '../../../../../src/store/etcd/supervisor/data/wal-records.js'
 import { commitWholeLog, recoverWal, lastEntry } from '../../../../../src/store/etcd/supervisor/data/wal-recovery.js'
 import { milliseconds } from '../../../../../src/lib/time/duration.js'
@@ -98,7 +99,25 @@ t.test('forcing a new cluster retains the last acknowledged write of a killed et
     'the follower has not recorded the last entry as committed',
   )
   t.strictSame(await child.process.lastEntry(), before.entry)
+  const { index = 0 } = before.entry ?? {}
+  const [last, previous] = await Promise.all([index, index - 1].map(at => child.process.committedEntry(at)))
+  t.strictSame([last?.index, previous?.index], [index, index - 1])
+  t.strictSame(await both.first.process.committedEntry(index), last, 'both members have the same entry')
+  t.not(last?.digest, previous?.digest)
+  const applied = await appliedIndex(path.join(child.directory, 'data', 'member', 'snap', 'db'))
+  t.strictSame(await child.process.committedEntry(), applied === index ? last : previous)
   t.strictSame(await valuesAlone(t, child), [3, 6])
+  await child.process.stop()
+  t.ok((await appliedIndex(path.join(child.directory, 'data', 'member', 'snap', 'db'))) >= index)
+  for (const hasDiverged of [true, false, true, false, false]) {
+    fs.mkdirSync(path.join(child.directory, 'data'), { recursive: true })
+    child.process.discardData({ hasDiverged })
+  }
+  t.strictSame(
+    child.process.divergedCopies.map(copy => path.basename(copy)),
+    ['diverged-1', 'diverged-2'],
+    'no later copy replaces diverged data',
+  )
 })
 
 t.test('recovery finds the last Raft entry in an etcd WAL with several segments', async t => {
@@ -119,6 +138,7 @@ t.test('recovery finds the last Raft entry in an etcd WAL with several segments'
   )
   const entries = parts.flatMap(({ entry }) => entry ?? [])
   t.strictSame(await lastEntry(child.directory), entries.at(-1))
+  for (const { index } of entries) t.equal((await child.process.committedEntry(index))?.index, index)
   t.strictSame(
     await valuesAlone(t, child),
     Array.from({ length: 7 }, () => large.length),

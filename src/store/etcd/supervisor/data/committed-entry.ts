@@ -1,0 +1,85 @@
+import { createHash } from 'node:crypto'
+import { createReadStream } from 'node:fs'
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import { dataFolder, maxRequestBytes } from '../arguments.js'
+import { appliedIndex } from './applied-index.js'
+import { crc32c, readFields, readFrame, recordTypes, type Frame } from './wal-records.js'
+
+/** A committed Raft entry. Members with the same history have the same `digest` at each index. */
+export interface CommittedEntry {
+  readonly index: number
+  readonly digest: string
+}
+
+/** A segment has 64 MB. Reading it in parts lets the agent serve requests in between. */
+const chunkBytes = 256 * 1024
+
+/**
+ * Returns the last entry that a member knows to be committed, or else the one at `index`, which must be committed.
+ * Undefined if the write-ahead log does not have it. Safe while etcd runs.
+ * @param directory etcd's working directory
+ */
+export async function committedEntry(directory: string, index?: number): Promise<CommittedEntry | undefined> {
+  const member = join(dataFolder(directory), 'member')
+  // The stored commit index lags by one write, which the database may already have.
+  const applied = index ?? (await appliedIndex(join(member, 'snap', 'db')))
+  const entries = new Map<number, WalRecord>()
+  let commit = 0
+  const visit = (record: WalRecord): void => {
+    const numberAt = (field: number): number => Number(readFields(record.data)?.numbers.get(field) ?? 0n)
+    if (record.kind === recordTypes.entry) {
+      const at = numberAt(3)
+      if (at === (index ?? at)) entries.set(at, record)
+    } else if (record.kind === recordTypes.state && isIntact(record)) {
+      commit = numberAt(3)
+      if (index === undefined) for (const at of entries.keys()) if (at < commit) entries.delete(at)
+    } else if (record.kind === recordTypes.snapshot) {
+      // A snapshot from the leader replaces the entries that were never committed.
+      for (const at of entries.keys()) if (at > commit && at <= numberAt(1)) entries.delete(at)
+    }
+  }
+  for (const name of segmentsFrom(await readdir(join(member, 'wal')), applied))
+    await readRecords(join(member, 'wal', name), visit)
+  const wanted = index ?? Math.max(commit, applied)
+  const record = entries.get(wanted)
+  return record !== undefined && isIntact(record) ? { index: wanted, digest: digestOf(record) } : undefined
+}
+
+/** Returns the segments from the one with `index` on. Their names, `sequence-index.wal` in hex, sort in log order. */
+function segmentsFrom(names: readonly string[], index: number): readonly string[] {
+  const segments = names.filter(name => name.endsWith('.wal')).sort()
+  const first = segments.findLastIndex(name => Number.parseInt(name.split('-')[1] ?? '', 16) <= index)
+  return segments.slice(first)
+}
+
+/** `previousSum` is the checksum that the record's own continues from. */
+type WalRecord = Frame & { readonly previousSum: number }
+
+const isIntact = ({ previousSum, data, sum }: WalRecord): boolean => crc32c(previousSum, data) === sum
+
+/** Covers the content as well as the term, since two histories can reach the same term. */
+function digestOf({ data }: WalRecord): string {
+  const fields = readFields(data)
+  return createHash('sha256')
+    .update(`${fields?.numbers.get(2) ?? 0} `)
+    .update(fields?.bytes.get(4) ?? '')
+    .digest('hex')
+}
+
+/** Reads up to the zeros at the end of a segment, or up to a damaged record. */
+async function readRecords(file: string, visit: (record: WalRecord) => void): Promise<void> {
+  let bytes: Buffer = Buffer.alloc(0)
+  let previousSum = 0
+  for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes })) {
+    bytes = Buffer.concat([bytes, chunk as Buffer])
+    while (bytes.length >= 8) {
+      const frame = readFrame(bytes, 0)
+      if (frame === undefined) break
+      visit({ ...frame, previousSum })
+      previousSum = frame.sum
+      bytes = bytes.subarray(frame.end)
+    }
+    if (bytes.length > maxRequestBytes + chunkBytes || (bytes.length >= 8 && bytes.readBigUInt64LE() === 0n)) return
+  }
+}
