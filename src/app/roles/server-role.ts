@@ -76,7 +76,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
-  if (backend.store !== 'single-server') monitorAcls(deps, catalog)
+  monitorAcls(deps, backend)
   return {
     catalog,
     membership: withWan(membership, wan),
@@ -286,9 +286,9 @@ const tokenPermissionsOf = (
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-function monitorAcls({ settings, problems }: RoleDeps, catalog: Catalog): void {
+function monitorAcls({ settings, problems }: RoleDeps, { catalog, store }: ServerBackend): void {
   if (!settings.acl.enabled) return
-  problems.add(replicationProblems(catalog, settings.primaryDatacenter))
+  if (store !== 'single-server') problems.add(replicationProblems(catalog, settings.primaryDatacenter))
   if (!isSecondary(settings)) problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }
 
