@@ -1,4 +1,4 @@
-import type { RpcClient } from './rpc/types.js'
+import type { RpcClient } from './rpc/index.js'
 import { methods, readHelloResponse } from './server-messages.js'
 import type { AgentInfo } from './types.js'
 

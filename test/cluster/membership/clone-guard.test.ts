@@ -144,11 +144,12 @@ void t.test('of two clones of a stopped machine that start together, one gets th
 })
 
 void t.test('a cloned server on a shared etcd neither replaces nor removes the original', async t => {
-  const { servers, clock, open, watch, catalog } = await withOriginal(t)
+  const cluster = await withOriginal(t)
+  const { servers, clock, open, catalog } = cluster
   const options = { memory: servers[0]?.store, fake: clock, store: 'external-etcd', calls: open('s9').calls } as const
   const clone = await startServer(t, serverInfo('s9', 'a1', { address: '10.0.0.9' }), options as never)
-  await watch(5000)
+  await cluster.watch(5000)
   t.match(clone.membership.conflict?.message, /belongs to s1, which is running at 10\.0\.0\.1/)
-  await Promise.all([clone.membership.leave(), watch(2000)])
+  await Promise.all([clone.membership.leave(), cluster.watch(2000)])
   t.match(catalog.members.get(idOf('s1')), { state: 'alive', info: { name: 's1' } })
 })

@@ -96,7 +96,7 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
       cut([name], [...serverNames, ...clientNames])
     },
     /** Lets time pass, and returns the milliseconds after which each member first failed or left. */
-    async watch(ms: number): Promise<Record<string, number>> {
+    watch: async (ms: number): Promise<Record<string, number>> => {
       const ended: Record<string, number> = {}
       for (let passed = 100; passed <= ms; passed += 100) {
         await clock.advance(100)
