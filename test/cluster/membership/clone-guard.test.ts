@@ -1,9 +1,10 @@
 import t, { type Test } from 'tap'
-import { createSession, pushNode } from '../../../src/catalog/index.js'
+import { createSession, memberAlive, pushNode } from '../../../src/catalog/index.js'
 import { memberMethods, type AgentInfo } from '../../../src/cluster/index.js'
+import { replacedAgent } from '../../../src/cluster/membership/clone-guard.js'
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { idOf, memoryCluster } from './probes/cluster.js'
-import { agentInfo, pass, serverInfo, startServer, uuid } from './samples.js'
+import { agentInfo, heartbeatOf, pass, serverInfo, startServer, uuid } from './samples.js'
 
 const id = idOf('c1')
 const others = ['s1', 's2', 'c2']
@@ -150,6 +151,35 @@ void t.test('a cloned server on a shared etcd neither replaces nor removes the o
   const clone = await startServer(t, serverInfo('s9', 'a1', { address: '10.0.0.9' }), options as never)
   await cluster.watch(5000)
   t.match(clone.membership.conflict?.message, /belongs to s1, which is running at 10\.0\.0\.1/)
+  const before = catalog.nodes.find('s1')
   await Promise.all([clone.membership.leave(), cluster.watch(2000)])
-  t.match(catalog.members.get(idOf('s1')), { state: 'alive', info: { name: 's1' } })
+  t.match(before, { address: '10.0.0.1' })
+  t.equal(catalog.nodes.find('s1'), before)
+})
+
+void t.test('of two first heartbeats with one ID that arrive together, only one is accepted', async t => {
+  const { calls } = await startServer(t, serverInfo('s1', 'a'))
+  const beats = ['one', 'other'].map(name => calls.call(memberMethods.heartbeat, heartbeatOf(agentInfo(name, 'c'))))
+  t.match(await Promise.allSettled(beats), [{ status: 'fulfilled' }, { reason: { code: 'CLUSTER_ID_IN_USE' } }])
+})
+
+void t.test('an agent cannot replace another one than the server has found to be stopped', async t => {
+  const { catalog, owner } = await withOriginal(t)
+  const [info, replaces] = [agentInfo('c9', 'c1'), agentInfo('earlier', 'c1')]
+  await t.rejects(catalog.execute(memberAlive({ info, tags: {}, replaces })), { code: 'CLUSTER_ID_IN_USE' })
+  t.equal(owner(), original)
+})
+
+void t.test('a server that has just started draws no conclusion from the silence of an original', async t => {
+  const { catalog, clock } = await withOriginal(t)
+  const after = (ms: number) => ({
+    catalog,
+    clock,
+    respondingSince: () => clock.monotonic() - ms,
+    investigate: () => Promise.resolve(['dead'] as const),
+    agentRpc: { call: () => Promise.reject(new Error('timeout')) },
+  })
+  const beat = heartbeatOf(agentInfo('c9', 'c1'))
+  await t.rejects(replacedAgent(after(1000), beat), { code: 'CLUSTER_ID_IN_USE' })
+  t.match(await replacedAgent(after(5000), beat), { name: 'c1' })
 })
