@@ -5,7 +5,7 @@ import { hours } from '../../../../src/lib/time/duration.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { idOf, memoryCluster } from './cluster.js'
 
-for (const jump of [hours(1), -hours(1)]) {
+for (const jump of [3_600_000, -3_600_000]) {
   void t.test(`a restart's grace lasts as announced if the leader's clock differs by ${jump} ms`, async t => {
     const cluster = await memoryCluster(t, { servers: 1, clients: 2 })
     const { catalog, clock } = cluster
