@@ -80,18 +80,7 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
       isService: manager.isPresent,
       clock: systemClock,
       random: Math.random,
-      stop: () => {
-        lifecycle.requestStop('left')
-      },
-      stopOnCommand: lifecycle.stopOnCommand.bind(lifecycle),
-      restart: () => {
-        lifecycle.requestStop('restart')
-      },
-      restartAtNewAddress: () => void lifecycle.restartAtNewAddress(),
-      onFatal: error => {
-        printError(error, io)
-        lifecycle.requestStop('aborted')
-      },
+      ...controlsOf(lifecycle, io),
     })
     started = true
     lifecycle.markRunning(daemon)
@@ -111,6 +100,24 @@ async function runOnce(flags: ParsedFlags, io: DaemonIo, shared: ProcessState): 
     await logs.close()
   }
 }
+
+const controlsOf = (
+  lifecycle: Lifecycle,
+  io: DaemonIo,
+): Pick<DaemonOptions, 'stop' | 'stopOnCommand' | 'restart' | 'restartAtNewAddress' | 'onFatal'> => ({
+  stop: () => {
+    lifecycle.requestStop('left')
+  },
+  stopOnCommand: lifecycle.stopOnCommand.bind(lifecycle),
+  restart: () => {
+    lifecycle.requestStop('restart')
+  },
+  restartAtNewAddress: () => void lifecycle.restartAtNewAddress(),
+  onFatal: error => {
+    printError(error, io)
+    lifecycle.requestStop('aborted')
+  },
+})
 
 function announceStart(daemon: Daemon, manager: ServiceManager, log: Logger): void {
   log.info('muster agent running!')

@@ -25,7 +25,7 @@ import { joinMembers, singleServerJoinError, externalEtcdJoinError } from './lan
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
 import { byName, preferredRecord, wanMember } from '../member-entries.js'
-import { machineFields } from '../machine-fields.js'
+import { machineFields } from './machine-fields.js'
 import { serverTags } from '../member-tags.js'
 import { MemberLists } from './member-lists.js'
 import { OverloadMonitor } from './overload-monitor.js'
