@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto'
-import { createReadStream } from 'node:fs'
-import { readdir } from 'node:fs/promises'
+import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import { dataFolder, maxRequestBytes } from '../arguments.js'
+import { dataFolder } from '../arguments.js'
 import { appliedIndex } from './applied-index.js'
 import { crc32c, readFields, readFrame, recordTypes, type Frame } from './wal-records.js'
 
@@ -14,6 +13,8 @@ export interface CommittedEntry {
 
 /** A segment has 64 MB. Reading it in parts lets the agent serve requests in between. */
 const chunkBytes = 256 * 1024
+/** More than the largest record. */
+const maxChunkBytes = 64 * chunkBytes
 
 /**
  * Returns the last entry that a member knows to be committed, or else the one at `index`, which must be committed.
@@ -40,7 +41,7 @@ export async function committedEntry(directory: string, index?: number): Promise
     }
   }
   for (const name of segmentsFrom(await readdir(join(member, 'wal')), applied))
-    await readRecords(join(member, 'wal', name), visit)
+    await readRecords(join(member, 'wal', name), applied, visit)
   const wanted = index ?? Math.max(commit, applied)
   const record = entries.get(wanted)
   return record !== undefined && isIntact(record) ? { index: wanted, digest: digestOf(record) } : undefined
@@ -67,19 +68,54 @@ function digestOf({ data }: WalRecord): string {
     .digest('hex')
 }
 
-/** Reads up to the zeros at the end of a segment, or up to a damaged record. */
-async function readRecords(file: string, visit: (record: WalRecord) => void): Promise<void> {
-  let bytes: Buffer = Buffer.alloc(0)
+/**
+ * Reads up to the zeros at the end of a segment, or up to a damaged record. Skips the chunks that end before the entry
+ * `fromIndex`, because decoding a whole segment takes over a second.
+ */
+async function readRecords(file: string, fromIndex: number, visit: (record: WalRecord) => void): Promise<void> {
   let previousSum = 0
-  for await (const chunk of createReadStream(file, { highWaterMark: chunkBytes })) {
-    bytes = Buffer.concat([bytes, chunk as Buffer])
-    while (bytes.length >= 8) {
-      const frame = readFrame(bytes, 0)
-      if (frame === undefined) break
-      visit({ ...frame, previousSum })
+  for await (const { bytes, offsets } of chunksOf(file)) {
+    const isSkipped = endsBefore(bytes, offsets, fromIndex)
+    for (const at of isSkipped ? offsets.slice(-1) : offsets) {
+      const frame = readFrame(bytes, at)
+      if (frame === undefined) return
+      if (!isSkipped) visit({ ...frame, previousSum })
       previousSum = frame.sum
-      bytes = bytes.subarray(frame.end)
     }
-    if (bytes.length > maxRequestBytes + chunkBytes || (bytes.length >= 8 && bytes.readBigUInt64LE() === 0n)) return
+  }
+}
+
+/** Any entry that such a chunk has at `index` was overwritten, since the log continues from below it. */
+function endsBefore(bytes: Buffer, offsets: readonly number[], index: number): boolean {
+  const last = offsets.findLast(at => readFrame(bytes, at)?.kind !== recordTypes.state)
+  const frame = last === undefined ? undefined : readFrame(bytes, last)
+  return frame?.kind === recordTypes.entry && Number(readFields(frame.data)?.numbers.get(3)) < index
+}
+
+/** Yields the parts of a segment, each with the offsets of its complete records. */
+async function* chunksOf(file: string): AsyncGenerator<{ readonly bytes: Buffer; readonly offsets: number[] }> {
+  const handle = await open(file)
+  try {
+    let [position, size] = [0, chunkBytes]
+    while (size <= maxChunkBytes) {
+      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(size), 0, size, position)
+      const bytes = buffer.subarray(0, bytesRead)
+      if (bytes.length < 8 || bytes.readUInt32LE() === 0) return
+      const offsets: number[] = []
+      let at = 0
+      while (at + 8 <= bytes.length) {
+        const length = bytes.readUInt32LE(at)
+        const end = at + 8 + 8 * Math.ceil(length / 8)
+        if (length === 0 || end > bytes.length) break
+        offsets.push(at)
+        at = end
+      }
+      yield { bytes, offsets }
+      position += at
+      // The next record may be larger than a chunk.
+      size = at === 0 ? 8 * size : chunkBytes
+    }
+  } finally {
+    await handle.close()
   }
 }

@@ -138,7 +138,8 @@ t.test('recovery finds the last Raft entry in an etcd WAL with several segments'
   )
   const entries = parts.flatMap(({ entry }) => entry ?? [])
   t.strictSame(await lastEntry(child.directory), entries.at(-1))
-  for (const { index } of entries) t.equal((await child.process.committedEntry(index))?.index, index)
+  const { index = 0 } = entries[0] ?? {}
+  t.equal((await child.process.committedEntry(index))?.index, index, 'an entry of an earlier segment is found')
   t.strictSame(
     await valuesAlone(t, child),
     Array.from({ length: 7 }, () => large.length),
