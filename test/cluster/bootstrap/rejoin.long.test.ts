@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import t from 'tap'
 import { TestServers } from './test-servers.js'
 
@@ -58,6 +60,35 @@ t.test('a server that lost its etcd data rejoins the cluster', async t => {
   three.process.discardData()
   await three.start()
   await servers.waitForCluster([one, two, three])
+})
+
+t.test('a server that is restored from a newer disk copy than the majority retains that data and rejoins', async t => {
+  const servers = new TestServers(t)
+  const all = await servers.cluster(3)
+  const [one, two, three] = all
+  if (one === undefined || two === undefined || three === undefined) return
+  // A member stores that the last promotion is committed only with the next write.
+  await one.put('k', 'first')
+  for (const server of all) await server.get('k')
+  const older = [one, two].map(({ directory }) => path.join(directory, 'etcd', 'data'))
+  await Promise.all(all.map(server => server.kill()))
+  for (const data of older) fs.cpSync(data, `${data}.copy`, { recursive: true })
+  await Promise.all(all.map(server => server.start()))
+  await three.put('k', 'lost')
+  await Promise.all(all.map(server => server.kill()))
+  for (const data of older) {
+    fs.rmSync(data, { recursive: true })
+    fs.renameSync(`${data}.copy`, data)
+  }
+  await Promise.all([one.start(), two.start()])
+  await one.put('k', 'restored')
+  await three.start()
+  await servers.waitForCluster(all)
+  t.equal(await three.get('k'), 'restored')
+  t.strictSame(
+    all.map(({ process }) => process.divergedCopies.length),
+    [0, 0, 1],
+  )
 })
 
 t.test('no data is lost when all servers are killed and restarted', async t => {

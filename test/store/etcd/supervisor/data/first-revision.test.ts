@@ -24,6 +24,8 @@ void t.test('a new etcd cluster starts at a given revision, and so does a member
   fs.mkdirSync(path.dirname(leftover), { recursive: true })
   fs.writeFileSync(leftover, seedDatabase(7))
   await addLearner(t, first, second)
+  const log = fs.readFileSync(path.join(second.directory, 'etcd.log'), 'utf8')
+  t.notOk(log.includes('failed to publish'), 'after the snapshot, it serves clients without waiting for a timeout')
   const applied = (await first.process.admin.status()).appliedIndex
   await until('the learner catches up', async () => (await second.process.admin.status()).appliedIndex >= applied)
   t.equal(await revisionOf(second), await revisionOf(first))
