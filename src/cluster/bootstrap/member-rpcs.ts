@@ -9,6 +9,8 @@ import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
 import type { PortChecks } from './discovery/port-checks.js'
 import { compareLog } from './join/history-check.js'
+import { runningOriginal } from './join/running-original.js'
+import { cloneError } from '../clone-error.js'
 import { awaitedVoters } from './raft/first-majority.js'
 import type { ServerGroup } from './discovery/server-group.js'
 import { encodeVoteResponse, encodeVoteValidity, readVoteRequest } from './discovery/vote-messages.js'
@@ -104,6 +106,8 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
       { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
     )
     if (conflict !== undefined) throw conflict
+    const original = await runningOriginal(context, server.id, request.text('peerUrl'))
+    if (original !== undefined) throw cloneError(server, original)
     context.knownServers.add(server)
     context.member.expectChange()
     const response = await admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)
@@ -115,6 +119,8 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
   )
   group.handle(methods.updateAddress, serversOnly, async body => {
     const request = new MessageReader(body, 'a change of address')
+    const original = await runningOriginal(context, request.text('id'), request.text('peerUrl'))
+    if (original !== undefined) throw cloneError(original, original)
     assertClusterHasLeader(context)
     const members = await context.admin.members(true)
     const member = members.find(({ name }) => name === request.text('id'))

@@ -1,10 +1,9 @@
-import type { CatalogReads, MemberRecord } from '../../catalog/index.js'
+import type { CatalogReads } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { errorCode, MusterError } from '../../lib/errors.js'
-import { sameName } from '../../lib/text/same-name.js'
 import { isSameAgent, nodeIdInUse } from '../../model/catalog/same-agent.js'
 import { lanAddress } from '../addresses.js'
 import { agentAt } from '../agent-at.js'
+import { cloneError } from '../clone-error.js'
 import type { RpcClient } from '../rpc/index.js'
 import { fixedTimings, timingsOf } from '../timings.js'
 import type { AgentInfo } from '../types.js'
@@ -26,19 +25,9 @@ export interface CloneGuardDeps {
   readonly clock: Clock
 }
 
-/** The codes for a node ID that is certainly another agent's. `renamed`: that agent also has another name. */
-export const cloneCodes = { renamed: 'CLUSTER_ID_CLONED', sameName: 'CLUSTER_ID_TAKEN' } as const
-
-export const isCloneError = (error: unknown): boolean =>
-  errorCode(error) === cloneCodes.renamed || errorCode(error) === cloneCodes.sameName
-
-/** Whether a heartbeat was rejected because its node ID is, or may be, that of another running agent. */
-export const isIdConflict = (error: unknown): error is MusterError =>
-  error instanceof MusterError && (isCloneError(error) || error.code === 'CLUSTER_ID_IN_USE')
-
 /**
  * Returns the stopped agent that the sender of a heartbeat replaces, if any.
- * @throws MusterError one of {@link cloneCodes}, or CLUSTER_ID_IN_USE while that agent may be running
+ * @throws MusterError {@link cloneError}, or CLUSTER_ID_IN_USE while that agent may be running
  */
 export async function replacedAgent(
   deps: CloneGuardDeps,
@@ -50,7 +39,7 @@ export async function replacedAgent(
   const { info: original, state, absence } = record
   if (state === 'left' || agentRpc === undefined) return original
   // A known clone must not slip in while the original restarts.
-  if (isClone === true && state !== 'failed') throw cloneError(info, record)
+  if (isClone === true && state !== 'failed') throw cloneError(info, original)
   if (absence?.reason === 'restarting') {
     if (original.name !== info.name && original.address !== info.address) throw nodeIdInUse(original)
     return original
@@ -61,24 +50,11 @@ export async function replacedAgent(
   const findings = state === 'failed' ? undefined : investigate([record], recentMs)
   const responder = await agentAt(agentRpc, lanAddress(original), fixedTimings.probeMs).catch(() => undefined)
   if (responder?.id === info.id) {
-    if (isSameAgent(responder, original)) throw cloneError(info, record)
+    if (isSameAgent(responder, original)) throw cloneError(info, original)
     if (isSameAgent(responder, info)) return original
   }
   const [finding] = (await findings) ?? []
   const mayBeRunning = finding === 'heartbeating' || finding === 'reached' || finding === 'overloaded'
   if (mayBeRunning || (finding !== undefined && hasJustStarted)) throw nodeIdInUse(original)
   return original
-}
-
-function cloneError(clone: AgentInfo, { info: { id, name, address } }: MemberRecord): MusterError {
-  const hasSameName = sameName(clone.name, name)
-  const newId = 'delete node-id in its data directory or change node_id'
-  return new MusterError(
-    hasSameName ? cloneCodes.sameName : cloneCodes.renamed,
-    `Node id ${id} belongs to ${name}, which is running at ${address}`,
-    {
-      status: 409,
-      hint: `this machine is a clone: ${hasSameName ? 'change its host name or node_name, ' : ''}${newId}, and restart the agent`,
-    },
-  )
 }

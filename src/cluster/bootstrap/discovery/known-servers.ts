@@ -184,6 +184,9 @@ export class KnownLanServers {
   async joinThrough(address: string, signal: AbortSignal): Promise<void> {
     const options = { signal, timeout: timingMs.join, anyCluster: true }
     const { self } = await this.#sendHello(this.#options.agentRpc, address, options)
+    // A clone must not displace its original. If that has moved, the next handshakes find it.
+    const known = this.#entries.get(self.id)
+    if (known?.responding === true && lanAddress(known.info) !== lanAddress(self)) return
     if (self.server) await this.hello(address, signal, timingMs.join)
   }
 

@@ -1,5 +1,6 @@
 import { errorMessage } from '../../../lib/errors.js'
 import { lanAddress } from '../../addresses.js'
+import { isCloneError } from '../../clone-error.js'
 import { pause } from '../../../lib/async/pause.js'
 import type { MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
@@ -9,8 +10,8 @@ const timingMs = { announce: 1500, call: 2000, retry: 200 }
 
 /**
  * Has another server update this server's changed peer URL in the Raft member list before the local etcd starts, so
- * that the others can reach it immediately. Requires them to have a quorum. Returns true on success, after persisting
- * the URL in `record` (`servers.json`), and false if no server has done it in time.
+ * that the others can reach it immediately. Requires them to have a quorum. On success it persists
+ * the URL in `record` (`servers.json`). Returns `cloned` if a server with this ID still runs at the previous address.
  */
 export async function announceAddress({
   self,
@@ -21,7 +22,7 @@ export async function announceAddress({
   clock,
   log,
   signal,
-}: MemberContext): Promise<boolean> {
+}: MemberContext): Promise<'announced' | 'timed-out' | 'cloned'> {
   const deadline = clock.monotonic() + timingMs.announce
   do {
     await knownServers.handshakeAll(signal)
@@ -36,14 +37,15 @@ export async function announceAddress({
         )
         record.set({ peerUrl: etcdProcess.peerUrl })
         log.info('announced the new address to the cluster', { raft: etcdProcess.peerUrl, through: info.name })
-        return true
+        return 'announced'
       } catch (error) {
+        if (isCloneError(error)) return 'cloned'
         log.debug('failed to announce the new address to a server', { server: info.name, reason: errorMessage(error) })
       }
     }
     await pause(clock, timingMs.retry, signal)
   } while (clock.monotonic() < deadline && !signal.aborted)
-  return false
+  return 'timed-out'
 }
 
 /**

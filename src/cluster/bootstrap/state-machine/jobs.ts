@@ -74,7 +74,8 @@ const startJobs = ({ context, history, dispatch }: EffectDeps): StartJobs => ({
       : { type: 'recovered', cluster: context.member.status?.cluster ?? '', at: context.clock.monotonic() }
   },
   'announce-address': async () => {
-    await announceAddress(context)
+    if ((await announceAddress(context)) === 'cloned')
+      return { type: 'membership-lost', reason: 'it is a clone of a server that is running' }
     return { type: 'address-announcement-finished' }
   },
   'resume': () => resume(context, history),

@@ -82,6 +82,7 @@ const recovering: FormationPhaseHandlers<'recovering'> = {
 const announcingAddress: FormationPhaseHandlers<'announcing-address'> = {
   'address-announcement-finished': ({ cluster }) =>
     transitionTo({ phase: 'resuming', cluster }, { do: 'update-peer-addresses' }, run({ do: 'resume' })),
+  'membership-lost': (_, { reason }) => rejoinFromScratch(reason, { isStartPending: true }),
   'failed': halt,
   leave,
   'close': closeAfterJob,

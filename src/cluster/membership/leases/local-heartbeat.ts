@@ -6,7 +6,7 @@ import type { Logger } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
 import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
 import { heartbeatJitter, shortestTimings, timings } from '../../timings.js'
-import { isIdConflict } from '../clone-guard.js'
+import { isIdConflict } from '../../clone-error.js'
 
 export interface LocalHeartbeatDeps {
   /** Renews this server's lease in the store and resolves with its TTL. */
