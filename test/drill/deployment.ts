@@ -31,7 +31,7 @@ const rules = {
 
 /**
  * Three servers, three client agents and a second datacenter, each on a host of its own, with ACLs and encryption as
- * the manual sets them up. Every agent of the first datacenter has an instance of `web`.
+ * the manual sets them up. Every agent of the first datacenter has an instance of `web`. The last host is spare.
  */
 export class Deployment {
   readonly cluster = new Cluster()
@@ -39,6 +39,8 @@ export class Deployment {
   readonly product: Product
   /** Per agent, when it last came back in ms of `performance.now()`; Infinity while it is stopped or frozen. */
   readonly upSince = new Map<string, number>()
+  /** The agent that had each address which no longer exists. */
+  readonly oldAddresses = new Map<string, string>()
   /** The application behind the HTTP checks. */
   readonly #app = http.createServer((_request, response) => response.end())
 
@@ -54,7 +56,7 @@ export class Deployment {
 
   /** Runs `use` on a deployment, and removes it afterward. */
   static async with<Result>(product: Product, use: (deployment: Deployment) => Promise<Result>): Promise<Result> {
-    const deployment = new Deployment(await Network.open(servers.length + clients.length + 1), product)
+    const deployment = new Deployment(await Network.open(servers.length + clients.length + 2), product)
     try {
       await deployment.#startAll()
       return await use(deployment)
@@ -72,7 +74,10 @@ export class Deployment {
   }
 
   host(name: string): Host {
-    return this.agent(name).host as Host
+    const { address } = this.agent(name)
+    const host = this.network.hosts.find(one => one.address === address)
+    if (host === undefined) throw new Error(`there is no host at ${address}`)
+    return host
   }
 
   /** The file that a client agent renders. */
@@ -99,6 +104,27 @@ export class Deployment {
   async start(name: string): Promise<void> {
     await this.agent(name).start()
     this.upSince.set(name, performance.now())
+  }
+
+  /** Replaces a host's address. Its agent counts as down until it is started again. */
+  async readdress(name: string): Promise<void> {
+    const agent = this.agent(name)
+    this.upSince.set(name, Infinity)
+    const { address } = await this.network.readdress(this.host(name))
+    this.oldAddresses.set(agent.address, name)
+    agent.host = { ...agent.host, address }
+  }
+
+  /** Takes effect at the agent's next start. */
+  setBootId(name: string, bootId: string): void {
+    const [agent, host] = [this.agent(name), this.host(name)]
+    const file = path.join(agent.conf, '..', 'boot-id')
+    fs.writeFileSync(file, `${bootId}\n`)
+    const script = 'mount --bind "$0" /proc/sys/kernel/random/boot_id && exec "$@"'
+    agent.host = {
+      address: host.address,
+      command: (program, args) => host.command('unshare', ['--mount', 'sh', '-c', script, file, program, ...args]),
+    }
   }
 
   /** Waits until every server votes, and returns the name of the leader. */

@@ -8,6 +8,7 @@ import { until } from '../support/until.js'
 import type { Deployment } from './deployment.js'
 import type { Fault, Targets, TargetSelector } from './fault.js'
 import { flappingService, flood, shortOfCpu } from './load-faults.js'
+import { clonedMachine, readdressedMachine, rebootedMachine } from './machine-faults.js'
 import { clients, remote, servers } from './expectations.js'
 
 const leader: TargetSelector = targets => [targets.leader]
@@ -159,6 +160,9 @@ export const faults: readonly Fault[] = [
   freeze('the leader freezes', leader),
   restart('a client agent restarts in 12 s', client),
   restart('the leader restarts in 12 s', leader),
+  rebootedMachine,
+  clonedMachine,
+  readdressedMachine,
   slowFlush,
   fullDisk("the leader's disk is full", leader),
   fullDisk("a client agent's disk is full", client),
@@ -203,9 +207,14 @@ export function canCoincide(a: Fault, b: Fault, targets: Targets): boolean {
       withoutStore = [],
       withoutToken = [],
       loaded = [],
+      cloned = [],
+      readdressed = [],
       isRolling,
     } = fault.impact(targets)
-    return isRolling === true ? allAgents : [...down, ...restarting, ...withoutStore, ...withoutToken, ...loaded]
+    if (isRolling === true) return allAgents
+    return [...down, ...restarting, ...withoutStore, ...withoutToken, ...loaded, ...cloned, ...readdressed]
   }
+  // A cut applies to an address, and the node of one that disappears fails unless a server learns the new one in time.
+  if (a === readdressedMachine || b === readdressedMachine) return false
   return a !== b && !handled(a).some(name => handled(b).includes(name))
 }

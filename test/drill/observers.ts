@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { encodeQuestion, exchangeUdp, readReply } from '../dns/support/dns-client.js'
 import { declaredKeys, declaredNames, declaredPrefix } from './declared.js'
 import { tokens, type Deployment } from './deployment.js'
-import { clients, remote, servers } from './expectations.js'
+import { atOldAddress, clients, remote, servers } from './expectations.js'
 
 /** A counter that is written twice a second, as a key and as an address in each datacenter. */
 export type Counter = 'key' | 'address' | 'remote address'
@@ -198,6 +198,11 @@ export class Observers {
       aborted.abort(new Error('timeout'))
     }
     const timer = setTimeout(abort, ms)
+    // Nothing closes a connection to an address that no longer exists.
+    const { address } = this.#deployment.agent(name)
+    const addressCheck = setInterval(() => {
+      if (this.#deployment.oldAddresses.has(address)) abort()
+    }, intervalMs)
     if (ms > timeoutMs) this.#stopped.signal.addEventListener('abort', abort)
     try {
       const init = { method, headers: { 'x-consul-token': tokens.app }, signal: aborted.signal }
@@ -209,6 +214,7 @@ export class Observers {
       return { body: JSON.parse(text || 'null') as unknown, headers: response.headers }
     } finally {
       clearTimeout(timer)
+      clearInterval(addressCheck)
       this.#stopped.signal.removeEventListener('abort', abort)
     }
   }
@@ -225,6 +231,8 @@ export class Observers {
 
   async #nodesInDns(agent: string, name: string): Promise<Reading> {
     const addresses = await this.#dns(agent, name)
-    return { nodes: this.#deployment.cluster.agents.flatMap(one => (addresses.includes(one.address) ? one.name : [])) }
+    const { cluster, oldAddresses } = this.#deployment
+    const old = [...oldAddresses].flatMap(([address, node]) => (addresses.includes(address) ? atOldAddress(node) : []))
+    return { nodes: [...cluster.agents.flatMap(one => (addresses.includes(one.address) ? one.name : [])), ...old] }
   }
 }

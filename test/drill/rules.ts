@@ -49,6 +49,9 @@ export const isHealthy = (sample: Sample): boolean =>
   && lagOf(sample, new Map()) < 2000
   && (sample.age ?? 0) === 0
 
+const wronglyLost = ({ lostSessions, expected }: Round): readonly string[] =>
+  lostSessions.filter(name => expected.staying.includes(name) && !expected.rebooted.includes(name))
+
 /** After a restart without a server, an agent has only what it persists. */
 const mayFail = ({ agent, source }: Sample, { upSince, startedAt, expected }: Round): boolean =>
   (upSince.get(agent) ?? 0) > startedAt
@@ -76,10 +79,11 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
       }
       found.set(key, { ...entry, count: entry.count + 1 })
     }
-    const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, expected.staying), end < endedAt]
+    const leaveBy = startedAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
+    const required = expected.staying.filter(name => start > leaveBy || !expected.readdressed.includes(name))
+    const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, required), end < endedAt]
     if (missingNodes.length > 0) report('R1', `lacks ${missingNodes.join()}`)
     if (sample.mismatch !== undefined && !mayMismatch(sample, round)) report('R1', sample.mismatch)
-    const leaveBy = startedAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
     const dead = expected.leaving.filter(name => nodes?.includes(name))
     if (isDuring && start > leaveBy && expected.upToDate.includes(agent) && dead.length > 0)
       report('R2', `still has ${dead.join()}`)
@@ -95,7 +99,10 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
   const recoveryMs = (recoveredAt ?? Infinity) - endedAt
   return [
     ...[...found].map(([key, { example, count }]) => `${key} ${example} (${count} times)`),
-    ...round.lostSessions.flatMap(name => (expected.staying.includes(name) ? `R1: ${name} lost its session` : [])),
+    ...wronglyLost(round).map(name => `R1: ${name} lost its session`),
+    ...expected.rebooted.flatMap(name =>
+      round.lostSessions.includes(name) ? [] : `R2: the session of ${name} survived`,
+    ),
     ...round.returnedSessions.map(id => `R1: the destroyed session ${id} is back`),
     ...(recoveryMs > limits.recover + slack
       ? [
@@ -106,7 +113,8 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
 }
 
 /** What a round cost the applications. */
-export function costsOf({ expected, startedAt, endedAt, recoveredAt, samples, upSince, lostSessions }: Round) {
+export function costsOf(round: Round) {
+  const { expected, startedAt, endedAt, recoveredAt, samples, upSince } = round
   const lookups = samples.filter(({ source }) => source === 'DNS')
   const watching = samples.filter(sample => sample.end < endedAt && mustBeCurrent(sample, expected))
   const listingDead = lookups.filter(
@@ -123,7 +131,7 @@ export function costsOf({ expected, startedAt, endedAt, recoveredAt, samples, up
       ...watching.map(one => lagOf(one, upSince)),
       ...listingDead.map(({ start }) => start - startedAt),
     ),
-    sessionsLost: lostSessions.filter(name => expected.staying.includes(name)).length,
+    sessionsLost: wronglyLost(round).length,
     recoveryMs: (recoveredAt ?? Infinity) - endedAt,
   }
 }
