@@ -110,7 +110,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens, metrics)
   const problems = new ProblemList(metrics)
-  problems.add(() => rpc.guard.problems())
+  problems.add(() => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
   const deps: RoleDeps = {
     ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
     ...{ closers, onFatal, serversChanged, secrets: config.initial.load.secrets, checkTls: certificates.checks },

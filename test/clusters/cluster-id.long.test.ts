@@ -89,6 +89,29 @@ t.test('a server without a role stores a cluster ID only once it has another mem
   await until('the ID is stored', hasId)
 })
 
+t.test('a server skips a datacenter that was wiped, until it is restored from its snapshot', async t => {
+  const { cluster, server } = await startSingleServer(t)
+  const remote = await (await cluster.add({ name: 'r1', role: 'unconfigured', flags: ['-datacenter=dc2'] })).start()
+  const readsRemote = async (): Promise<boolean> => (await server.cli('kv', 'get', '-datacenter=dc2', 'a')).code === 0
+  await remote.cli('kv', 'put', 'a', '1')
+  t.equal((await server.cli('join', '-wan', remote.address)).code, 0)
+  await until('the server without a role has stored its ID', () => idOf(remote) !== '')
+  const snapshot = path.join(remote.conf, '..', 'backup.snap')
+  t.equal((await remote.cli('snapshot', 'save', snapshot)).code, 0)
+
+  await server.crash()
+  await wipe(remote)
+  await remote.cli('kv', 'put', 'a', '2')
+  await server.start()
+  await until('the address is reported', async () => (await problemsOf(server)).includes('cluster-mismatch'))
+  t.equal(await readsRemote(), false)
+  t.strictSame(await remote.get('/v1/catalog/datacenters'), ['dc2'])
+
+  t.equal((await remote.cli('snapshot', 'restore', snapshot)).code, 0)
+  await until('the datacenter is back', readsRemote)
+  t.notOk((await problemsOf(server)).includes('cluster-mismatch'))
+})
+
 t.test('a join on a server moves a client agent of another cluster that has lost its servers', async t => {
   const { cluster, server: lost } = await startSingleServer(t)
   const client = await (await cluster.add({ name: 'c1', role: 'client', conf: web })).start()

@@ -73,6 +73,8 @@ export interface AgentRpc {
   readonly key: Pick<ClusterKey, 'setSource'>
   /** Has the ID of this agent's cluster. */
   readonly guard: ClusterGuard
+  /** Reports the skipped addresses of `remote`. It has no ID, because each pinned address has its own. */
+  readonly wanGuard: Pick<ClusterGuard, 'problems'>
 }
 
 /**
@@ -110,13 +112,14 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
 }
 
 function openClients(
-  { clock, closers, identity }: AgentRpcDeps,
+  { clock, log, closers, identity }: AgentRpcDeps,
   { isServer, key, guard }: { readonly isServer: boolean; readonly key: ClusterKey; readonly guard: ClusterGuard },
-): Pick<AgentRpc, 'client' | 'remote' | 'agentRpc'> {
-  const open = (trusted: Trusted, isGuarded: boolean): RpcClient => {
+): Pick<AgentRpc, 'client' | 'remote' | 'agentRpc' | 'wanGuard'> {
+  const wanGuard = new ClusterGuard({ isServer, clock, log: log.child('wan') })
+  const open = (trusted: Trusted, clientGuard: ClusterGuard | undefined): RpcClient => {
     const client = createRpcClient({
       clock,
-      ...(isGuarded && { guard }),
+      guard: clientGuard,
       ...(isServer && { prove: key.prove }),
       ...(identity.verifyOutgoing && { secured: { identity, trusted } }),
     })
@@ -127,9 +130,10 @@ function openClients(
   }
   return {
     // Servers compare the ID of their etcd cluster instead, because they call each other before they have a catalog.
-    client: open('servers', !isServer),
-    remote: open('remote-servers', false),
-    agentRpc: open('agents', true),
+    client: open('servers', isServer ? undefined : guard),
+    remote: open('remote-servers', wanGuard),
+    agentRpc: open('agents', guard),
+    wanGuard,
   }
 }
 

@@ -77,7 +77,8 @@ export class ServerClusterId {
   async #update(): Promise<void> {
     const catalog = this.#catalog
     try {
-      if (catalog.clusterId.get() === undefined && (!this.#isUnconfigured || catalog.members.count > 1))
+      const isAlone = catalog.members.count <= 1 && catalog.wanServers.all().length === 0
+      if (catalog.clusterId.get() === undefined && !(this.#isUnconfigured && isAlone))
         await catalog.execute(initializeClusterId(this.#candidate))
       const id = catalog.clusterId.get()
       this.#candidate = id ?? this.#candidate

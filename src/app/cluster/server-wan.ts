@@ -20,7 +20,10 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
   const { addresses, autoJoin } = openAutoJoin(deps, 'wan')
   const directory: WanServerStore = catalogServerStore(catalog, cluster.reconnectTimeoutWan)
   const wan = createWan({
-    self: () => selfServer(settings, nodeId, rpc.server),
+    self: () => ({
+      ...selfServer(settings, nodeId, rpc.server),
+      ...(rpc.guard.id !== undefined && { clusterId: rpc.guard.id }),
+    }),
     serverStore: directory,
     catalog,
     lanServers: () =>

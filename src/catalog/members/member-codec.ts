@@ -26,6 +26,7 @@ const agentFields = new FieldTable<AgentInfo>({
   build: required('string'),
   server: required('boolean'),
   acls: { shape: 'boolean', oneOf: [true] },
+  clusterId: { shape: 'string' },
 })
 
 export const encodeMember = ({ info, tags, state, probeKey, bootId, absence }: MemberData): Uint8Array =>

@@ -17,6 +17,8 @@ export interface AgentInfo {
   readonly server: boolean
   /** Set only if ACLs are enabled. */
   readonly acls?: true
+  /** Set only in WAN messages and records, and not by earlier releases. */
+  readonly clusterId?: string
 }
 
 const memberStatuses = ['alive', 'leaving', 'left', 'failed'] as const

@@ -5,7 +5,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
 import { readEncryptionKey, type Keyring } from '../../lib/tls/index.js'
 import type { Member, ServerInfo } from '../types.js'
-import { wanAddress } from '../wan/known-servers.js'
+import { pinnedWanAddress } from '../wan/known-servers.js'
 import type { Wan } from '../wan/types.js'
 import { changeKeyring, listKeys } from './keyring-handlers.js'
 import {
@@ -129,7 +129,7 @@ export class Keyrings {
       try {
         const options = { timeout: limits.datacenter }
         return readDatacenterResponse(
-          await remote.call(wanAddress(server), keyringMethods.datacenter, change ?? null, options),
+          await remote.call(pinnedWanAddress(server), keyringMethods.datacenter, change ?? null, options),
         )
       } catch (error) {
         lastError = error

@@ -3,17 +3,21 @@ import { evictOldest } from '../../lib/data/evict-oldest.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { pinnedId, unpinned } from './pinned-address.js'
 
 /** A skipped address is a problem for this many ms after the last attempt, which exceeds every retry delay. */
 const reportMs = 30_000
 const maxReported = 16
 
-const remedy =
-  'no action is needed if the address was reused; if this agent belongs in that cluster, run "muster join ADDRESS" on it'
+const remedies = {
+  lan: 'no action is needed if the address was reused; if this agent belongs in that cluster, run "muster join ADDRESS" on it',
+  wan: 'if that datacenter was rebuilt, run "muster join -wan ADDRESS"; if the server that had the address is gone for good, run "muster force-leave NODE.DATACENTER"',
+}
 
 /**
  * Prevents an agent from talking to another cluster at an address that it remembers. Its requests carry its cluster ID,
- * and an agent with another ID rejects them unprocessed. Earlier releases have no ID, and match any.
+ * or that of a pinned address, and an agent with another ID rejects them unprocessed. Earlier releases have no ID, and
+ * match any.
  */
 export class ClusterGuard {
   readonly #clock: Clock
@@ -47,7 +51,7 @@ export class ClusterGuard {
   }
 
   /**
-   * Reports that the agent at an address is not in this agent's cluster, and returns the error for the request.
+   * Reports that the agent at an address is not in the expected cluster, and returns the error for the request.
    * @param id that of its cluster; undefined for a server that has none yet, which is no problem
    */
   recordSkipped(address: string, id: string | undefined): MusterError {
@@ -57,21 +61,34 @@ export class ClusterGuard {
     const since = before !== undefined && at - before.at < reportMs ? before.since : this.#clock.now()
     this.#skipped.set(address, { id, since, at })
     evictOldest(this.#skipped, maxReported)
-    this.#log.log('warn', 'skipping an address that belongs to another cluster', address, { address, cluster: id })
-    return new MusterError('CLUSTER_OTHER', causeOf(id), { hint: remedy })
+    const fields = { address: unpinned(address), cluster: id }
+    this.#log.log('warn', 'skipping an address that belongs to another cluster', address, fields)
+    return new MusterError('CLUSTER_OTHER', causeOf(id), { hint: remedyFor(address) })
   }
 
   /** Reports the cluster ID in a response from an address. */
   recordResponse(address: string, id: string | undefined): void {
-    if (id !== undefined && id === this.id) this.#skipped.delete(address)
+    if (id !== undefined && id === this.#expectedAt(address)) this.#skipped.delete(address)
   }
 
   problems(): readonly Problem[] {
     const now = this.#clock.monotonic()
     return [...this.#skipped]
-      .filter(([, { id, at }]) => id !== this.id && now - at < reportMs)
-      .map(([subject, { id, since }]) => ({ code: 'cluster-mismatch', subject, cause: causeOf(id), remedy, since }))
+      .filter(([address, { id, at }]) => id !== this.#expectedAt(address) && now - at < reportMs)
+      .map(([address, { id, since }]) => ({
+        code: 'cluster-mismatch',
+        subject: unpinned(address),
+        cause: causeOf(id),
+        remedy: remedyFor(address),
+        since,
+      }))
+  }
+
+  #expectedAt(address: string): string | undefined {
+    return pinnedId(address) ?? this.id
   }
 }
+
+const remedyFor = (address: string): string => (pinnedId(address) === undefined ? remedies.lan : remedies.wan)
 
 const causeOf = (id: string): string => `the agent at this address belongs to another cluster (${id})`

@@ -6,6 +6,7 @@ import { dial, startTls, type DialTls } from '../../lib/net/dial.js'
 import { parseHostPort, type HostPort } from '../../lib/net/host-port.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 import type { Timings } from '../timings.js'
+import { unpinned } from './pinned-address.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
 export interface RpcSecurity {
@@ -32,7 +33,7 @@ type Connected = (outcome: Socket | Error, isAccepted: boolean) => void
  */
 export function connect(deps: ConnectDeps, address: string, timeouts: Timeouts, done: Connected): () => void {
   const attempt = new ConnectionAttempt(deps, timeouts, done)
-  void attempt.start(address)
+  void attempt.start(unpinned(address))
   return () => {
     attempt.cancel()
   }

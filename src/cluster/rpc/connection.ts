@@ -1,6 +1,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Client, Dispatcher } from 'undici'
+import { pinnedId, unpinned } from './pinned-address.js'
 import { headers } from './protocol.js'
 import { ignoreResponse, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
 
@@ -31,13 +32,15 @@ export class Connection implements Dispatcher.DispatchHandler {
   readonly #socket: Socket
   readonly #client: Client
   readonly #events: ConnectionEvents
+  readonly #pinnedId: string | undefined
   #isDeferred = false
   #isClosed = false
 
   constructor(HttpClient: typeof Client, address: string, socket: Socket, events: ConnectionEvents) {
     this.#socket = socket
     this.#events = events
-    this.#client = new HttpClient(`http://${address}`, {
+    this.#pinnedId = pinnedId(address)
+    this.#client = new HttpClient(`http://${unpinned(address)}`, {
       keepAliveTimeout: idleMs,
       keepAliveMaxTimeout: idleMs,
       headersTimeout: 0,
@@ -70,6 +73,7 @@ export class Connection implements Dispatcher.DispatchHandler {
     const all = [...request.headers]
     if (isDeferrable) all.push(headers.deferrable, '1')
     if (clusterId !== undefined && request.anyCluster !== true) all.push(headers.cluster, clusterId)
+    if (this.#pinnedId !== undefined) all.push(headers.wanCluster, this.#pinnedId)
     // undici accepts async iterables as bodies, but its types do not say so.
     this.#client.dispatch({ method, path, headers: all, body } as Dispatcher.DispatchOptions, this)
   }

@@ -28,6 +28,7 @@ const protocolHeaders = new Set<string>([
   headers.busy,
   headers.deferrable,
   headers.cluster,
+  headers.wanCluster,
 ])
 
 /** Headers that identify the caller. They are forwarded even if the Connection header lists them. */

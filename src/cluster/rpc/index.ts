@@ -22,6 +22,7 @@ export type {
 } from './types.js'
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
 export { ClusterGuard } from './cluster-guard.js'
+export { pinAddress } from './pinned-address.js'
 export { createRpcClient } from './client.js'
 export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from './unreachable.js'
 export { asMessageText, invalidMessage, MessageReader } from './message-reader.js'

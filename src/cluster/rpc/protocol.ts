@@ -32,6 +32,11 @@ export const headers = {
   deferred: 'muster-deferred',
   /** The sender's cluster ID. It has no meaning on the WAN port. */
   cluster: 'muster-cluster',
+  /**
+   * The cluster ID that the sender expects at a WAN port. It cannot share the header above, which an earlier release
+   * passes on from a client agent to other datacenters.
+   */
+  wanCluster: 'muster-wan-cluster',
   /** The agent is not in the cluster that the request names, and has done nothing. */
   otherCluster: 'muster-other-cluster',
 } as const

@@ -3,6 +3,7 @@ import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
 import { laneOf, type ResponseListener } from './outgoing-request.js'
+import { unpinned } from './pinned-address.js'
 import type { Pools } from './pools.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
@@ -174,7 +175,7 @@ class Relay implements ResponseListener {
 }
 
 export function respondConnectionLost(response: ServerResponse, address: string): void {
-  const text = `lost the connection to server ${address} before it responded\nthe request may or may not have been applied; check before retrying`
+  const text = `lost the connection to server ${unpinned(address)} before it responded\nthe request may or may not have been applied; check before retrying`
   response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
   response.end(text)
 }

@@ -3,6 +3,7 @@ import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ClusterGuard } from './cluster-guard.js'
 import { encodeError, headers, methodPath } from './protocol.js'
+import type { RpcPort } from './types.js'
 
 /*
  * Writes responses on the cluster ports: JSON for RPCs, and plain-text errors for forwarded HTTP API requests.
@@ -38,10 +39,10 @@ export function respondTextError(response: ServerResponse, error: unknown): void
   response.end(bytes)
 }
 
-/** Reports this agent's cluster ID, and rejects a request from another cluster. Returns whether it did. */
-export function rejectOtherCluster(response: ServerResponse, guard: ClusterGuard): boolean {
+/** Reports this agent's cluster ID, and rejects a request that is meant for another cluster. Returns whether it did. */
+export function rejectOtherCluster(response: ServerResponse, guard: ClusterGuard, port: RpcPort): boolean {
   const { headers: received, url = '' } = response.req
-  const isRejected = !guard.admits(received[headers.cluster]?.toString())
+  const isRejected = !guard.admits(received[port === 'lan' ? headers.cluster : headers.wanCluster]?.toString())
   const { id } = guard
   // An earlier release would pass the header of an API response on to its client.
   if (id !== undefined && (isRejected || url.startsWith(methodPath))) response.setHeader(headers.cluster, id)

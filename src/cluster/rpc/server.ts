@@ -292,7 +292,7 @@ class HttpRpcServer implements RpcServer {
         `the caller at ${request.socket.remoteAddress ?? ''}`,
       )
       const { guard } = this.#options
-      if (portName === 'lan' && guard !== undefined && rejectOtherCluster(response, guard)) return
+      if (guard !== undefined && rejectOtherCluster(response, guard, portName)) return
       if (retryAfterMs > 0 && request.headers[headers.deferrable] !== undefined) {
         this.#deferrals.add()
         respondUnprocessed(response, headers.deferred)

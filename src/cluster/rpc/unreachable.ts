@@ -1,4 +1,5 @@
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { unpinned } from './pinned-address.js'
 
 /**
  * The error for an RPC without a response. Its cause is CLUSTER_NOT_SENT if the RPC had no effect, or CLUSTER_NO_ANSWER
@@ -10,7 +11,7 @@ export function unreachable(address: string, mayHaveBeenSent: boolean, reason: u
   const detail = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
   return new MusterError(
     'CLUSTER_UNREACHABLE',
-    mayHaveBeenSent ? `${address} did not answer: ${detail}` : `cannot reach ${address}: ${detail}`,
+    mayHaveBeenSent ? `${unpinned(address)} did not answer: ${detail}` : `cannot reach ${unpinned(address)}: ${detail}`,
     {
       hint:
         known?.hint

@@ -4,7 +4,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { RpcCaller } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import type { ServerStoreSync } from './server-store-sync.js'
-import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
+import { pinnedWanAddress, wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
 import { infoOf } from './routes.js'
 import { isTrusted, UntrustedServerLog, wanAccess, resolveWanCaller } from './trust.js'
@@ -75,7 +75,7 @@ export class WanDiscovery {
       return
     }
     try {
-      await this.handshake(wanAddress(target.info))
+      await this.handshake(pinnedWanAddress(target.info))
     } catch (error) {
       this.#deps.options.log.debug('failed to exchange server lists with another datacenter', {
         server: wanName(target.info),
@@ -84,7 +84,7 @@ export class WanDiscovery {
     }
   }
 
-  /** Exchanges lists of known servers with one address. */
+  /** Exchanges lists of known servers with one address. Only an address that the operator gave is not pinned. */
   async handshake(address: string): Promise<void> {
     const response = readWanHello(
       await this.#deps.options.client.call(address, methods.hello, this.#buildHello(), {

@@ -1,6 +1,7 @@
 import type { Coordinate } from '../../model/catalog/coordinate.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { sameName } from '../../lib/text/same-name.js'
+import { pinAddress } from '../rpc/index.js'
 import type { MemberStatus, ServerInfo } from '../types.js'
 import { maxServers } from './wan-messages.js'
 
@@ -21,7 +22,13 @@ export interface KnownServer {
 
 export const wanAddress = ({ wanAddress: address, ports }: ServerInfo): string => hostPort(address, ports.wan)
 
+/** Where to send requests for a known server. They are rejected if its address has passed to another cluster. */
+export const pinnedWanAddress = (info: ServerInfo): string => pinAddress(wanAddress(info), info.clusterId)
+
 export const wanName = ({ name, datacenter }: ServerInfo): string => `${name}.${datacenter}`
+
+export const withClusterId = (info: ServerInfo, clusterId: string | undefined): ServerInfo =>
+  clusterId === undefined ? info : { ...info, clusterId }
 
 /** The source of an update about a server: that server itself, another server, or this datacenter's stored records. */
 export type WanUpdateSource = 'first-hand' | 'second-hand' | 'store'
@@ -66,16 +73,18 @@ export class KnownServers {
   applyUpdate(info: ServerInfo, from: WanUpdateSource, now: number): UpdateResult {
     const known = this.#servers.get(info.id)
     if (known === undefined) return from !== 'first-hand' && this.isReplaced(info) ? 'same' : this.#add(info, now)
-    const differs = !sameServer(known.info, info)
     if (from === 'first-hand') {
+      const differs = !sameServer(known.info, info)
       const isBack = known.status !== 'alive'
       known.info = info
       known.misses = 0
       if (isBack) Object.assign(known, { status: 'alive', since: now, due: now })
       return differs || isBack ? 'changed' : 'same'
     }
-    if (!differs || known.status === 'alive') return 'same'
-    known.info = info
+    // An earlier release omits the cluster ID from what it reports and stores.
+    const merged = withClusterId(info, info.clusterId ?? known.info.clusterId)
+    if (sameServer(known.info, merged) || known.status === 'alive') return 'same'
+    known.info = merged
     known.due = now
     return known.status === 'left' ? 'same' : 'changed'
   }
@@ -105,6 +114,7 @@ export class KnownServers {
 const sameServer = (a: ServerInfo, b: ServerInfo): boolean =>
   a.name === b.name
   && a.datacenter === b.datacenter
+  && a.clusterId === b.clusterId
   && a.address === b.address
   && a.wanAddress === b.wanAddress
   && a.build === b.build

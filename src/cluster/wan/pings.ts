@@ -7,7 +7,7 @@ import type { CoordinateEstimator } from '../coordinates/estimator.js'
 import type { RpcClient } from '../rpc/index.js'
 import { fixedTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
-import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
+import { pinnedWanAddress, wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import { methods, readPong } from './wan-messages.js'
 
 export interface PingsDeps {
@@ -95,7 +95,7 @@ export class Pings {
     const warm = server.lastContactAt !== undefined && startedAt - server.lastContactAt < warmConnectionMs
     try {
       const response = await client.call(
-        wanAddress(info),
+        pinnedWanAddress(info),
         methods.ping,
         { self: self() },
         { timeout: fixedTimings.wanPingTimeoutMs, signal: this.#closed.signal, token: aclToken() },
@@ -120,7 +120,7 @@ export class Pings {
       server.due = clock.monotonic() + (failed ? this.#interval() : fixedTimings.wanPingRetryMs)
       if (!failed || server.status !== 'alive') return
       known.setStatus(server, 'failed', clock.monotonic())
-      client.interrupt(wanAddress(info), true)
+      client.interrupt(pinnedWanAddress(info), true)
       log.warn('WAN server is not responding', {
         server: wanName(info),
         address: wanAddress(info),

@@ -6,7 +6,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type InternalRequest, type RequestRoute, type RpcClient } from '../rpc/index.js'
 import { ServerSelector } from '../server-selector.js'
 import type { ServerInfo } from '../types.js'
-import { wanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
+import { pinnedWanAddress, wanName, type KnownServer, type KnownServers } from './known-servers.js'
 import type { Pings } from './pings.js'
 
 /**
@@ -47,7 +47,7 @@ export class Routes {
   /** Returns a datacenter's servers in order of preference: live ones first, without those that left. */
   servers(datacenter: string): readonly KnownServer[] {
     const [preferred] = this.#selectors.get(datacenter.toLowerCase())?.addresses() ?? []
-    const isFirst = ({ info }: KnownServer): number => Number(wanAddress(info) === preferred)
+    const isFirst = ({ info }: KnownServer): number => Number(pinnedWanAddress(info) === preferred)
     return this.#ranked(datacenter).toSorted((a, b) => isFirst(b) - isFirst(a))
   }
 
@@ -68,7 +68,7 @@ export class Routes {
     const ranked = (): readonly string[] => {
       const all = this.#ranked(datacenter)
       const alive = all.filter(({ status }) => status === 'alive')
-      return (alive.length > 0 ? alive : all).map(({ info }) => wanAddress(info))
+      return (alive.length > 0 ? alive : all).map(({ info }) => pinnedWanAddress(info))
     }
     const selector = new ServerSelector({ ranked, rpc, clock, random, log })
     this.#selectors.set(datacenter, selector)
@@ -97,7 +97,7 @@ export class Routes {
     return {
       proxy: async (request, response, options) => {
         for (const server of this.#candidates(datacenter)) {
-          if (await client.proxy(wanAddress(server.info), request, response, options)) return true
+          if (await client.proxy(pinnedWanAddress(server.info), request, response, options)) return true
           void pings.pingNow(server)
         }
         return false
@@ -120,7 +120,7 @@ export class Routes {
     const { clock, log, pings } = this.#deps
     const attempt = async (server: KnownServer): Promise<Result | undefined> => {
       try {
-        return await send(wanAddress(server.info))
+        return await send(pinnedWanAddress(server.info))
       } catch (error) {
         if (!isUnreachable(error)) throw error
         log.debug('a server in another datacenter did not respond', {

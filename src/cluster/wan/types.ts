@@ -25,7 +25,7 @@ export interface WanServerStore {
 
 /** Only servers take part in the WAN; client agents go through them. */
 export interface WanOptions {
-  /** Returns this server, with its WAN port (0: the WAN is disabled). Called on each use. */
+  /** Returns this server, with its cluster ID and its WAN port (0: the WAN is disabled). Called on each use. */
   readonly self: () => ServerInfo
   /** The member servers of this datacenter, possibly including this one. */
   readonly lanServers: () => readonly (ServerInfo & { readonly status?: MemberStatus })[]

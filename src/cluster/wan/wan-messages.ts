@@ -1,8 +1,10 @@
 // The RPCs between the servers of federated datacenters. In every message, `self` describes the sender.
 
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { isUuid } from '../../lib/text/uuid.js'
 import { readCoordinate, type Coordinate } from '../../model/catalog/coordinate.js'
 import { readServer } from '../server-messages.js'
-import { MessageReader } from '../rpc/index.js'
+import { invalidMessage, MessageReader } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 
 /** Maximum known servers across all datacenters. */
@@ -33,10 +35,18 @@ export interface WanPong {
   readonly coordinate: Coordinate | undefined
 }
 
+function readWanServer(value: unknown): ServerInfo {
+  const { clusterId } = fieldsOf(value)
+  if (clusterId === undefined) return readServer(value)
+  if (typeof clusterId !== 'string' || !isUuid(clusterId))
+    throw invalidMessage('a server: its cluster ID is not a UUID')
+  return { ...readServer(value), clusterId }
+}
+
 /** @throws MusterError CLUSTER_MESSAGE */
 export function readWanHello(value: unknown): WanHello {
   const hello = new MessageReader(value, 'a WAN handshake')
-  return { self: readSender(value), servers: hello.list('servers', maxServers, readServer) }
+  return { self: readSender(value), servers: hello.list('servers', maxServers, readWanServer) }
 }
 
 /**
@@ -44,7 +54,7 @@ export function readWanHello(value: unknown): WanHello {
  * @throws MusterError CLUSTER_MESSAGE
  */
 export const readSender = (value: unknown): ServerInfo =>
-  readServer((value as { readonly self?: unknown } | null | undefined)?.self)
+  readWanServer((value as { readonly self?: unknown } | null | undefined)?.self)
 
 /** @throws MusterError CLUSTER_MESSAGE */
 export const readPong = (value: unknown): WanPong => ({

@@ -8,7 +8,7 @@ import type { Member, MemberStatus, ServerInfo } from '../types.js'
 import { ServerStoreSync } from './server-store-sync.js'
 import { WanDiscovery } from './discovery.js'
 import { WanJoiner } from './wan-joiner.js'
-import { KnownServers, wanAddress, wanName, type KnownServer } from './known-servers.js'
+import { KnownServers, pinnedWanAddress, wanName, withClusterId, type KnownServer } from './known-servers.js'
 import { serverTags } from '../member-tags.js'
 import { wanMember } from '../member-entries.js'
 import { methods } from './wan-messages.js'
@@ -215,7 +215,7 @@ class WanNode implements Wan {
         .map(async ({ info }) => {
           try {
             await client.call(
-              wanAddress(info),
+              pinnedWanAddress(info),
               methods.leave,
               { self: self() },
               { timeout: timingMs.leave, token: this.#aclToken },
@@ -281,7 +281,8 @@ class WanNode implements Wan {
     )
     // Only this datacenter announces its own servers, so announce a new one immediately.
     for (const { status: _status, ...info } of own.values())
-      if (this.#known.applyUpdate(info, 'second-hand', now) === 'new') this.#exchangedAt = -Infinity
+      if (this.#known.applyUpdate(withClusterId(info, self().clusterId), 'second-hand', now) === 'new')
+        this.#exchangedAt = -Infinity
     for (const known of this.#known.all()) {
       if (
         !this.#isForeign(known.info)

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { upstreamRoute } from '../../../src/cluster/index.js'
-import { ClusterGuard, createRpcClient, wasNotSent } from '../../../src/cluster/rpc/index.js'
+import { ClusterGuard, createRpcClient, pinAddress, wasNotSent } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { sendRequest } from '../../http/support/send-request.js'
 import { FakeClock } from '../../support/fake-clock.js'
@@ -70,6 +70,17 @@ void t.test('a join and a call to the WAN port reach another cluster', async t =
   t.equal(await client.call(other.lan, 'test/call', {}, { anyCluster: true, onClusterId: id => ids.push(id) }), 1)
   t.strictSame(ids, ['b'])
   t.equal(await client.call(other.wan, 'test/call', {}), 2)
+})
+
+void t.test('a pinned WAN address reaches only its cluster, and is reported until it does', async t => {
+  const [{ client, guard }, other] = [await startAgent(t, 'a'), await startAgent(t, 'a')]
+  const pinned = pinAddress(other.wan, 'b')
+  const message = `cannot reach ${other.wan}: the agent at this address belongs to another cluster (a)`
+  await t.rejects(client.call(pinned, 'test/call', {}), { message })
+  t.match(guard.problems(), [{ code: 'cluster-mismatch', subject: other.wan, remedy: /join -wan/ }])
+  other.guard.setSource(() => 'b')
+  t.equal(await client.call(pinned, 'test/call', {}), 1)
+  t.strictSame(guard.problems(), [])
 })
 
 for (const mayBatch of [false, true]) {

@@ -11,7 +11,7 @@ import {
   type Wan,
   type WanOptions,
 } from '../../../src/cluster/index.js'
-import { createRpcClient, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
+import { ClusterGuard, createRpcClient, type RpcClient, type RpcServer } from '../../../src/cluster/rpc/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { hours, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
@@ -29,15 +29,25 @@ export interface TestServer {
   readonly rpc: RpcServer
   readonly client: RpcClient
   readonly log: RecordingLog
+  /** Lists the WAN addresses that this server skips. */
+  readonly wanGuard: ClusterGuard
   /** Stops without notifying the other servers. */
   crash(): Promise<void>
   /** Notifies the other servers, then stops. */
   leave(): Promise<void>
 }
 
+function createGuard(id: string | undefined, log: RecordingLog): ClusterGuard {
+  const guard = new ClusterGuard({ isServer: true, clock: systemClock, log })
+  guard.setSource(() => id)
+  return guard
+}
+
 /** A datacenter whose servers know each other. */
 export class TestDatacenter {
   readonly servers: TestServer[] = []
+  /** Undefined makes the servers that start next behave like an earlier release. */
+  clusterId: string | undefined = randomUUID()
 
   constructor(
     readonly name: string,
@@ -57,13 +67,16 @@ export class TestDatacenter {
     const log = new RecordingLog()
     const listen = { bind: this.host, port, allowed: [] }
     const access = new RpcAccess({ aclsEnabled: true, key: { isKnown: true, verify: () => false } })
+    const { clusterId } = this
+    const [guard, wanGuard] = [createGuard(clusterId, log), createGuard(undefined, log)]
     const rpc = testRpcServer({
+      ...(clusterId !== undefined && { guard }),
       lan: { ...listen, port: 0 },
       wan: listen,
       log,
       ...(rules && { authorizer: access }),
     })
-    const client = createRpcClient({ clock: slowClock })
+    const client = createRpcClient({ clock: slowClock, guard: wanGuard })
     const catalog = await Catalog.open({ store: this.store, clock: systemClock })
     const now = (): number => systemClock.now()
     access.setResolver(new TokenPermissions({ state: catalog, datacenter: this.name, defaultPolicy: 'deny', now }))
@@ -76,6 +89,7 @@ export class TestDatacenter {
       ports: { raft: 8300, ...rpc.ports },
       build: '1.0.0',
       server: true,
+      ...(clusterId !== undefined && { clusterId }),
     })
     rpc.serveApi((request: IncomingMessage, response: ServerResponse) => {
       response.writeHead(200, { 'X-Consul-Index': '7' })
@@ -113,6 +127,7 @@ export class TestDatacenter {
       rpc,
       client,
       log,
+      wanGuard,
       crash: stop,
       leave: async () => {
         this.servers.splice(this.servers.indexOf(server), 1)

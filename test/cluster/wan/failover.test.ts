@@ -3,6 +3,7 @@ import { createQuery, preparedQueries, register, type ServiceQuery } from '../..
 import { registerAgeHandler } from '../../../src/cluster/index.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { createRpcClient, type RpcClient } from '../../../src/cluster/rpc/index.js'
+import { unpinned } from '../../../src/cluster/rpc/pinned-address.js'
 import { unreachable } from '../../../src/cluster/rpc/unreachable.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { queryData } from '../../catalog/queries/samples.js'
@@ -36,12 +37,12 @@ async function federation(t: Test) {
     health: address => real.health(address),
     close: () => undefined,
     call: (address, method, ...rest) => {
-      if (method === 'wan/query') sent.push(address)
-      return failures.get(address)?.() ?? real.call(address, method, ...rest)
+      if (method === 'wan/query') sent.push(unpinned(address))
+      return failures.get(unpinned(address))?.() ?? real.call(address, method, ...rest)
     },
     request: (address, ...rest) => {
-      sent.push(address)
-      return failures.get(address)?.() ?? real.request(address, ...rest)
+      sent.push(unpinned(address))
+      return failures.get(unpinned(address))?.() ?? real.request(address, ...rest)
     },
   }
   const e1 = await dc1.start('e1', { clock, client })
@@ -49,7 +50,7 @@ async function federation(t: Test) {
   const start = async (datacenter: TestDatacenter, name: string) => {
     let own = ''
     const call: RpcClient['call'] = (address, ...rest) =>
-      address === e1.address && failures.has(own)
+      unpinned(address) === e1.address && failures.has(own)
         ? Promise.reject(unreachable(address, false, 'timeout'))
         : real.call(address, ...rest)
     const server = await datacenter.start(name, { client: { ...client, call } })
