@@ -1,6 +1,5 @@
 import type { PauseWrites, EtcdAdmin } from '../../index.js'
 import type { PeerSecurity } from './peers/peer-security.js'
-import type { CommittedEntry } from './data/committed-entry.js'
 import type { EntryPosition } from './data/wal-records.js'
 
 /** How to start an etcd member: as a new cluster, as a new member of an existing one, or from its own data. */
@@ -81,6 +80,12 @@ export interface EtcdProcess {
    * while stopped.
    */
   discardData(options?: DiscardOptions): void
+}
+
+/** A committed Raft entry. Members with the same history have the same `digest` at each index. */
+export interface CommittedEntry {
+  readonly index: number
+  readonly digest: string
 }
 
 export interface DiscardOptions {

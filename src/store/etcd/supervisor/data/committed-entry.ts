@@ -2,14 +2,9 @@ import { createHash } from 'node:crypto'
 import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { dataFolder } from '../arguments.js'
+import type { CommittedEntry } from '../types.js'
 import { appliedIndex } from './applied-index.js'
 import { crc32c, readFields, readFrame, recordTypes, type Frame } from './wal-records.js'
-
-/** A committed Raft entry. Members with the same history have the same `digest` at each index. */
-export interface CommittedEntry {
-  readonly index: number
-  readonly digest: string
-}
 
 /** A segment has 64 MB. Reading it in parts lets the agent serve requests in between. */
 const chunkBytes = 256 * 1024
