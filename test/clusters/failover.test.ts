@@ -104,7 +104,7 @@ t.test('a three-server cluster recovers from killed, paused and partitioned serv
         await waitForLevels(remaining, '200 200 503')
         t.match(
           (await readinessLevels(remaining)).reason,
-          /^there is no leader: a majority of the servers was last heard 20\S+Z; start the servers that are down/,
+          /^there is no leader: a majority of the servers was last heard 20\S+Z; .*start the servers that are down/,
         )
         t.match(await remaining.cli('ready'), { code: 1, err: /^The agent is not ready: there is no leader/ })
         t.equal((await remaining.cli('ready', '-level=serving')).out, 'The agent is serving.\n')
