@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../support/until.js'
 import { tokens, type Deployment } from './deployment.js'
 import type { Fault } from './fault.js'
@@ -43,7 +44,16 @@ export const readdressedMachine: Fault = {
     await deployment.stop(client, deployment.product.isConsul === true ? 'crash' : 'SIGUSR2')
     deployment.agent(client).flags = ['-bind=0.0.0.0', '-client=0.0.0.0']
     await deployment.start(client)
-    await until('the agent serves', () => deployment.request(client, 'GET', '/v1/catalog/nodes'))
+    // Consul's checks restart as critical for an interval, which would hide the old address.
+    await sleep(3000)
+    await until('its instance is healthy', async () => {
+      const entries = await deployment.request<{ Node: { Node: string } }[]>(
+        client,
+        'GET',
+        '/v1/health/service/web?passing',
+      )
+      return entries.some(({ Node }) => Node.Node === client)
+    })
   },
   inject: async (deployment, { client }) => {
     await deployment.readdress(client)
