@@ -109,7 +109,10 @@ t.test('a server skips a datacenter that was wiped, until it is restored from it
 
   t.equal((await remote.cli('snapshot', 'restore', snapshot)).code, 0)
   await until('the datacenter is back', readsRemote)
-  t.notOk((await problemsOf(server)).includes('cluster-mismatch'))
+  await until(
+    'the next handshake ends the problem',
+    async () => !(await problemsOf(server)).includes('cluster-mismatch'),
+  )
 })
 
 t.test('a join on a server moves a client agent of another cluster that has lost its servers', async t => {
