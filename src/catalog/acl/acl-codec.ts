@@ -47,6 +47,8 @@ const tokenFields = new FieldTable<TokenData>({
   createTime: required('number'),
   expirationTime: { shape: 'number' },
   login: { shape: { struct: { method: 'string', instance: 'string' } } },
+  boundNode: { shape: 'string' },
+  boundDatacenter: { shape: 'string' },
   type: requiredOneOf('', 'client', 'management'),
   rules: required('string'),
 })

@@ -63,6 +63,10 @@ export interface TokenData extends Grants {
   readonly createTime: number
   readonly expirationTime?: number
   readonly login?: LoginSource
+  /** The name of the only node that the token may change, whatever its policies allow. Immutable. */
+  readonly boundNode?: string
+  /** The datacenter of `boundNode`. A local token may omit it. */
+  readonly boundDatacenter?: string
   readonly type: '' | 'client' | 'management'
   readonly rules: string
 }
