@@ -9,8 +9,9 @@ import type { Reconciler } from './reconciler.js'
 /** Maximum failures that are reported for each kind. */
 const maxFailures = 100
 
-export const mayRead = ({ authorizer }: Caller, { resource }: Pick<DeclaredKind, 'resource'>, name: string): boolean =>
-  authorizer.allows(resource, 'read', resource === 'acl' ? '' : name)
+/** The holder of the local credential can read the files that declare the object. */
+export const mayRead = (caller: Caller, { resource }: Pick<DeclaredKind, 'resource'>, name: string): boolean =>
+  caller.local !== undefined || caller.authorizer.allows(resource, 'read', resource === 'acl' ? '' : name)
 
 export function problemsOf(
   reconciler: Reconciler,

@@ -1,5 +1,6 @@
 import type { HeaderList } from './header-list.js'
 import type { Caller, ResultFilter } from '../model/acl/access.js'
+import type { SocketEnds } from '../model/acl/local-credential.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { Settings } from '../config/index.js'
 import type { ConsulVersion } from '../consul-version.js'
@@ -21,6 +22,7 @@ export interface ApiRequest {
   readonly url: string
   /** The client's address; undefined for Unix sockets and in-process requests. */
   readonly client: string | undefined
+  readonly socket?: SocketEnds | undefined
   /** Returns a header by lowercase name. */
   readonly header: (name: string) => string | undefined
   readonly body: Buffer

@@ -1,6 +1,7 @@
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Test } from 'tap'
+import { localCredentialRoute } from '../../src/model/acl/local-credential.js'
 
 /** A `body` that is not a string is sent as JSON. */
 export interface StubResponse {
@@ -33,8 +34,11 @@ export async function startApiStub(
     })
     request.on('end', () => {
       const url = request.url ?? ''
-      received.push(request.headers)
-      requests.push(`${request.method} ${url} ${Buffer.concat(chunks).toString()}`.trim())
+      // It precedes most requests that have no token.
+      if (!url.startsWith(localCredentialRoute)) {
+        received.push(request.headers)
+        requests.push(`${request.method} ${url} ${Buffer.concat(chunks).toString()}`.trim())
+      }
       const found = responses[`${request.method} ${url.split('?')[0]}`]
       const {
         status = 200,

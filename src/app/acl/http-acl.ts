@@ -2,15 +2,21 @@ import { collectDenials } from '../../cluster/index.js'
 import type { HttpServerOptions } from '../../http/index.js'
 import { providerFetch, Logins } from '../../acl/auth/index.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
+import { LocalCredentialFile } from './local-credential-file.js'
 
 /** Returns the HTTP server's ACL options; empty if ACLs are disabled. */
 export function openHttpAcl(
   { catalog, permissions, callers }: AgentRole,
-  { settings, nodeId, rpc, tokens, denials, clock, closers }: RoleDeps,
+  { settings, nodeId, rpc, tokens, denials, clock, log, closers }: RoleDeps,
 ): Pick<HttpServerOptions, 'acl' | 'access'> {
   const { acl, datacenter } = settings
   if (callers === undefined) return {}
-  const access = { permissions: callers, tokens, nodeName: settings.nodeName, denials: denials }
+  const localCredential =
+    settings.dataDir === '' ? undefined : new LocalCredentialFile(settings.dataDir, log.child('acl'))
+  // Written now, because the disk may be full when it is needed.
+  void localCredential?.write()
+  closers.add('local credential', () => localCredential?.remove())
+  const access = { permissions: callers, tokens, nodeName: settings.nodeName, denials, localCredential }
   // Only servers handle the ACL endpoints themselves.
   if (permissions === undefined) return { access }
   const closing = new AbortController()

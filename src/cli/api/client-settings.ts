@@ -15,6 +15,8 @@ export interface ClientSettings {
     | { readonly kind: 'tcp'; readonly tls: boolean; readonly host: string; readonly port: number }
     | { readonly kind: 'unix'; readonly path: string }
   readonly token: string
+  /** Whether the local credential may be used. A token that is specified but empty also rules it out. */
+  readonly usesLocalCredential?: boolean
   /** `user:password`, or '' for none. */
   readonly auth: string
   /** PEM data and server name; undefined if not set. */
@@ -92,16 +94,15 @@ export async function clientSettings(flags: ParsedFlags, io: Io): Promise<Client
     certFile: pick('client-cert', 'CLIENT_CERT', 'clientCert'),
     keyFile: pick('client-key', 'CLIENT_KEY', 'clientKey'),
   }
+  const tokenSource = [
+    { inFile: flagValue(flags, 'token-file'), plain: flagValue(flags, 'token') },
+    { inFile: variableValue(io.env, 'HTTP_TOKEN_FILE'), plain: variableValue(io.env, 'HTTP_TOKEN') },
+    { inFile: file.tokenFile, plain: file.token },
+  ].find(one => one.inFile !== undefined || one.plain !== undefined)
   return {
     target: parseAddress(address, boolVariable(io, 'HTTP_SSL', false)),
-    token: token(
-      [
-        { inFile: flagValue(flags, 'token-file'), plain: flagValue(flags, 'token') },
-        { inFile: variableValue(io.env, 'HTTP_TOKEN_FILE'), plain: variableValue(io.env, 'HTTP_TOKEN') },
-        { inFile: file.tokenFile, plain: file.token },
-      ],
-      io.cwd,
-    ),
+    token: tokenSource === undefined ? '' : token(tokenSource, io.cwd),
+    usesLocalCredential: tokenSource === undefined,
     auth: variableValue(io.env, 'HTTP_AUTH') ?? '',
     tls: {
       ...(await keyMaterial(files, io.cwd)),
@@ -158,12 +159,8 @@ interface TokenSource {
   readonly plain: string | undefined
 }
 
-/**
- * Returns the token from the first source that has one, or ''. A file overrides a literal token only within a source,
- * so `-token` overrides a token file from the environment.
- */
-function token(sources: readonly TokenSource[], cwd: string): string {
-  const { inFile, plain = '' } = sources.find(one => one.inFile !== undefined || one.plain !== undefined) ?? {}
+/** A file overrides a literal token only within a source, so `-token` overrides a token file from the environment. */
+function token({ inFile, plain = '' }: TokenSource, cwd: string): string {
   if (inFile === undefined) return plain.trim()
   try {
     return decodeText(fs.readFileSync(path.resolve(cwd, inFile)), 'the file').trim()

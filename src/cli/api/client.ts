@@ -1,4 +1,5 @@
 import type http from 'node:http'
+import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { dialRequest, KeepAliveAgent, responseTo } from '../../lib/http/dial-request.js'
@@ -7,6 +8,7 @@ import type { ParsedFlags } from '../../lib/process/flags.js'
 import { readAtMost } from '../../lib/data/read-at-most.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { clientSettings, type ClientSettings } from './client-settings.js'
+import { findLocalCredential, type LocalCredential } from './local-credential.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
 
@@ -19,6 +21,12 @@ export interface AgentResponse {
 
 /** Query parameters. Undefined values are omitted. */
 export type ApiQuery = Readonly<Record<string, string | readonly string[] | undefined>>
+
+interface DialOptions {
+  readonly body?: string | Buffer | undefined
+  readonly signal: AbortSignal | undefined
+  readonly local?: LocalCredential
+}
 
 const plainAgent = new KeepAliveAgent()
 
@@ -46,7 +54,7 @@ export class ApiClient {
   }
 
   withToken(token: string): ApiClient {
-    return new ApiClient({ ...this.#settings, token }, this.#reportHint)
+    return new ApiClient({ ...this.#settings, token, usesLocalCredential: false }, this.#reportHint)
   }
 
   /** The datacenter to query. '' means the agent's. */
@@ -154,16 +162,34 @@ export class ApiClient {
     body?: string | Buffer,
     signal?: AbortSignal,
   ): Promise<http.IncomingMessage> {
-    const { target, tls, auth, token } = this.#settings
+    const { target, usesLocalCredential } = this.#settings
+    // Looked up for each request, since the agent may have restarted, or another process may have taken its port.
+    const local =
+      usesLocalCredential === true && acceptsLocalCredential(path)
+        ? await findLocalCredential(target, lookup => this.#dial('GET', lookup, { signal }))
+        : undefined
+    const options = { body, signal, ...(typeof local === 'object' && { local }) }
+    const response = await this.#dial(method, path + this.#search(query), options)
+    const hint = response.headers['x-muster-hint']
+    if (local === 'unreadable' && typeof hint === 'string' && /^a request without a token/.test(hint))
+      response.headers['x-muster-hint'] = `${hint}, or run this command as root or as the agent's user`
+    return response
+  }
+
+  async #dial(method: string, path: string, { body, signal, local }: DialOptions): Promise<http.IncomingMessage> {
+    const { auth, token } = this.#settings
+    const { target } = local ?? this.#settings
+    const tls = { ...this.#settings.tls, serverName: this.#settings.tls.serverName || this.host }
     const secure = target.kind === 'tcp' && target.tls
     const options = {
       agent: secure ? this.#secureAgent : plainAgent,
       method,
-      path: path + this.#search(query),
+      path,
       ...(auth !== '' && { auth }),
       ...(signal !== undefined && { signal }),
       headers: {
         ...(token !== '' && { [tokenHeader]: tokenForHeader(token) }),
+        ...(local !== undefined && { [localCredentialHeader]: local.secret }),
         ...(body !== undefined && { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body) }),
       },
     }

@@ -1,4 +1,5 @@
 import type { IncomingMessage } from 'node:http'
+import { localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenHeader } from '../../model/acl/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 import { peerAddress } from '../../lib/net/listen.js'
@@ -20,6 +21,7 @@ const hopByHopHeaders = new Set([
   'upgrade',
   'expect',
   'host',
+  localCredentialHeader,
 ])
 const protocolHeaders = new Set<string>([
   headers.protocol,

@@ -1,4 +1,4 @@
-import { unrestrictedCaller, recoveryAuthorizer, type DenialTracker } from '../../policy/index.js'
+import { localCaller, unrestrictedCaller, recoveryAuthorizer, type DenialTracker } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import { sameSecret } from '../../lib/text/same-secret.js'
 import { tokenFromHeader, tokenHeader } from '../../model/acl/token-header.js'
@@ -22,6 +22,7 @@ export interface AccessDeps {
     /** Used for requests that carry no token. */
     readonly default: string
     readonly dns: string
+    readonly configFileServiceRegistration: string
     /** Grants access to this agent only, even while tokens cannot be resolved. */
     readonly agentRecovery: string
     /** `persist` saves the token, unless the settings decide that. Returns whether it was persisted. */
@@ -30,6 +31,15 @@ export interface AccessDeps {
   readonly nodeName: string
   /** Records and logs denials. */
   readonly denials: DenialTracker
+  /** Absent without a data directory. */
+  readonly localCredential?: LocalCredential | undefined
+}
+
+interface LocalCredential {
+  readonly secret: string
+  readonly path: string
+  /** Writes the file unless it is current. Never rejects. */
+  write(): Promise<void>
 }
 
 const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
@@ -60,6 +70,24 @@ export class Callers {
     if (tokens.agentRecovery !== '' && !isForwarded && sameSecret(effective, tokens.agentRecovery))
       return this.#recoveryCaller(effective)
     return this.#deps.permissions.of(effective)
+  }
+
+  get localCredential(): LocalCredential | undefined {
+    return this.#deps?.localCredential
+  }
+
+  isLocalCredential(presented: string | undefined): boolean {
+    const secret = this.localCredential?.secret
+    return presented !== undefined && secret !== undefined && sameSecret(presented, secret)
+  }
+
+  /**
+   * Resolves a request that has the local credential and no token. Never rejects, so that it works without servers.
+   * @param canResolve false skips the default token, whose lookup would wait for a leader
+   */
+  async ofLocalCredential(canResolve: boolean): Promise<Caller> {
+    const resolve = async (): Promise<Caller> => this.of('', false)
+    return localCaller(this.#deps?.nodeName ?? '', canResolve ? await resolve().catch(() => undefined) : undefined)
   }
 
   /**
@@ -140,6 +168,11 @@ export class Callers {
   /** The token that filters DNS answers; '' if unset. */
   get dnsToken(): string {
     return this.#deps?.tokens.dns ?? ''
+  }
+
+  /** The token that syncs the services in this agent's files; '' if unset. */
+  get configFileToken(): string {
+    return this.#deps?.tokens.configFileServiceRegistration ?? ''
   }
 
   /** The token added to a forwarded request that has none; '' if unset. */

@@ -1,4 +1,5 @@
 import type { AgentApi, PlanReport, ReloadReport } from '../../agent/index.js'
+import { unrestrictedCaller } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import {
   possibleObjects,
@@ -22,10 +23,11 @@ export class ConfigFilter {
   readonly #readsAllEntries: boolean
 
   constructor(caller: Caller, agent: AgentState) {
-    this.#caller = caller
+    // The holder of the local credential can read the files themselves.
+    this.#caller = caller.local === undefined ? caller : unrestrictedCaller
     this.#agent = agent
     this.#readsAllEntries =
-      caller.authorizer.allowsAll('service', 'read') && this.#canRead({ kind: 'check', serviceId: '' })
+      this.#caller.authorizer.allowsAll('service', 'read') && this.#canRead({ kind: 'check', serviceId: '' })
   }
 
   get readsAllKeys(): boolean {

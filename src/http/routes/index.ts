@@ -16,6 +16,7 @@ import { agentDnsRoutes } from './agent/dns.js'
 import { agentSourcesRoutes } from './agent/sources.js'
 import { agentSyncRoutes } from './agent/sync.js'
 import { agentTemplateRoutes } from './agent/templates.js'
+import { localCredentialRoutes } from './agent/local-credential.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
 import { coordinateRoutes } from './coordinate.js'
@@ -53,6 +54,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentMetricsRoutes,
   agentStreamRoutes,
   agentTemplateRoutes,
+  localCredentialRoutes,
   catalogRoutes,
   catalogWriteRoutes,
   coordinateRoutes,

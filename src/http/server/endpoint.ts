@@ -1,4 +1,5 @@
 import type { Caller } from '../../model/acl/access.js'
+import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../policy/index.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
@@ -241,7 +242,7 @@ export class Endpoints {
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }
     const remote = destination(routing, this.#deps.forwarding, settings)
-    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(exchange, query, rest, operation)
+    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(exchange, parsed, rest, operation)
     const requested = { exchange, parsed, endpoint, operation, rest, reauthorize }
     if (remote !== undefined) return this.#serveRemotely(requested, remote)
     if (isForOtherAgent(routing, settings))
@@ -299,12 +300,20 @@ export class Endpoints {
    */
   #authorize(
     { header, clusterPort }: ApiExchange,
-    query: RequestQuery,
+    { path, query }: ParsedTarget,
     rest: string,
     { requires, filtersBy }: Operation,
   ): Caller | Promise<Caller> {
     if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
-    const found = this.#callers.of(secretOf(query, header), clusterPort !== undefined)
+    const secret = secretOf(query, header)
+    const isLocal =
+      secret === ''
+      && clusterPort === undefined
+      && this.#callers.isLocalCredential(header(localCredentialHeader))
+      && acceptsLocalCredential(path)
+    const found = isLocal
+      ? this.#callers.ofLocalCredential(this.#deps.catalog.loaded)
+      : this.#callers.of(secret, clusterPort !== undefined)
     const checked = (caller: Caller): Caller => {
       checkAccessRequirements(caller, requires, { rest, query })
       return caller

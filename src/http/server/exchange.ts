@@ -1,4 +1,5 @@
 import { takeBufferedBody } from '../../lib/http/buffered-body.js'
+import type { SocketEnds } from '../../model/acl/local-credential.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
 import type { BatchSource, BatchedRequest, InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
@@ -15,6 +16,8 @@ export interface ApiExchange {
   /** The cluster port where a forwarded request arrived; undefined for a direct client request. */
   readonly clusterPort: RpcPort | undefined
   readonly client: string | undefined
+  /** Absent for a batched or in-process request. */
+  readonly socket?: SocketEnds
   readonly header: (name: string) => string | undefined
   readonly body: (limit: number) => Promise<Buffer>
   readonly upload: (limit: number) => AsyncIterable<Buffer>
@@ -39,6 +42,7 @@ export function exchangeOf(
     method: request.method ?? 'GET',
     clusterPort,
     client: peerAddress(request.socket),
+    socket: request.socket,
     // Accept the agent header from other agents only.
     header: name => (name === agentHeader && clusterPort === undefined ? undefined : headerOf(request, name)),
     body: limit => readBody(request, limit),

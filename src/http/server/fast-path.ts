@@ -1,4 +1,5 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { localCredentialHeader } from '../../model/acl/local-credential.js'
 import type { Socket } from 'node:net'
 import type { BatchedRequest, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
 import type { HeaderList } from '../header-list.js'
@@ -118,6 +119,8 @@ function relevantHeaders(raw: HeaderList): { readonly gzip: boolean; readonly ne
     else if (name.length === 13 && name.toLowerCase() === 'cache-control') return { gzip, needsSlowPath: true }
     else if (hintsAtBrowser(name, raw[i + 1])) return { gzip, needsSlowPath: true }
     else if (name.length === 18 && tenancyHeaders.has(name.toLowerCase())) return { gzip, needsSlowPath: true }
+    else if (name.length === localCredentialHeader.length && name.toLowerCase() === localCredentialHeader)
+      return { gzip, needsSlowPath: true }
   }
   return { gzip, needsSlowPath: false }
 }

@@ -34,6 +34,7 @@ export function requestOf(
     upload: () => exchange.upload(bodyLimit),
     accepts: endpoint.accepts,
     client: exchange.client,
+    socket: exchange.socket,
     header: exchange.header,
     caller,
     reauthorize,

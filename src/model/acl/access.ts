@@ -32,6 +32,8 @@ export interface Caller {
   readonly unrestricted: boolean
   /** No server could be reached to resolve the token, so `acl.down_policy` decides. */
   readonly unresolved?: true
+  /** Set if the request has the agent's local credential. `tokenless` is what it could do without. */
+  readonly local?: { readonly tokenless: AclAuthorizer | undefined }
 }
 
 /** A required permission. `Request` is what is known of the request or RPC at the time of the check. */

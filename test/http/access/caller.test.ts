@@ -23,7 +23,13 @@ function setup(agentRecovery = 'recovery') {
       },
       refresh: secret => Promise.resolve(void refreshed.push(secret)),
     },
-    tokens: { default: 'default', dns: '', agentRecovery, set: () => Promise.resolve(false) },
+    tokens: {
+      default: 'default',
+      configFileServiceRegistration: '',
+      dns: '',
+      agentRecovery,
+      set: () => Promise.resolve(false),
+    },
     nodeName: 'n1',
     denials: {} as AccessDeps['denials'],
   })

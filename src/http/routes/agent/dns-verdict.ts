@@ -1,4 +1,5 @@
 // Builds the verdict for a DNS lookup from its trace, filtered by the caller's token.
+import { unrestrictedCaller } from '../../../policy/index.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 import type { Caller } from '../../../model/acl/access.js'
 import type { Instance } from '../../../catalog/index.js'
@@ -14,7 +15,9 @@ import type { ApiRequest } from '../../route.js'
 
 const remoteTimeoutMs = 5000
 
-export async function dnsVerdict(deps: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
+export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: ApiRequest): Promise<ApiResponse> {
+  // The trace has only what the DNS token may read, which the holder of the local credential can query DNS for.
+  const caller = sender.local === undefined ? sender : unrestrictedCaller
   const typed = required(query.first('name'), 'Missing name')
   if (deps.traceDns === undefined)
     throw new MusterError('HTTP_DNS_OFF', 'this agent has no DNS server', { status: 404 })

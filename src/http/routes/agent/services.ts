@@ -280,14 +280,18 @@ function register(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
 }
 
 /** Parses and authorizes a service registration. */
-function readRegistration({ agent, catalog, settings }: RouteDeps, request: ApiRequest): ServiceRegistration {
+function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistration {
+  const { agent, catalog, settings, callers } = deps
   const { body, query, caller } = request
   const existing = (id: string) => {
     if (agent.services().has(id)) requireServiceWriteById(caller, agent, id)
     return agent.services().get(id)?.definition
   }
   const input = serviceFromRead(parseJson(body), existing, agent.expansion.secrets)
-  const definition = serviceFromApi(input, settings(), secretOf(query, request.header))
+  let definition = serviceFromApi(input, settings(), secretOf(query, request.header))
+  // The servers do not know the local credential. Its holder could declare the service in a file instead.
+  if (caller.local !== undefined && caller.local.tokenless?.allows('service', 'write', definition.name) !== true)
+    definition = serviceFromApi(input, settings(), callers.configFileToken)
   requireServiceWrite(caller, definition.name)
   if (agent.services().has(definition.id)) requireServiceWriteById(caller, agent, definition.id)
   // Each of the service's checks replaces any check with the same ID, which may belong to another service.
