@@ -74,6 +74,8 @@ export const aclRoleKey = (id: string): string => `acl-role/${escape(id.toLowerC
 export const aclRoleNameKey = (name: string): string => `acl-role-name/${escape(name.toLowerCase())}`
 export const aclMethodKey = (name: string): string => `acl-method/${escape(name.toLowerCase())}`
 export const aclBindingRuleKey = (id: string): string => `acl-binding-rule/${escape(id.toLowerCase())}`
+export const joinTokenKey = (id: string): string => `acl-join-token/${escape(id.toLowerCase())}`
+export const enrollmentKey = (node: string): string => `acl-enrollment/${escape(node.toLowerCase())}`
 /** Identifies a declared ACL object in the origins table. */
 export const declaredKey = ({ kind, id }: { readonly kind: string; readonly id: string }): string => `${kind}/${id}`
 /** The origin record of a declared ACL object. `object` comes from {@link declaredKey}. */

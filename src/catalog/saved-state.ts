@@ -26,6 +26,8 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-binding-rule',
   'acl-token',
   'acl-claim',
+  'acl-join-token',
+  'acl-enrollment',
   'acl-bootstrap',
   'acl-origin',
   'origin',

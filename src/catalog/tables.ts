@@ -1,4 +1,5 @@
 import { decodeAclOrigin, decodeAuthMethod, decodeBindingRule, decodePolicy, decodeRole } from './acl/acl-codec.js'
+import { decodeEnrollment, decodeJoinToken } from './acl/enrollment-codec.js'
 import { decodeReplicationState } from './acl/replication-state.js'
 import {
   aclBindingRuleKey,
@@ -10,6 +11,8 @@ import {
   aclRoleKey,
   aliveKey,
   declaredKey,
+  enrollmentKey,
+  joinTokenKey,
   lockDelayKey,
   reapKey,
   leaderKey,
@@ -95,6 +98,27 @@ const aclTables = (topics: Topics) => ({
   }),
 })
 
+const enrollmentTables = (topics: Topics) => ({
+  /** `named` looks up the hash of a secret. */
+  joinTokens: new NamedRows(topics, {
+    prefix: 'acl-join-token',
+    topic: 'acl-join-tokens',
+    keyOf: joinTokenKey,
+    decode: decodeJoinToken,
+    idOf: ({ id }) => id,
+    nameOf: ({ hash }) => hash,
+  }),
+  /** By node name. `named` looks up a node ID. */
+  enrollments: new NamedRows(topics, {
+    prefix: 'acl-enrollment',
+    topic: 'acl-enrollments',
+    keyOf: enrollmentKey,
+    decode: decodeEnrollment,
+    idOf: ({ node }) => node,
+    nameOf: ({ nodeId }) => nodeId,
+  }),
+})
+
 /**
  * Creates the catalog's empty tables, keyed by the names that readers use. A table that updates another's topics or
  * joins with it takes that table as an argument.
@@ -136,6 +160,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     history: new HistoryTable(),
     tokens: new TokenTable(topics),
     ...aclTables(topics),
+    ...enrollmentTables(topics),
     /** The marker exists once the ACL system is bootstrapped. */
     aclBootstrap: new MarkTable('acl-bootstrap', () => aclBootstrapKey),
   } satisfies Record<string, Table<unknown>>

@@ -43,6 +43,7 @@ function countAclObjects(catalog: CatalogReads, { initialToken }: CatalogOwner):
     'role': unlessReplicated(catalog.roles.all()).map(({ id }) => id),
     'auth-method': catalog.authMethods.all().map(({ name }) => name),
     'binding-rule': catalog.bindingRules.all().map(({ id }) => id),
+    'join-token': catalog.joinTokens.all().map(({ id }) => id),
   }
   return (Object.keys(ids) as DeclaredAclKind[]).flatMap(kind =>
     ids[kind].filter(id => declaredLocation(catalog, kind, id) === undefined),

@@ -1,4 +1,5 @@
 import type { Duration } from '../lib/time/duration.js'
+import type { JoinScope } from '../model/acl/join-scope.js'
 import type { AuthMethodType } from './auth-config/read-auth-config.js'
 import type { BoundPattern } from './identities/bind-name.js'
 import type { NodeIdentity, ServiceIdentity } from './identities/identities.js'
@@ -57,7 +58,19 @@ export interface DeclaredToken extends Named, DeclaredGrants {
   readonly local: boolean
 }
 
-export type DeclaredAclObject = DeclaredPolicy | DeclaredRole | DeclaredAuthMethod | DeclaredBindingRule | DeclaredToken
+/** A join token for client agents. `secretFile` contains its string. */
+export interface DeclaredJoinToken extends Named, JoinScope {
+  readonly kind: 'join-token'
+  readonly secretFile: string
+}
+
+export type DeclaredAclObject =
+  | DeclaredPolicy
+  | DeclaredRole
+  | DeclaredAuthMethod
+  | DeclaredBindingRule
+  | DeclaredToken
+  | DeclaredJoinToken
 
 /** In dependency order: each kind comes after the kinds it refers to. */
 export const declaredAclKinds = [
@@ -66,5 +79,6 @@ export const declaredAclKinds = [
   'auth-method',
   'binding-rule',
   'token',
+  'join-token',
 ] as const satisfies readonly DeclaredAclObject['kind'][]
 export type DeclaredAclKind = (typeof declaredAclKinds)[number]

@@ -37,6 +37,8 @@ const types: Readonly<Record<string, string>> = {
   'acl-binding-rule': 'ACLBindingRule',
   'acl-token': 'ACLToken',
   'acl-claim': 'ACLToken',
+  'acl-join-token': 'JoinToken',
+  'acl-enrollment': 'Enrollment',
   'acl-bootstrap': 'ACLBootstrap',
   'acl-origin': 'ACLOrigin',
   'origin': 'Origin',

@@ -24,6 +24,7 @@ import { MusterError } from '../../lib/errors.js'
 import { formatDuration } from '../../lib/time/duration.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
+import { joinScopeError } from '../../model/acl/join-scope.js'
 import type { WrittenConfig } from '../../generated/types.js'
 import { quote } from '../read/key-diagnostic.js'
 import { isSecondary, type Settings } from '../settings.js'
@@ -74,6 +75,9 @@ export function resolveDeclaredAcl(
   })
   written.tokens?.forEach((one, i) => {
     resolver.token(one, `${base}.tokens[${i}]`)
+  })
+  written.join_tokens?.forEach((one, i) => {
+    resolver.joinToken(one, `${base}.join_tokens[${i}]`)
   })
   return resolver.entries
 }
@@ -177,6 +181,23 @@ class AclResolver {
     const grants = this.#grants(token, 'token', local, key)
     const rest = { description: description === '' ? name : description, accessor, secretFile, roles, local }
     this.#add({ kind: 'token', name, ...rest, ...grants } satisfies DeclaredToken, key)
+  }
+
+  joinToken(token: Element<'join_tokens'>, key: string): void {
+    const { name, description = '', secret_file: secretFile, node_prefix: nodePrefix = '', expires } = token
+    const { services = [], ephemeral = false, uses = 0 } = token
+    const expiry = expires === undefined ? {} : { expirationTime: this.#timestamp(expires, `${key}.expires`) }
+    const scope = { node: '', nodePrefix, services, ephemeral, uses, ...expiry }
+    const error = joinScopeError(scope)
+    if (error !== undefined) this.#error(key, 'bad-value', error)
+    this.#add({ kind: 'join-token', name, description: description || name, secretFile, ...scope }, key)
+  }
+
+  #timestamp(text: string, key: string): number {
+    const time = /^\d{4}-\d\d-\d\dT.*(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : NaN
+    if (Number.isNaN(time))
+      this.#error(key, 'bad-value', `${quote(text)} is not a time with a zone`, 'write e.g. "2027-06-01T00:00:00Z"')
+    return time
   }
 
   #declaredMethod(name: string): DeclaredAuthMethod | undefined {

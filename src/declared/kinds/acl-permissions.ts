@@ -4,6 +4,7 @@ import {
   readStoredRules,
   ruleText,
   type DeclaredAclObject,
+  type DeclaredJoinToken,
   type DeclaredRole,
   type DeclaredToken,
   type ServiceIdentity,
@@ -13,8 +14,13 @@ import { hashOf } from '../digest.js'
 
 /** `secret` is '' if its file cannot be read. */
 export type TokenWithSecret = DeclaredToken & { readonly secret: string }
+/** `secret` is the hash of its secret, or '' if its file cannot be read. */
+export type JoinTokenWithSecret = DeclaredJoinToken & { readonly secret: string; readonly ca: string }
 /** An ACL object as the files declare it or as the catalog has it. */
-export type AclObject = Exclude<DeclaredAclObject, DeclaredToken> | TokenWithSecret
+export type AclObject =
+  | Exclude<DeclaredAclObject, DeclaredToken | DeclaredJoinToken>
+  | TokenWithSecret
+  | JoinTokenWithSecret
 export type Holder = DeclaredRole | TokenWithSecret
 
 export const keyOf = (object: DeclaredAclObject): string => `${object.kind}/${declaredId(object).toLowerCase()}`
@@ -43,6 +49,10 @@ export function contentOf(object: AclObject): bigint {
   switch (object.kind) {
     case 'token':
       return hashOf(['secret', object.secret])
+    case 'join-token': {
+      const { secret, nodePrefix, services, ephemeral, uses, expirationTime = 0 } = object
+      return hashOf(['join-token', secret, nodePrefix, services.toSorted(), ephemeral, uses, expirationTime])
+    }
     case 'policy':
       return permission(object, object.rules, object.datacenters.toSorted())
     case 'auth-method':
@@ -94,6 +104,10 @@ export function storedObject(catalog: CatalogReads, { kind, id, name }: AclOrigi
       const token = catalog.tokens.get(id)
       const roles = token?.roles.flatMap(one => catalog.roles.get(one)?.name ?? []) ?? []
       return token && { ...token, kind, name, secretFile: '', roles, policies: policiesOf(token) }
+    }
+    case 'join-token': {
+      const token = catalog.joinTokens.get(id)
+      return token && { ...token, kind, name, secretFile: '', secret: token.hash }
     }
   }
 }

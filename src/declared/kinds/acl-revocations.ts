@@ -1,5 +1,11 @@
 import { sameData } from '../../lib/data/plain-data.js'
-import { commonRules, readStoredRules, type DeclaredPolicy, type DefaultPolicy } from '../../policy/index.js'
+import {
+  commonRules,
+  declaredAclKinds,
+  readStoredRules,
+  type DeclaredPolicy,
+  type DefaultPolicy,
+} from '../../policy/index.js'
 import type { Dissent } from '../kind.js'
 import {
   contentOf,
@@ -37,7 +43,7 @@ export function withoutRevoked(declared: readonly AclObject[], facts: Revocation
   const reduction = new Reduction(facts)
   const keys = new Set(declared.map(keyOf))
   const undeclared = [...facts.stored.values()].filter(stored => !keys.has(keyOf(stored)))
-  for (const kind of ['policy', 'role', 'auth-method', 'binding-rule', 'token']) {
+  for (const kind of declaredAclKinds) {
     for (const object of declared) if (object.kind === kind) reduction.add(object)
     for (const stored of undeclared) if (stored.kind === kind) reduction.remove(stored)
   }
@@ -83,7 +89,7 @@ class Reduction {
     }
     if (!isRevoked(contentOf(object))) return object
     if (stored === undefined || !hasDeclared(stored)) return stored
-    if (object.kind === 'binding-rule') return undefined
+    if (object.kind === 'binding-rule' || object.kind === 'join-token') return undefined
     // Deleting the method would delete its tokens for good. Without binding rules, it accepts no login.
     this.#suspended.add(object.name.toLowerCase())
     return stored

@@ -12,7 +12,7 @@ import { digestOf, hashOf } from '../digest.js'
 import type { Change, DeclaredEntry, DeclaredKind, DeclaredLoad, Dissent, Failure, KindDeps } from '../kind.js'
 import { contentOf, keyOf, permissionsOf, storedObject, type AclObject } from './acl-permissions.js'
 import { withoutRevoked, type RevocationFacts } from './acl-revocations.js'
-import { readSecretFile } from './secret-file.js'
+import { readJoinTokenFile, readSecretFile } from './secret-file.js'
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
 const graceMs = 10_000
@@ -104,13 +104,17 @@ export class DeclaredAcls implements DeclaredKind {
         return [...held, this.#write(reduced, location)]
       })
     // Tokens go first, since another token may reuse the secret. Other objects go last, since they may be referenced.
-    const others = declaredAclKinds.filter(kind => kind !== 'token').reverse()
-    return [deletions('token'), ...declaredAclKinds.map(writes), ...others.map(deletions)]
+    const others = declaredAclKinds.filter(kind => kind !== 'token' && kind !== 'join-token').reverse()
+    return [
+      [...deletions('token'), ...deletions('join-token')],
+      ...declaredAclKinds.map(writes),
+      ...others.map(deletions),
+    ]
   }
 
   topics(): readonly Topic[] {
-    const { policies, roles, authMethods, bindingRules, tokens, aclOrigins } = this.#deps.catalog
-    const tables = this.#entries.length === 0 ? [] : [policies, roles, authMethods, bindingRules, tokens]
+    const { policies, roles, authMethods, bindingRules, tokens, joinTokens, aclOrigins } = this.#deps.catalog
+    const tables = this.#entries.length === 0 ? [] : [policies, roles, authMethods, bindingRules, tokens, joinTokens]
     return [aclOrigins, ...tables].map(({ topics }) => topics.all())
   }
 
@@ -164,6 +168,10 @@ export class DeclaredAcls implements DeclaredKind {
       ...{ location, server, assertSelector, now: clock.now() },
       // Reading the file again reports why it cannot be read.
       secretOf: ({ secretFile }) => ('secret' in object && object.secret) || readSecretFile(secretFile),
+      joinSecretOf: ({ secretFile }) =>
+        object.kind === 'join-token' && object.secret !== ''
+          ? { hash: object.secret, ca: object.ca }
+          : readJoinTokenFile(secretFile),
     })
     return { op: 'update', kind: object.kind, name: object.name, location, command }
   }
@@ -177,16 +185,23 @@ const deletion = (origin: AclOrigin): Change => {
 }
 
 function withSecret(definition: DeclaredAclObject): AclObject {
-  if (definition.kind !== 'token') return definition
+  if (definition.kind === 'token')
+    return { ...definition, secret: unlessUnreadable(readSecretFile, definition.secretFile) ?? '' }
+  if (definition.kind !== 'join-token') return definition
+  const { hash = '', ca = '' } = unlessUnreadable(readJoinTokenFile, definition.secretFile) ?? {}
+  return { ...definition, secret: hash, ca }
+}
+
+function unlessUnreadable<Secret>(read: (file: string) => Secret, file: string): Secret | undefined {
   try {
-    return { ...definition, secret: readSecretFile(definition.secretFile) }
+    return read(file)
   } catch {
-    return { ...definition, secret: '' }
+    return undefined
   }
 }
 
 /** Servers must agree on the secret of a token, and not on where it is. */
 function comparable(definition: DeclaredAclObject): unknown {
   const object = withSecret(definition)
-  return object.kind === 'token' ? { ...definition, secretFile: object.secret } : definition
+  return 'secret' in object ? { ...definition, secretFile: object.secret } : definition
 }

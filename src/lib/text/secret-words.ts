@@ -20,10 +20,11 @@ const tokenPath = new RegExp(
 const joinPath = new RegExp(`(v1${slash}agent${slash}join${slash}[^\\s"?=]{0,64}?(?:=|%3d)).+`, 'is')
 const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
 const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
+const joinToken = /(muster\d+_(?:server|client)_)[\w-]+/g
 
-/** Replaces the secrets in URLs (path, query, password) and HTTP headers that a message quotes. */
+/** Replaces join tokens, and the secrets in URLs (path, query, password) and HTTP headers, that a message quotes. */
 export const withoutRequestSecrets = (message: string): string =>
-  [tokenPath, joinPath, parameter, header].reduce(
+  [tokenPath, joinPath, parameter, header, joinToken].reduce(
     (text, pattern) => text.replace(pattern, `$1${hidden}`),
     withoutUrlPasswords(message, hidden),
   )

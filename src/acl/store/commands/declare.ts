@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto'
-import type { DeclaredAclObject, DeclaredToken } from '../../../policy/index.js'
+import type { DeclaredAclObject, DeclaredJoinToken, DeclaredToken } from '../../../policy/index.js'
 import { MusterError } from '../../../lib/errors.js'
 import { derivedUuid } from '../../../lib/text/uuid.js'
 import { encodeAclOrigin } from '../../../catalog/acl/acl-codec.js'
@@ -11,6 +11,7 @@ import { sameData } from '../../../lib/data/plain-data.js'
 import { putAuthMethod, removeAuthMethod } from './auth-method.js'
 import { putBindingRule, removeBindingRule, type AssertSelector } from './binding-rule.js'
 import type { GrantsRequest, AclLink } from './grants.js'
+import { putJoinToken, removeJoinToken, type JoinTokenRequest } from './join-token.js'
 import { createPolicy, removePolicy, replacePolicy } from './policy.js'
 import { createRole, removeRole, replaceRole } from './role.js'
 import { putDeclaredToken, removeDeclaredToken } from './token.js'
@@ -26,6 +27,8 @@ export interface DeclareAclDeps {
    * @throws MusterError if there is none
    */
   readonly secretOf: (token: DeclaredToken) => string
+  /** The same for a join token. */
+  readonly joinSecretOf: (token: DeclaredJoinToken) => Pick<JoinTokenRequest, 'hash' | 'ca'>
   /** Unix milliseconds. */
   readonly now: number
 }
@@ -93,6 +96,8 @@ function isTaken(state: CatalogReads, { kind, name }: DeclaredAclObject, id: str
       return state.bindingRules.get(id) !== undefined
     case 'token':
       return state.tokens.get(id) !== undefined
+    case 'join-token':
+      return state.joinTokens.get(id) !== undefined
   }
 }
 
@@ -118,7 +123,7 @@ function writeCommand(
   state: CatalogReads,
   definition: DeclaredAclObject,
   id: string,
-  { assertSelector, secretOf, now }: DeclareAclDeps,
+  { assertSelector, secretOf, joinSecretOf, now }: DeclareAclDeps,
 ): CatalogCommand<unknown> {
   const { name, description } = definition
   switch (definition.kind) {
@@ -147,6 +152,18 @@ function writeCommand(
       const content = { description, ...grantsOf(definition), roles: byName(roles), local, authMethod: '', rules: '' }
       return putDeclaredToken({ accessor: definition.accessor || id, secret: secretOf(definition), ...content }, now)
     }
+    case 'join-token': {
+      const { node, nodePrefix, services, ephemeral, uses, expirationTime } = definition
+      const scope = {
+        node,
+        nodePrefix,
+        services,
+        ephemeral,
+        uses,
+        ...(expirationTime !== undefined && { expirationTime }),
+      }
+      return putJoinToken({ id, description, server: false, ...scope, ...joinSecretOf(definition) }, now)
+    }
   }
 }
 
@@ -162,5 +179,7 @@ function removeCommand({ kind, id }: AclOrigin): CatalogCommand<boolean> {
       return removeBindingRule(id)
     case 'token':
       return removeDeclaredToken(id)
+    case 'join-token':
+      return removeJoinToken(id)
   }
 }

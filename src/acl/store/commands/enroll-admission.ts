@@ -1,0 +1,118 @@
+// Decides whether a join token lets a machine have the name and node ID that it requests.
+
+import { createHash } from 'node:crypto'
+import { MusterError } from '../../../lib/errors.js'
+import { sameName } from '../../../lib/text/same-name.js'
+import type { Enrollment, JoinToken } from '../../../catalog/acl/enrollment-codec.js'
+import type { CatalogReads } from '../../../catalog/api.js'
+import { isDeclaredNode } from '../../../catalog/commands/declared/origin.js'
+import type { MemberRecord } from '../../../catalog/members/types.js'
+import { nodeNamed } from '../../../catalog/named-node.js'
+import { joinTokenStatus } from './join-token.js'
+import { tokensOfNode } from './remove-machine.js'
+
+export interface EnrollingMachine {
+  readonly node: string
+  readonly nodeId: string
+  readonly datacenter: string
+  /** Proves that it is the machine of the member with its node ID. */
+  readonly probeKey: string
+}
+
+const newTokenHint = 'create another with "muster join-token create"'
+
+const denied = (code: string, message: string, hint: string): MusterError =>
+  new MusterError(code, message, { status: 403, hint })
+
+export const unknownJoinToken = (): MusterError =>
+  denied(
+    'JOIN_TOKEN_UNKNOWN',
+    'the servers do not know this join token: it was revoked, is newer than a restored snapshot, or was never declared',
+    newTokenHint,
+  )
+
+export const rotatedJoinToken = ({ id }: JoinToken): MusterError =>
+  denied('JOIN_TOKEN_ROTATED', `the join token ${id} is for an encryption key that is no longer in use`, newTokenHint)
+
+/** @throws MusterError JOIN_TOKEN_EXPIRED, JOIN_TOKEN_USED */
+export function assertUsable(token: JoinToken, now: number): void {
+  const { id, uses, expirationTime = 0 } = token
+  const status = joinTokenStatus(token, token.ca, now)
+  if (status === 'expired') {
+    const time = new Date(expirationTime).toISOString()
+    throw denied('JOIN_TOKEN_EXPIRED', `the join token ${id} expired at ${time}`, newTokenHint)
+  }
+  if (status === 'used-up')
+    throw denied(
+      'JOIN_TOKEN_USED',
+      `the join token ${id} is used up: it was for ${uses === 1 ? 'one machine' : `${uses} machines`}`,
+      newTokenHint,
+    )
+}
+
+/** @throws MusterError ENROLL_REMOVED, as {@link assertUsable}, JOIN_TOKEN_SCOPE, ENROLL_ID_IN_USE, ENROLL_NAME_IN_USE */
+export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: EnrollingMachine, now: number): void {
+  const { node, nodeId } = machine
+  const [byName, byId] = [state.enrollments.get(node), state.enrollments.named(nodeId)]
+  if (isBarredBy(byName, token) || isBarredBy(byId, token))
+    throw denied(
+      'ENROLL_REMOVED',
+      `the node ${node} was removed from the cluster, and the join token ${token.id} is older than that`,
+      `to add it again, ${newTokenHint}`,
+    )
+  assertUsable(token, now)
+  assertInScope(token, node)
+  const holders = [byId?.removeTime === undefined ? byId?.node : undefined, state.members.get(nodeId)?.info.name]
+  if (holders.some(holder => holder !== undefined && !sameName(holder, node)))
+    throw denied(
+      'ENROLL_ID_IN_USE',
+      `the node ID ${nodeId} belongs to another node`,
+      'give each machine its own node_id, or omit that setting',
+    )
+  assertNameIsFree(state, token, machine, byName?.removeTime === undefined ? byName : undefined)
+}
+
+function assertInScope({ id, node: only, nodePrefix }: JoinToken, node: string): void {
+  if (only === '' ? node.toLowerCase().startsWith(nodePrefix.toLowerCase()) : sameName(only, node)) return
+  const scope = only === '' ? `nodes whose name starts with "${nodePrefix}"` : `the node ${only}`
+  const message = `the join token ${id} is for ${scope}, but this node is ${node}`
+  throw denied('JOIN_TOKEN_SCOPE', message, `set node_name, or ${newTokenHint}`)
+}
+
+/** A declared token is created again when it moves between files, so its hash counts too. */
+const isBarredBy = (record: Enrollment | undefined, { createTime, hash }: JoinToken): boolean =>
+  record?.removeTime !== undefined && (createTime <= record.removeTime || hash === record.joinToken)
+
+function assertNameIsFree(
+  state: CatalogReads,
+  token: JoinToken,
+  machine: EnrollingMachine,
+  enrollment: Enrollment | undefined,
+): void {
+  const { node, datacenter } = machine
+  const inUse = (reason: string, hint: string): MusterError =>
+    denied('ENROLL_NAME_IN_USE', `the node name ${node} ${reason}`, `set another node_name, or ${hint}`)
+  if (isDeclaredNode(state, node)) throw inUse("is declared in the servers' files", 'remove that declaration')
+  const members = state.members.named(node)
+  const others = members.filter(member => !isSameMachine(member, machine))
+  const isServer = enrollment?.server === true || members.some(({ info }) => info.server)
+  if (isServer && !token.server) throw inUse("is a server's", `run "muster remove ${node}" first`)
+  if (others.some(other => other.state === 'alive')) throw inUse('belongs to a running node', 'stop that one first')
+  if (token.node !== '') return
+  const isOwn = members.length > 0 && others.length === 0
+  const exists = members.length > 0 || nodeNamed(state, node) !== undefined
+  if (enrollment === undefined && (isOwn || (!exists && tokensOfNode(state, node, datacenter).length === 0))) return
+  throw inUse(
+    enrollment === undefined ? 'is in use' : 'is enrolled already',
+    `to replace that machine, use a token from "muster join-token create${token.server ? ' -server' : ''} -node=${node}"`,
+  )
+}
+
+const digest = (text: string): string => createHash('sha256').update(text).digest('hex')
+
+/** A node ID is no secret. An agent of 0.2.0 has no probe key, so its ID counts only while it is away on purpose. */
+function isSameMachine({ info, probeKey, state, absence }: MemberRecord, machine: EnrollingMachine): boolean {
+  if (!sameName(info.id, machine.nodeId)) return false
+  if (probeKey === undefined) return state === 'left' || absence?.reason === 'restarting'
+  return digest(probeKey) === digest(machine.probeKey)
+}

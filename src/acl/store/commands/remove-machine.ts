@@ -1,0 +1,94 @@
+import { sameName } from '../../../lib/text/same-name.js'
+import { agentTokenDescription, agentTokenKinds } from '../../../model/acl/agent-token-names.js'
+import { encodeEnrollment, type Enrollment } from '../../../catalog/acl/enrollment-codec.js'
+import { declaredLocation } from '../../../catalog/acl/origins.js'
+import type { Token } from '../../../catalog/acl/types.js'
+import type { CatalogCommand, CatalogReads } from '../../../catalog/api.js'
+import { drafted } from '../../../catalog/commands/draft.js'
+import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
+import { enrollmentKey } from '../../../catalog/keys.js'
+import { removeToken } from './token-writes.js'
+
+export interface NodeInDatacenter {
+  readonly node: string
+  readonly datacenter: string
+  readonly isSecondary: boolean
+}
+
+/** The removed machines that are remembered. The oldest is forgotten first. */
+export const maxRemovedMachines = 10_000
+/** Each takes three keys, and an external etcd allows 128 operations. */
+const maxTokensAtOnce = 30
+
+/** The tokens that are bound to a node, and the unbound ones that `acl agent-tokens` of 0.3.0 created for it. */
+export function tokensOfNode({ tokens }: CatalogReads, node: string, datacenter: string): readonly Token[] {
+  const descriptions = agentTokenKinds.map(kind => agentTokenDescription(kind, node, datacenter, 'acl agent-tokens'))
+  return tokens
+    .all()
+    .filter(({ boundNode, boundDatacenter = datacenter, description }) =>
+      boundNode === undefined
+        ? descriptions.includes(description)
+        : sameName(boundNode, node) && boundDatacenter === datacenter,
+    )
+}
+
+/** Deletes the tokens of a node that this datacenter can delete, and returns them with those that remain. */
+export function deleteTokensOfNode(
+  draft: KeyDraft,
+  state: CatalogReads,
+  { node, datacenter, isSecondary }: NodeInDatacenter,
+): { readonly deleted: readonly Token[]; readonly remaining: readonly Token[] } {
+  const all = tokensOfNode(state, node, datacenter)
+  const deleted = all
+    .filter(({ local, accessor }) => (local || !isSecondary) && !declaredLocation(state, 'token', accessor))
+    .slice(0, maxTokensAtOnce)
+  for (const token of deleted) removeToken(draft, token)
+  return { deleted, remaining: all.filter(token => !deleted.includes(token)) }
+}
+
+/**
+ * Deletes a machine's tokens, and records its removal, so that no existing join token enrolls it again.
+ * @param nodeId '' if it is not a member
+ */
+export const revokeMachine =
+  (machine: NodeInDatacenter, nodeId: string, now: number): CatalogCommand<ReturnType<typeof deleteTokensOfNode>> =>
+  state =>
+    drafted(draft => {
+      const { node } = machine
+      const existing = state.enrollments.get(node)
+      const removeTime = state.joinTokens.all().reduce((time, { createTime }) => Math.max(time, createTime), now)
+      const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
+      if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
+      draft.requireUnchanged(enrollmentKey(node), existing?.modified)
+      draft.put(
+        enrollmentKey(node),
+        encodeEnrollment({
+          node,
+          nodeId: nodeId || (existing?.nodeId ?? ''),
+          server: false,
+          ephemeral: false,
+          joinToken: existing?.joinToken ?? '',
+          tokens: [],
+          removeTime,
+        }),
+      )
+      return deleteTokensOfNode(draft, state, machine)
+    })(state)
+
+const earlier = (a: Enrollment, b: Enrollment): Enrollment => ((a.removeTime ?? 0) <= (b.removeTime ?? 0) ? a : b)
+
+/**
+ * Deletes an enrollment with its tokens, which frees the name, and returns whether it did. Does nothing if the machine
+ * has enrolled again or is a member.
+ */
+export const forgetEnrollment =
+  ({ node, modified }: Enrollment): CatalogCommand<boolean> =>
+  state =>
+    drafted(draft => {
+      const enrollment = state.enrollments.get(node)
+      if (enrollment?.modified !== modified || state.members.named(node).length > 0) return false
+      draft.requireUnchanged(enrollmentKey(node), modified)
+      draft.delete(enrollmentKey(node))
+      for (const token of enrollment.tokens.flatMap(id => state.tokens.get(id) ?? [])) removeToken(draft, token)
+      return true
+    })(state)

@@ -1,0 +1,24 @@
+/** The tokens that an agent needs under a default policy of deny, by their names under `acl.tokens`. */
+export const agentTokenKinds = ['agent', 'config_file_service_registration', 'dns'] as const
+export type AgentTokenKind = (typeof agentTokenKinds)[number]
+
+const purposes: Readonly<Record<AgentTokenKind, string>> = {
+  agent: 'agent',
+  config_file_service_registration: 'services in the files of',
+  dns: 'DNS of',
+}
+
+/** Later runs of the command recognize the token by this text, so it is a data format. */
+export const agentTokenDescription = (
+  kind: AgentTokenKind,
+  node: string,
+  datacenter: string,
+  command: 'acl agent-tokens' | 'join',
+): string => `${purposes[kind]} ${node} in ${datacenter} (muster ${command})`
+
+/** Shared by all agents, so that one edit restricts what files may register. */
+export const filesPolicy = {
+  Name: 'config-file-services',
+  Description: 'Lets agents register the services in their configuration files',
+  Rules: 'service_prefix "" { policy = "write" }\n',
+} as const
