@@ -83,6 +83,7 @@ const subfolders = {
     '.': [],
     'coordinates': ['.'],
     'events': ['.'],
+    'enrollment': ['.'],
     'bootstrap': ['.'],
     'keyring': ['.', 'bootstrap', 'wan'],
     'membership': ['.', 'bootstrap'],

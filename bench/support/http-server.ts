@@ -39,6 +39,7 @@ for (let i = 0; i < 2000; i++) {
 const settings = settingsWith()
 const server = createHttpServer({
   stopAgent: () => Promise.resolve(undefined),
+  enroll: () => Promise.resolve(false),
   settings,
   catalog,
   agent: new FakeAgentApi(settings),

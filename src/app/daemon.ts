@@ -15,6 +15,7 @@ import { clientRole } from './roles/client-role.js'
 import { Closers } from './lifecycle/closers.js'
 import { registerClusterMetrics } from './cluster/cluster-metrics.js'
 import { RateLimitedViews } from './cluster/rate-limited-views.js'
+import { withEnrollment, type EnrollingRole } from './enrollment/enrolling-role.js'
 import { markFormat, removeStaleTempFiles } from './lifecycle/data-dir.js'
 import { openMachine } from './cluster/open-machine.js'
 import { openIdentities } from './cluster/identity.js'
@@ -124,8 +125,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
-  const role = await (server?.openRole(deps, options, singleServerStore)
+  const opened = await (server?.openRole(deps, options, singleServerStore)
     ?? clientRole({ ...deps, persistence: config.persistence, restart: options.restart }))
+  const role = withEnrollment(opened, { ...deps, config, restart: options.restart })
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
@@ -185,7 +187,7 @@ function propagateSettings(
 interface DaemonContext {
   readonly options: DaemonOptions
   readonly nodeId: string
-  readonly role: AgentRole
+  readonly role: EnrollingRole
   readonly membership: Membership
   readonly metrics: Metrics
   readonly problems: ProblemList

@@ -132,6 +132,19 @@ const cluster: readonly CommandEntry[] = [
   { name: 'members', summary: 'List the members of the cluster', load: () => import('./cluster/members.js') },
   { name: 'join', summary: 'Join the agent to a cluster', load: () => import('./cluster/join.js') },
   {
+    name: 'join-token create',
+    summary: 'Create a token that adds machines',
+    load: () => import('./join-token/create.js'),
+  },
+  { name: 'join-token list', summary: 'List the join tokens', load: () => import('./join-token/list.js') },
+  { name: 'join-token revoke', summary: 'Delete a join token', load: () => import('./join-token/revoke.js') },
+  {
+    name: 'join-token generate',
+    summary: 'Generate a join token to declare in a file',
+    load: () => import('./join-token/generate.js'),
+  },
+  { name: 'remove', summary: 'Remove a machine and delete its tokens', load: () => import('./cluster/remove.js') },
+  {
     name: 'force-leave',
     summary: 'Remove a failed member from the cluster',
     load: () => import('./cluster/force-leave.js'),

@@ -6,6 +6,7 @@ import { hostPort, parseHostPort } from '../lib/net/host-port.js'
 import { resolveHost } from '../lib/net/host-resolver.js'
 import { pause } from '../lib/async/pause.js'
 import { retryDelay } from '../lib/async/retry-delay.js'
+import { isJoinString } from '../model/acl/join-string.js'
 
 /*
  * Joining by address: once (`muster join`, `start_join`) or until it succeeds (`retry_join`). A handshake is the
@@ -36,6 +37,7 @@ export async function joinAddresses(
   const attempts = await Promise.all(
     addresses.map(async address => {
       const parsed = parseHostPort(address, port)
+      if (isJoinString(address)) return [{ address: '<hidden>', error: joinTokenNotAllowedError() }]
       if (address.includes('='))
         return [{ address: `${address.split('=')[0] ?? ''}=...`, error: autoJoinNotAllowedError() }]
       if (parsed === undefined)
@@ -76,6 +78,9 @@ const autoJoinNotAllowedError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'not a valid host[:port]', {
     hint: 'only retry_join and retry_join_wan accept provider= and exec=',
   })
+
+const joinTokenNotAllowedError = (): MusterError =>
+  new MusterError('CLUSTER_JOIN_FAILED', 'a join token is not an address', { hint: 'run "muster join TOKEN"' })
 
 const addressesOf = async (host: string): Promise<readonly string[]> =>
   (await resolveHost(host)).map(({ address }) => address)

@@ -38,6 +38,9 @@ export interface Settings {
   readonly engine: 'memory' | 'lmdb' | 'etcd' | 'external' | 'none'
   /** No role is configured: the agent runs as a single server, and becomes a client agent when it joins others. */
   readonly hasNoRole: boolean
+  /** `pending`: the agent must enroll with a join token, and until then is a client agent that contacts no one. */
+  readonly enrollment: 'none' | 'pending' | 'done'
+  readonly joinTokenFile: string
   readonly bootstrap: boolean
   readonly bootstrapExpect: number
   readonly domain: string

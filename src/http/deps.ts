@@ -90,6 +90,13 @@ export interface DeclarationReports {
   ): Promise<{ readonly changes: readonly PlannedChange[]; readonly diagnostics: readonly Diagnostic[] }>
 }
 
+/** What a server contributes to a join token. `ca` is the public key of the servers' current CA. */
+export interface JoinTokenIssuer {
+  ca(): string | undefined
+  /** @throws MusterError JOIN_TOKENS_UNAVAILABLE */
+  prepare(): { readonly ca: string; readonly addresses: readonly string[] }
+}
+
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
   readonly catalog: CatalogReads
@@ -135,6 +142,10 @@ export interface RouteDeps {
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   /** Does what SIGTERM does, or for a restart what SIGUSR2 does. Resolves with why no server was notified, if so. */
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
+  /** Enrolls the agent with a join token, and resolves with whether it will restart. */
+  readonly enroll: (token: string, addresses: readonly string[]) => Promise<boolean>
+  /** Undefined on a client agent. */
+  readonly joinTokens?: JoinTokenIssuer | undefined
   readonly templates?: TemplateReports | undefined
   /** Undefined on a client agent. */
   readonly declarations?: DeclarationReports | undefined

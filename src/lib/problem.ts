@@ -25,6 +25,7 @@ export const problemSeverities = {
   'request-flood': 'warning',
   'rate-limited': 'warning',
   'server-overloaded': 'warning',
+  'not-enrolled': 'error',
   'no-servers': 'error',
   'cluster-mismatch': 'warning',
   'cluster-changed': 'warning',

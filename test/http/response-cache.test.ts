@@ -179,6 +179,7 @@ void t.test('a cached HTTP response always equals a freshly built response', asy
       const newcomer = createHttpServer({
         ...caching,
         stopAgent: () => Promise.resolve(undefined),
+        enroll: () => Promise.resolve(false),
         clock: systemClock,
         random: () => 0,
         alwaysCurrent: true,

@@ -67,6 +67,15 @@ export class PersistedTokens {
   }
 }
 
+/** False for an unreadable file, which matters only if the agent goes on to use it. */
+export function hasPersistedAgentToken(dataDir: string): boolean {
+  try {
+    return readTokens(path.join(dataDir, fileName)).has('agent')
+  } catch {
+    return false
+  }
+}
+
 function readTokens(file: string): ReadonlyMap<AgentToken, string> {
   const tokens = new Map<AgentToken, string>()
   try {

@@ -96,7 +96,10 @@ export async function openAgentRpc(settings: Settings, deps: AgentRpcDeps): Prom
   const rejections = new RecentFailures(deps.clock, rejectionTtlMs)
   const shared = { ...openClients(deps, { isServer: settings.server, key, guard }), access, key, guard, rejections }
   try {
-    return { server: await listen(settings, deps, { ...shared, bindPorts: true }), ...shared }
+    return {
+      server: await listen(settings, deps, { ...shared, bindPorts: settings.enrollment !== 'pending' }),
+      ...shared,
+    }
   } catch (error) {
     const optional = settings.dev || settings.hasNoRole
     if (

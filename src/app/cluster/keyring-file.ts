@@ -1,6 +1,6 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { flushFolderSync, replaceFileSync } from '../../lib/fs/durable-files.js'
+import { flushFolderSync, removeFileSync, replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import type { JoinFailure } from '../../cluster/index.js'
@@ -30,7 +30,7 @@ export function openKeyring(settings: Settings, log: Logger): Keyring | undefine
         file,
         remedy: 'to return to plaintext, remove the file and restart',
       })
-    else if (persisted.every(({ text }) => text !== encrypt))
+    else if (settings.enrollment !== 'done' && persisted.every(({ text }) => text !== encrypt))
       log.warn('using the keyring in the data directory and ignoring "encrypt"', {
         file,
         remedy: 'change keys with "muster keyring"; to start over with "encrypt", remove the file and restart',
@@ -40,6 +40,12 @@ export function openKeyring(settings: Settings, log: Logger): Keyring | undefine
   if (encrypt === '') return undefined
   persist([encrypt])
   return new Keyring([readEncryptionKey(encrypt)], persist)
+}
+
+/** Removes a keyring file that lacks a key, since the file would override it. @throws MusterError KEYRING_FILE */
+export function removeForeignKeyring(settings: Settings, key: string): void {
+  const file = keyringFileOf(settings)
+  if (file !== undefined && readKeys(file)?.every(({ text }) => text !== key) === true) removeFileSync(file)
 }
 
 /**

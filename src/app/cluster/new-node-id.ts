@@ -14,23 +14,15 @@ export interface NewNodeIdDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'c
 
 /**
  * Returns the function that makes a cloned client agent a node of its own. It does nothing if `node_id` is configured.
- * The ID is written last, so that the agent is still found to be a clone after a crash or a failed write.
  */
 export function takeNewNodeId(deps: NewNodeIdDeps): (reason: string) => void {
   const { settings, nodeId, persistence, restart, clock } = deps
   const log = deps.log.child('cluster')
   const failures = new DeduplicatingLog(log, clock)
-  const file = path.join(settings.dataDir, `inherited-${nodeId}.json`)
   let isStarted = false
   const run = async (reason: string): Promise<void> => {
-    const registrations = await persistence.moveInheritedTo(file)
-    await rm(probeKeyFile(settings.dataDir), { force: true })
-    const id = replaceNodeId(settings.dataDir)
-    log.warn('this machine is a clone; restarting with a new node ID', {
-      reason,
-      id,
-      ...(registrations > 0 && { registrations, movedTo: file }),
-    })
+    const identity = await replaceIdentity(settings.dataDir, nodeId, persistence)
+    log.warn('this machine is a clone; restarting with a new node ID', { reason, ...identity })
     restart()
   }
   return reason => {
@@ -41,4 +33,19 @@ export function takeNewNodeId(deps: NewNodeIdDeps): (reason: string) => void {
       failures.log('error', 'failed to take a new node ID', errorMessage(error), { error: errorMessage(error) })
     })
   }
+}
+
+/**
+ * Discards what a clone has from its original, and returns its new node ID with what was moved aside. The ID is written
+ * last, so that the agent is still found to be a clone after a crash or a failed write.
+ */
+export async function replaceIdentity(
+  dataDir: string,
+  nodeId: string,
+  persistence: NewNodeIdDeps['persistence'],
+): Promise<{ readonly id: string; readonly registrations?: number; readonly movedTo?: string }> {
+  const file = path.join(dataDir, `inherited-${nodeId}.json`)
+  const registrations = await persistence.moveInheritedTo(file)
+  await rm(probeKeyFile(dataDir), { force: true })
+  return { id: replaceNodeId(dataDir), ...(registrations > 0 && { registrations, movedTo: file }) }
 }

@@ -4,7 +4,6 @@ import type { Machine } from '../../cluster/index.js'
 import { machineInterfaces } from '../../config/index.js'
 import { platform } from '../../lib/platform/index.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
-import { readHistory } from '../lifecycle/role-file.js'
 import type { RoleDeps } from '../roles/role.js'
 import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
@@ -28,7 +27,7 @@ export function openMachine({ config, agent, problems, closers, ...deps }: Machi
         ({ address }) => address,
       ),
     preview: () => {
-      const { mayStart, settings } = config.preview(readHistory(config.settings.dataDir))
+      const { mayStart, settings } = config.preview()
       return mayStart ? settings : undefined
     },
   })

@@ -31,8 +31,8 @@ export interface StartConfig {
   readonly format: ConfigFormat | undefined
   /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
   setKnownServices(ids: () => Iterable<string>): void
-  /** The configuration that a restart would load if the data directory had this history. Changes nothing. */
-  preview(history: AgentHistory): ConfigLoad
+  /** The configuration that a restart would load if the data directory had these changes. Changes nothing. */
+  preview(history?: Partial<AgentHistory>): ConfigLoad
   /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
   persistLastGood(): void
 }
@@ -89,7 +89,8 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     setKnownServices: ids => {
       known = ids
     },
-    preview: history => open(new BufferedLastGood(persistence.lastGood.all()), () => history).load(),
+    preview: history =>
+      open(new BufferedLastGood(persistence.lastGood.all()), folder => ({ ...readHistory(folder), ...history })).load(),
     persistLastGood: () => {
       bufferedLastGood.flushTo(persistence.lastGood)
       if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)

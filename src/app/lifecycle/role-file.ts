@@ -8,6 +8,8 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { legacyClientFile, legacyClientRole } from '../../compat/client-file.js'
 import type { AgentHistory, Settings } from '../../config/index.js'
+import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
+import { readEnrollment } from '../enrollment/enrollment-file.js'
 import { storeFolder } from './data-dir.js'
 
 /** Written once the agent has an explicit role, from its settings or from a join. */
@@ -28,6 +30,8 @@ export const moveMarker = (dataDir: string): string => path.join(dataDir, storeF
 export const readHistory = (dataDir: string): AgentHistory => ({
   etcd: hasEtcdData(path.join(dataDir, 'etcd')) || fs.existsSync(moveMarker(dataDir)),
   role: readSavedRole(dataDir).role,
+  enrollment: readEnrollment(dataDir),
+  hasAgentToken: hasPersistedAgentToken(dataDir),
 })
 
 /** Returns the addresses through which the agent joined as a client agent, if any. */
@@ -59,8 +63,8 @@ export const persistClientRole = (dataDir: string, joined: readonly string[]): v
  * default is not recorded.
  * @throws MusterError DATA_DIR
  */
-export function persistRole({ dataDir, dev, server, hasNoRole, cluster }: Settings): void {
-  if (dev || dataDir === '' || hasNoRole) return
+export function persistRole({ dataDir, dev, server, hasNoRole, enrollment, cluster }: Settings): void {
+  if (dev || dataDir === '' || hasNoRole || enrollment === 'pending') return
   // A lookup may hold secrets, and must stop running once it is removed from the configuration.
   const configured = [...cluster.startJoin, ...cluster.retryJoin.filter(entry => !isLookup(entry))]
   writeRoleFile(

@@ -117,7 +117,7 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
   const known = await file.read()
   const pool = new ServerPool({
     agentId: nodeId,
-    initial: known.servers,
+    initial: settings.enrollment === 'pending' ? [] : known.servers,
     leaseMs: known.leaseMs,
     clusterId: known.clusterId,
     rpc: rpc.client,

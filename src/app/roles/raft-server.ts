@@ -154,6 +154,7 @@ function openRaftMembership(
     log: log.child('cluster'),
     autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
+    enrollmentOf: id => catalog.enrollments.named(id),
     memberStatus: id => statusOf(catalog, id),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
   })

@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
-import type { Forwarding } from '../../http/index.js'
+import type { Forwarding, JoinTokenIssuer } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
@@ -85,6 +85,8 @@ export interface AgentRole {
   readonly declarations?: Declarations
   /** Absent on a client agent. */
   readonly externalChecks?: ExternalChecks
+  /** Absent on a client agent. */
+  readonly joinTokens?: JoinTokenIssuer
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

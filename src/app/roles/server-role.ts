@@ -19,6 +19,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
+import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enrollment.js'
 import { mirrorTask } from '../mirror-consul.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
@@ -64,7 +65,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
   const readiness = afterDeclarations(backend, declarations)
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
-  const tasks = [mirror, () => externalChecks.start()]
+  const tasks = [mirror, () => externalChecks.start(), enrollmentReaperTask(deps, catalog)]
   const membership: ClusterMembership = openClusterMembership(deps, backend, { wan, tasks, declarations })
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
@@ -83,6 +84,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     readiness: unlessRejected(readiness, () => membership.rejection),
     declarations,
     externalChecks,
+    joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',
     isSingleServer: backend.store === 'single-server',

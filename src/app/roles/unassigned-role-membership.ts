@@ -19,6 +19,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { persistClientRole } from '../lifecycle/role-file.js'
 import type { RoleDeps } from './role.js'
+import { assertNoDataLoss } from './single-server-data.js'
 import { selfServer } from '../cluster/self-info.js'
 
 interface UnassignedRoleDeps extends RoleDeps {
@@ -123,24 +124,4 @@ async function announce(self: AgentInfo, pool: ServerPool, { log }: UnassignedRo
     if (error instanceof MusterError && isPermanentRejection(error)) throw error
     log.warn('no server has accepted this agent as a member yet', { error: errorMessage(error) })
   }
-}
-
-/** @throws MusterError if the catalog holds data other than this agent's own registrations */
-function assertNoDataLoss(catalog: Catalog, node: string): void {
-  const keys = [...catalog.kv.keysBelow('')].length
-  const nodes = [...catalog.nodes.all()].filter(one => one.node.toLowerCase() !== node.toLowerCase()).length
-  const queries = catalog.queries.all().length
-  const contents = [
-    keys > 0 && `${keys} keys`,
-    nodes > 0 && `${nodes} other nodes`,
-    queries > 0 && `${queries} prepared queries`,
-  ].filter(one => one !== false)
-  if (contents.length === 0) return
-  throw new MusterError(
-    'CLUSTER_JOIN_FAILED',
-    `this agent has been running as a single server and holds ${contents.join(' and ')} that would be lost`,
-    {
-      hint: 'save them with "muster snapshot save", then start the agent with -server=false and another -data-dir, or make it one of several servers with -server -bootstrap-expect',
-    },
-  )
 }

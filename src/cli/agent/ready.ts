@@ -10,6 +10,7 @@ import type { CliCommand } from '../command.js'
 import { consulVersion } from '../api/consul-agent.js'
 import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
 
 // Precise enough for a startup of a few hundred milliseconds, at negligible cost.
@@ -59,12 +60,7 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
     const quiet = flagValue(flags, 'quiet') === 'true'
-    const deadline = performance.now() + wait
-    let response = await checkReady(client, level)
-    while (response !== 'ready' && performance.now() < deadline && !io.interrupted.aborted) {
-      await pause(commandClock, pollMs, io.interrupted)
-      response = await checkReady(client, level)
-    }
+    const response = await waitUntilReady(client, level, wait, io)
     const isReady = response === 'ready'
     if (json) printJson(io, { Ready: isReady, Reason: isReady ? '' : response })
     else if (!quiet && isReady) io.out(`The agent ${messages.yes}.\n`)
@@ -73,6 +69,17 @@ export const command: CliCommand = {
     if (warnings !== '') io.err(warnings)
     return isReady ? 0 : 1
   },
+}
+
+/** Resolves with `ready`, or after `waitMs` with the reason why the agent is not. */
+export async function waitUntilReady(client: ApiClient, level: string, waitMs: number, io: Io): Promise<string> {
+  const deadline = performance.now() + waitMs
+  let response = await checkReady(client, level)
+  while (response !== 'ready' && performance.now() < deadline && !io.interrupted.aborted) {
+    await pause(commandClock, pollMs, io.interrupted)
+    response = await checkReady(client, level)
+  }
+  return response
 }
 
 /** Describes entries that are not in the catalog although the agent is ready, as far as the token may know. */

@@ -1,21 +1,48 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet } from '../../lib/process/flags.js'
+import { isJoinString } from '../../model/acl/join-string.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { errorLines } from '../output/error-lines.js'
+import { readDataText } from '../input/data-argument.js'
+import { waitTime } from '../input/wait-flag.js'
+import { enroll } from './enroll.js'
+
+const isTokenArgument = (text: string): boolean => text === '-' || text.startsWith('@') || isJoinString(text)
 
 export const command: CliCommand = {
-  usage: 'join [options] ADDRESS...',
+  usage: 'join [options] (TOKEN [ADDRESS...] | ADDRESS...)',
   description:
-    'Joins the agent to the cluster of the agents at these addresses (host or host:port). Succeeds if at least one of them responds.',
+    'Joins the agent to a cluster. With a join token, it gets the key and ACL tokens of its own, and restarts as a client agent or a server; - reads the token from stdin, and @FILE from a file. With only addresses (host or host:port), it joins the agents there, and succeeds if at least one of them responds.',
   examples: [
+    ['muster join muster1_client_3q2x...', 'with a token from "muster init" or "muster join-token create"'],
+    ['muster join - < join.token', 'so that the token does not appear in the process list'],
     ['muster join 10.0.0.1', 'through the agent on that machine'],
     ['muster join -wan 192.0.2.1', 'join this server to the servers of another datacenter'],
   ],
-  flags: [{ name: 'wan', type: 'bool', help: 'join servers of another datacenter, at their WAN port' }, ...clientFlags],
+  flags: [
+    { name: 'wan', type: 'bool', help: 'join servers of another datacenter, at their WAN port' },
+    {
+      name: 'wait',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'with a token: how long to wait for a server, and then until the agent is ready (default 1m)',
+    },
+    ...clientFlags,
+  ],
   async run(flags, io) {
     if (flags.positional.length === 0) throw new MusterError('USAGE', 'At least one address to join must be specified.')
+    const [source, ...others] = flags.positional.filter(isTokenArgument)
+    if (source !== undefined) {
+      if (others.length > 0 || flagIsSet(flags, 'wan'))
+        throw new MusterError('USAGE', 'Specify one join token, and no -wan with it.')
+      const addresses = flags.positional.filter(argument => argument !== source)
+      const options = { token: await readDataText(source, io), addresses, waitMs: waitTime(flags) ?? 60_000 }
+      await enroll(await ApiClient.connect(flags, io), options, io)
+      return 0
+    }
+    if (waitTime(flags) !== undefined) throw new MusterError('USAGE', '-wait is for a join token only.')
     const client = await ApiClient.connect(flags, io)
     let joined = 0
     for (const address of flags.positional) {

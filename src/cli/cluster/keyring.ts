@@ -1,8 +1,10 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { printable } from '../../lib/text/printable.js'
 import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import type { ApiJoinToken } from '../join-token/list.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
 interface KeyringPoolRow {
@@ -74,8 +76,19 @@ export const command: CliCommand = {
       JSON.stringify({ Key: flagValue(flags, name) }),
     )
     if (response.status !== 200) throw unexpected(response)
+    if (name !== 'install') io.err(await rotatedJoinTokens(client))
     return 0
   },
+}
+
+/** Names the join tokens that were valid until the primary key changed, if the caller may list them. */
+async function rotatedJoinTokens(client: ApiClient): Promise<string> {
+  const tokens = await client.get<readonly ApiJoinToken[]>('/v1/acl/join-tokens').catch(() => [])
+  return tokens
+    .filter(({ Status }) => Status === 'key-rotated')
+    .map(({ ID, Description }) => (Description === '' ? ID : `${ID} (${printable(Description)})`))
+    .map(name => `Warning: the join token ${name} is for a previous key, and no longer works. Replace it.\n`)
+    .join('')
 }
 
 function parameters(flags: ParsedFlags, listing: boolean): ApiQuery {

@@ -151,11 +151,12 @@ export class EtcdFormation implements OpenedFormation {
     await joined
   }
 
-  #registerHandlers({ etcdProcess: { admin }, client: rpc, log }: FormationOptions): void {
+  #registerHandlers({ etcdProcess: { admin }, client: rpc, log, enrollmentOf }: FormationOptions): void {
     const { serverGroup, context, search, raft, portChecks } = this.#deps
     registerServerHandlers(serverGroup, {
       context,
       admission: new Admission({ admin, knownServers: context.knownServers, rpc, log }),
+      enrollmentOf: id => enrollmentOf?.(id),
       operator: raft,
       portChecks,
       cluster: () => this.#cluster,

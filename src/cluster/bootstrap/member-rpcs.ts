@@ -2,8 +2,8 @@
 // cluster, to join it, and to operate Raft. The `token` of a vote is a random ID of one candidacy, and that of a join
 // request is a random ID of one attempt. Neither is an ACL token.
 
-import { checkPermission } from '../../policy/index.js'
-import type { Caller } from '../../model/acl/access.js'
+import type { Enrollment } from '../../catalog/index.js'
+import { checkMayJoin, checkNotRemoved, joinRequirements } from './join/join-permission.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
@@ -19,7 +19,7 @@ import { methods, readServer, type ServerRaftStatus } from '../server-messages.j
 import type { RaftOperator } from './raft/raft-operator.js'
 import type { RaftPosition } from './recovery/position.js'
 import { encodeServerSecurity, readSecurity } from './encryption/security-messages.js'
-import { MessageReader, type RpcRequirements } from '../rpc/index.js'
+import { MessageReader } from '../rpc/index.js'
 import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
@@ -30,6 +30,7 @@ export interface MemberRpcDeps {
   readonly context: MemberContext
   /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
+  readonly enrollmentOf: (nodeId: string) => Enrollment | undefined
   readonly operator: RaftOperator
   readonly portChecks: PortChecks
   /** The ID of the cluster in which this server is a voter, if any. */
@@ -91,7 +92,8 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
   })
 }
 
-function registerJoinHandlers(group: ServerGroup, { context, admission, cluster, joinAttemptId }: MemberRpcDeps): void {
+function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
+  const { context, admission, cluster, joinAttemptId, enrollmentOf } = deps
   group.handle(methods.joinRaft, joinRequirements, async (body, caller) => {
     const request = new MessageReader(body, 'a join request')
     const clusterId = cluster()
@@ -99,8 +101,9 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
     const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, context.self)
     const attemptId = request.text('token')
+    checkNotRemoved(server, enrollmentOf(server.id))
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
-      checkMayJoin(await caller.authorize(), server)
+      checkMayJoin(await caller.authorize(), server, enrollmentOf(server.id))
     const conflict = versionConflict(
       { name: `server ${server.name}`, version: request.optionalText('etcd') },
       { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
@@ -131,28 +134,10 @@ function registerJoinHandlers(group: ServerGroup, { context, admission, cluster,
   })
 }
 
-/**
- * Access requirements of a join request; the handler authorizes the caller itself. The response holds nothing secret,
- * but Raft then replicates the entire catalog, token secrets included, so a new server needs acl:write. Known servers
- * (bootstrap participants and previous members) need no ACL token, since none exists before ACLs are bootstrapped.
- */
-export const joinRequirements: RpcRequirements = {
-  from: 'servers',
-  requires: { checkedByHandler: 'a known server may join from its known address; others need acl:write' },
-  filtersBy: 'nothing',
-}
-
 /** @throws MusterError CLUSTER_WRONG_DATACENTER */
 export function checkDatacenter({ name, datacenter }: ServerInfo, self: ServerInfo): void {
   if (datacenter !== self.datacenter)
     throw new MusterError('CLUSTER_WRONG_DATACENTER', `Member '${name}' part of wrong datacenter '${datacenter}'`)
-}
-
-/** @throws MusterError ACL_DENIED */
-export const checkMayJoin = (caller: Caller, { name }: ServerInfo): void => {
-  checkPermission(caller, 'acl', 'write', undefined, {
-    message: `Permission denied: server '${name}' is new to this cluster and would receive the entire catalog: set its acl.tokens.agent to a token with acl:write until it has joined`,
-  })
 }
 
 function registerMemberHandlers(group: ServerGroup, { context, operator, portChecks, cluster }: MemberRpcDeps): void {

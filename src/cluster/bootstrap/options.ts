@@ -1,3 +1,4 @@
+import type { Enrollment } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { EtcdConnection, Snapshot, Store } from '../../store/index.js'
@@ -55,6 +56,8 @@ export interface FormationOptions {
   readonly autopilotStore: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
+  /** Looks up a joining server in the catalog. */
+  readonly enrollmentOf?: (nodeId: string) => Enrollment | undefined
   /** Set if this server has such a catalog. It is imported only if this server bootstraps the cluster. */
   readonly singleServerCatalog?: SingleServerCatalog
   /** Called after each failed attempt to bootstrap, once its etcd has stopped and its data is gone. */

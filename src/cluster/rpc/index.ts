@@ -2,6 +2,7 @@ export type {
   InternalResponse,
   ApiListener,
   BatchHandler,
+  EnrollmentHandler,
   RpcAuthorizer,
   RpcCallOptions,
   RpcRequirements,
@@ -26,4 +27,5 @@ export { pinAddress } from './pinned-address.js'
 export { createRpcClient } from './client.js'
 export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from './unreachable.js'
 export { asMessageText, invalidMessage, MessageReader } from './message-reader.js'
+export { callEnrollment } from './enrollment-channel.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'

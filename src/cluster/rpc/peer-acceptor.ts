@@ -5,6 +5,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { TlsAcceptor, type AgentIdentity, type TlsPeer, type Trusted } from '../../lib/tls/index.js'
 import { peerAddress } from '../../lib/net/listen.js'
+import { enrollmentProtocol } from './enrollment-channel.js'
 
 /*
  * TLS termination on the cluster ports. A key here is an encryption key of the keyring, from which agents derive their
@@ -21,6 +22,8 @@ export interface PeerAcceptorDeps {
   readonly admit: (socket: Socket) => void
   /** Called for each connection that fails authentication. */
   readonly onRejected: (reason: MusterError, caller: string) => void
+  /** Receives the connections of machines that enroll, which are not authenticated. */
+  readonly onEnrollment: (socket: Socket) => void
   /** Called with an exception that a listener of a TLS connection threw. */
   readonly onException: (error: string) => void
   readonly clock: Clock
@@ -63,8 +66,10 @@ export class PeerAcceptor {
       },
       handshakeMs,
       onException: deps.onException,
+      protocols: [enrollmentProtocol],
       onConnection: socket => {
-        this.#acceptTls(socket)
+        if (socket.alpnProtocol === enrollmentProtocol) deps.onEnrollment(socket)
+        else this.#acceptTls(socket)
       },
       onPlaintext: socket => {
         this.#acceptPlaintext(socket)

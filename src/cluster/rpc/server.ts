@@ -13,6 +13,7 @@ import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
 import type { ClusterGuard } from './cluster-guard.js'
 import { ConnectionLimit } from './connection-limit.js'
+import { serveEnrollment } from './enrollment-channel.js'
 import { FailoverRedirector } from './failover-redirector.js'
 import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import { checkProtocol, batchPaths, headers, methodPath, maxHops, pingPath, protocolRange } from './protocol.js'
@@ -21,6 +22,7 @@ import { peerMayCall, noCertificateError, serversOnlyError } from './peer-access
 import type {
   ApiListener,
   BatchHandler,
+  EnrollmentHandler,
   RpcAuthorizer,
   RpcRequirements,
   Failover,
@@ -101,6 +103,7 @@ class HttpRpcServer implements RpcServer {
   readonly #rejectionLog: DeduplicatingLog
   #ports = { lan: 0, wan: 0 }
   #api: { readonly listener: ApiListener; readonly batchHandler: BatchHandler } | undefined
+  #enroll: EnrollmentHandler | undefined
   #calls = 0
   /** In-flight API requests that may write. */
   readonly #writesInFlight = new Set<ServerResponse>()
@@ -133,6 +136,10 @@ class HttpRpcServer implements RpcServer {
 
   handleStream(method: string, requirements: RpcRequirements, stream: RpcStreamHandler): void {
     this.#register(method, { requirements, handler: undefined, stream })
+  }
+
+  handleEnrollments(handler: EnrollmentHandler): void {
+    this.#enroll = handler
   }
 
   serveApi(listener: ApiListener, batchHandler: BatchHandler = () => undefined): void {
@@ -250,6 +257,10 @@ class HttpRpcServer implements RpcServer {
       // Only servers communicate across datacenters.
       trusted: portName === 'wan' ? 'remote-servers' : 'agents',
       admit,
+      onEnrollment: socket => {
+        if (portName === 'wan' || this.#enroll === undefined) socket.end(() => socket.destroy())
+        else void serveEnrollment(socket, this.#enroll, this.#options.clock)
+      },
       onException: this.#logException,
       onRejected: (reason, caller) => {
         this.#logRejection(portName, reason, caller)

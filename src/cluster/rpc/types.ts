@@ -116,6 +116,9 @@ export type BatchHandler = (
 /** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
 
+/** Handles the request of a machine that enrolls. `body` is any JSON value, from any address. */
+export type EnrollmentHandler = (body: unknown, address: string) => Promise<unknown>
+
 /** The output of a streaming RPC. Sending returns false on backpressure; `drained` resolves when that ends. */
 export interface RpcSink {
   send(value: unknown): boolean
@@ -135,6 +138,8 @@ export type RpcStreamHandler = (body: unknown, caller: RpcCaller, sink: RpcSink)
 export interface RpcServer {
   handle(method: string, requirements: RpcRequirements, handler: RpcHandler): void
   handleStream(method: string, requirements: RpcRequirements, handler: RpcStreamHandler): void
+  /** Accepts enrollments on the LAN port. Without a handler, their connections are closed. */
+  handleEnrollments(handler: EnrollmentHandler): void
   /**
    * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed.
    * `batchHandler` handles batched requests; without it they are resent one by one.

@@ -17,14 +17,15 @@ export function mayHideSettings({ file: { candidate }, content }: VersionChoice)
   if (content === candidate) return false
   if (candidate.parsed) return hasInvalidSettings(candidate)
   // The last good version replaces the file, unless the file visibly has a security block.
-  return content === undefined || /\b(acl|encrypt|tls)["']?\s*[:={]/i.test(candidate.text)
+  return content === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(candidate.text)
 }
 
 /** Returns the top-level keys whose values differ. */
 export const changedKeys = (before: RawSettings, after: RawSettings): readonly string[] =>
   Object.keys({ ...before, ...after }).filter(key => !isDeepStrictEqual(before[key], after[key]))
 
-const securityKey = /^(acl|enable_acl|encrypt|auto_encrypt|tls|verify_|server_name|(ca|cert|key)_(file|path))/
+const securityKey =
+  /^(acl|enable_acl|encrypt|auto_encrypt|join_token_file|tls|verify_|server_name|(ca|cert|key)_(file|path))/
 
 /** Returns the settings for ACLs, encryption and TLS. */
 export function securityOf(written: RawSettings): RawSettings {

@@ -37,10 +37,10 @@ export class PrivateFiles {
   /** @param settings those in force */
   constructor({ configFiles, access }: Pick<Declared, 'configFiles' | 'access'>, settings: Settings) {
     const { paths, format, secretFiles: written } = configFiles
-    const { tls, etcd, acl, encryption, mirror, sources, dataDir } = settings
+    const { tls, etcd, acl, encryption, mirror, sources, dataDir, joinTokenFile } = settings
     // These can be in force although no file has them any more, as before a restart.
-    const ofTokens = [...access.values()].flatMap(({ definition: one }) => (one.kind === 'token' ? one.secretFile : []))
-    const named = [tls.https.keyFile, tls.internalRpc.keyFile, etcd.keyFile, ...ofTokens, ...written]
+    const ofTokens = [...access.values()].flatMap(({ definition: one }) => ('secretFile' in one ? one.secretFile : []))
+    const named = [tls.https.keyFile, tls.internalRpc.keyFile, etcd.keyFile, joinTokenFile, ...ofTokens, ...written]
     const secretFiles = [...new Set(named)].filter(file => file !== '')
     const secrets = [encryption.encrypt, mirror.token, etcd.password, sources.docker.token]
     this.#paths = { config: paths, format, secretFiles, dataDir }

@@ -3,6 +3,7 @@ import { isIPv6 } from 'node:net'
 import { isLookup, parseLookup } from '../../auto-join/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
+import { isJoinString } from '../../model/acl/join-string.js'
 import { quote } from '../read/key-diagnostic.js'
 import { nodeAt } from '../read/keys.js'
 import type { Settings } from '../settings.js'
@@ -114,6 +115,11 @@ function durationAtLeast(reader: SettingsReader, key: string, min: number, text 
 function joinAddresses(reader: SettingsReader, key: string, interfaces: Interfaces): readonly string[] {
   return reader.list(key).flatMap((text, i) => {
     const entryKey = `${key}[${i}]`
+    if (isJoinString(text)) {
+      const hint = 'put it in a file, and name that in "join_token_file"'
+      reader.report(entryKey, { code: 'bad-address', message: `${entryKey} is a join token, not an address`, hint })
+      return []
+    }
     if (isLookup(text)) return isValidLookup(reader, entryKey, text) ? [text] : []
     return expandAddress(reader, entryKey, text, interfaces)
       .split(/\s+/)

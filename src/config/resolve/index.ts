@@ -8,6 +8,7 @@ import { resolveAddresses } from './addresses.js'
 import { resolveCache, resolveCluster } from './cluster.js'
 import { resolveDeclaredAcl } from './declared-acl.js'
 import { resolveDns, resolveRecursors } from './dns.js'
+import { applyEnrollment } from './enrollment.js'
 import { resolveEtcd } from './etcd.js'
 import { resolveHttp, resolveRequestLimits, resolveUi } from './http.js'
 import { resolveIdentity, resolveLog } from './identity.js'
@@ -48,12 +49,14 @@ export interface ResolvedSettings {
 /** Resolves the merged configuration into frozen runtime settings, applying defaults and cross-key validation. */
 export function resolve(merged: Merged, environment: Environment): ResolvedSettings {
   const { partial } = environment
-  const reader = new SettingsReader(merged, { partial: partial === true })
-  const dataDir = resolveDataDir(reader, environment)
-  const history = dataDir === '' ? unknownHistory : (environment.history?.(dataDir) ?? unknownHistory)
-  const mode = resolveMode(reader, { dev: environment.dev, history })
-  const singleServer = isSingleServer(mode)
-  const addresses = resolveAddresses(reader, singleServer, environment.interfaces)
+  const written = new SettingsReader(merged, { partial: partial === true })
+  const dataDir = resolveDataDir(written, environment)
+  const history = dataDir === '' ? undefined : environment.history?.(dataDir)
+  const enrolled = applyEnrollment(merged, written, { ...environment, history })
+  const reader = new SettingsReader(enrolled.merged, { partial: partial === true })
+  const isPending = enrolled.state === 'pending'
+  const mode = resolveMode(reader, { dev: environment.dev, history: history ?? unknownHistory, isPending })
+  const addresses = resolveAddresses(reader, isPending || isSingleServer(mode), environment.interfaces)
   const ports = resolvePorts(reader)
   const identity = resolveIdentity(reader, environment.hostname)
   const settings: Settings = {
@@ -67,6 +70,8 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     ports,
     dev: environment.dev,
     dataDir,
+    enrollment: enrolled.state,
+    joinTokenFile: reader.text('join_token_file'),
     unixSockets: {
       user: reader.text('unix_sockets.user'),
       group: reader.text('unix_sockets.group'),
@@ -97,7 +102,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   checkListeners(reader, settings)
   checkRequiredPorts(reader, settings)
   checkSecurity(reader, settings)
-  const diagnostics = reader.diagnostics.map(diagnostic => tolerated(diagnostic, settings))
+  const diagnostics = [...written.diagnostics, ...reader.diagnostics].map(diagnostic => tolerated(diagnostic, settings))
   const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
     settings: hasErrors ? undefined : deepFreeze(settings),

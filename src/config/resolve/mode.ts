@@ -1,3 +1,4 @@
+import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
 import type { SettingsReader } from './settings-reader.js'
@@ -8,12 +9,17 @@ export interface AgentHistory {
   readonly etcd: boolean
   /** The role assigned by its settings or by a join; undefined if it has none yet. */
   readonly role: 'server' | 'client' | undefined
+  readonly enrollment?: AgentEnrollment | undefined
+  /** Whether it has an agent token that was set through the API. */
+  readonly hasAgentToken?: boolean
 }
 
 /** Inputs to the mode other than the configuration. */
 export interface ModeContext {
   readonly dev: boolean
   readonly history: AgentHistory
+  /** Until it has enrolled, a server has no key, and waits as a client agent. */
+  readonly isPending?: boolean
 }
 
 type Mode = Pick<Settings, 'server' | 'engine' | 'hasNoRole' | 'bootstrap' | 'bootstrapExpect'>
@@ -26,7 +32,7 @@ const client: Mode = { server: false, engine: 'none', hasNoRole: false, bootstra
  * agent. Without server or join settings it keeps its previous role, or starts as a single server that may later become
  * a client agent. A clustered server stays clustered.
  */
-export function resolveMode(reader: SettingsReader, { dev, history }: ModeContext): Mode {
+export function resolveMode(reader: SettingsReader, { dev, history, isPending }: ModeContext): Mode {
   const mode = chooseMode(reader, dev, history)
   checkBootstrap(reader)
   if (dev) checkDev(reader)
@@ -34,7 +40,7 @@ export function resolveMode(reader: SettingsReader, { dev, history }: ModeContex
   else if (mode.engine === 'none') checkClient(reader)
   else if (mode.engine === 'etcd') checkExpect(reader, history)
   else checkSingle(reader)
-  return mode
+  return isPending === true ? client : mode
 }
 
 const listed = (reader: SettingsReader, keys: readonly string[]): string | undefined =>

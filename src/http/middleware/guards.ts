@@ -3,6 +3,12 @@ import { networks, type Networks } from '../../lib/net/networks.js'
 import type { Settings } from '../../config/index.js'
 import { BrowserRules } from './browsers.js'
 
+/** An operator who blocks the first way to stop the agent, or to join a cluster, means the second too. */
+const equivalents = [
+  ['/v1/agent/leave', '/v1/agent/stop'],
+  ['/v1/agent/join/', '/v1/agent/enroll'],
+] as const
+
 /**
  * Configured checks that run before every endpoint; rebuilt when the settings change. For a forwarded request they use
  * the address of the forwarding agent, which has already applied its own rules to the client. A client therefore gains
@@ -16,9 +22,8 @@ export class Guards {
 
   constructor(settings: Settings) {
     const { blockEndpoints } = settings.http
-    // An operator who blocks one way to stop the agent means both.
-    const blocksLeave = blockEndpoints.some(prefix => '/v1/agent/leave'.startsWith(prefix))
-    this.#blocked = blocksLeave ? [...blockEndpoints, '/v1/agent/stop'] : blockEndpoints
+    const isBlocked = (path: string): boolean => blockEndpoints.some(prefix => path.startsWith(prefix))
+    this.#blocked = [...blockEndpoints, ...equivalents.flatMap(([path, other]) => (isBlocked(path) ? other : []))]
     this.browsers = new BrowserRules(settings)
     this.#writers = networks(settings.http.allowWriteHttpFrom)
   }

@@ -19,7 +19,7 @@ import {
 import { readersOf } from './field-readers.js'
 import { decodedAs, decodeFailed, invalidDuration } from './json-body.js'
 
-const duration: BodyReader<Duration> = (value, where) => {
+export const duration: BodyReader<Duration> = (value, where) => {
   if (typeof value === 'number' && Math.abs(value) < 2 ** 63) return milliseconds(value / 1e6)
   const read = typeof value === 'string' ? (value === '' ? milliseconds(0) : parseDuration(value)) : undefined
   if (read !== undefined) return read

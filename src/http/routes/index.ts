@@ -5,6 +5,7 @@ import { agentCheckReportRoutes } from './agent/check-reports.js'
 import { agentCheckHistoryRoutes } from './agent/check-history.js'
 import { agentConfigRoutes } from './agent/config.js'
 import { agentControlRoutes } from './agent/control.js'
+import { agentEnrollRoutes } from './agent/enroll.js'
 import { agentHealthRoutes } from './agent/health.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
@@ -27,6 +28,7 @@ import { internalUiRoutes } from './internal-ui.js'
 import { kvRoutes } from './kv.js'
 import { operatorAutopilotRoutes } from './operator/autopilot.js'
 import { operatorKeyringRoutes } from './operator/keyring.js'
+import { operatorMachineRoutes } from './operator/machines.js'
 import { operatorRaftRoutes } from './operator/raft.js'
 import { profileRoutes } from './profile.js'
 import { operatorUsageRoutes } from './operator/usage.js'
@@ -49,6 +51,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentDnsRoutes,
   agentHealthRoutes,
   agentControlRoutes,
+  agentEnrollRoutes,
   agentConfigRoutes,
   agentMonitorRoutes,
   agentMetricsRoutes,
@@ -70,6 +73,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   operatorRaftRoutes,
   operatorAutopilotRoutes,
   operatorKeyringRoutes,
+  operatorMachineRoutes,
   operatorUsageRoutes,
   internalUiRoutes,
   aclRoutes,

@@ -106,6 +106,8 @@ class AgentHttpServer implements HttpServer {
       unread: new UnreadResponses(options.unreadLimits),
       dispatch: (request, signal) => this.#endpoints.local(request, signal),
       ...{ lookupDns: options.lookupDns, traceDns: options.traceDns, stopAgent: options.stopAgent },
+      enroll: options.enroll,
+      joinTokens: options.joinTokens,
       webUi: options.webUi,
       ...{ templates: options.templates, declarations: options.declarations, externalChecks: options.externalChecks },
       problems: options.problems,

@@ -58,6 +58,8 @@ export interface HttpServerOptions {
   /** Returns the number of DNS queries so far. */
   readonly dnsQueries?: () => number
   readonly stopAgent: RouteDeps['stopAgent']
+  readonly enroll: RouteDeps['enroll']
+  readonly joinTokens?: RouteDeps['joinTokens']
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined

@@ -13,8 +13,8 @@ export interface EncryptionKey {
   readonly text: string
   /** Eight hexadecimal digits that identify the key in logs and certificate names without revealing it. */
   readonly id: string
-  /** The CA for servers. A join key can verify it but not sign with it. */
-  readonly servers: { readonly certificate: string; readonly issuer: Issuer | undefined }
+  /** The CA for servers. A join key can verify it but not sign with it. Its raw public key is in base64url. */
+  readonly servers: { readonly certificate: string; readonly publicKey: string; readonly issuer: Issuer | undefined }
   /** The CA for client agents. */
   readonly members: { readonly certificate: string; readonly issuer: Issuer }
   /** A restricted key for client agents, which cannot authenticate a server. */
@@ -60,7 +60,7 @@ function fromFullKey(text: string): EncryptionKey {
   return {
     text,
     id,
-    servers: { certificate: servers, issuer: issuerOf(servers, serversKey) },
+    servers: { certificate: servers, publicKey: encodedPublic(serversKey), issuer: issuerOf(servers, serversKey) },
     members: { certificate: members, issuer: issuerOf(members, membersKey) },
     joinKey: joinPrefix + joinKey,
   }
@@ -81,7 +81,7 @@ function fromJoinKey(text: string): EncryptionKey {
   return {
     text,
     id,
-    servers: { certificate: servers, issuer: undefined },
+    servers: { certificate: servers, publicKey: encodedPublic(serversKey), issuer: undefined },
     members: { certificate: members, issuer: issuerOf(members, membersKey) },
     joinKey: text,
   }
@@ -116,6 +116,8 @@ const rawPublic = (key: KeyObject): Buffer =>
   (key.type === 'private' ? createPublicKey(key) : key)
     .export({ type: 'spki', format: 'der' })
     .subarray(derPrefix.public.length)
+
+const encodedPublic = (key: KeyObject): string => rawPublic(key).toString('base64url')
 
 const idOf = (servers: KeyObject, members: KeyObject): string =>
   createHash('sha256').update(rawPublic(servers)).update(rawPublic(members)).digest('hex').slice(0, 8)

@@ -8,6 +8,8 @@ export interface TlsAcceptorDeps {
   readonly certificates: Pick<CertificateReloader, 'options'>
   /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
+  /** Protocols that a client may select through ALPN, besides HTTP. */
+  readonly protocols?: readonly string[]
   /** Receives each connection after its handshake. */
   readonly onConnection: (socket: TLSSocket) => void
   /** Receives non-TLS connections and their first bytes, which remain readable from the socket. */
@@ -74,14 +76,14 @@ export class TlsAcceptor {
    * authenticate again.
    */
   #current(): Server {
-    const { certificates, handshakeMs } = this.#deps
+    const { certificates, handshakeMs, protocols = [] } = this.#deps
     const { options } = certificates
     if (this.#server?.options === options) return this.#server.tls
     const tls = createServer(
       {
         ...options,
         handshakeTimeout: handshakeMs,
-        ALPNProtocols: ['http/1.1'],
+        ALPNProtocols: ['http/1.1', ...protocols],
       },
       this.#deps.onConnection,
     )

@@ -65,6 +65,7 @@ export function fakeRpcServer() {
         handlers.set(method, body => handler(body, caller))
       },
       handleStream: () => undefined,
+      handleEnrollments: () => undefined,
       setConnectionLimit: () => undefined,
       serveApi: () => undefined,
       setFailover: () => undefined,

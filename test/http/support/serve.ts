@@ -59,6 +59,7 @@ export async function serve(
   const access = options.acl === true ? aclFor(t, catalog, settings) : {}
   const server = createHttpServer({
     stopAgent: () => Promise.resolve(undefined),
+    enroll: () => Promise.resolve(false),
     settings,
     agent,
     catalog,

@@ -31,6 +31,8 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   server: true,
   engine: 'lmdb',
   hasNoRole: true,
+  enrollment: 'none',
+  joinTokenFile: '',
   bootstrap: true,
   bootstrapExpect: 1,
   domain: 'consul',

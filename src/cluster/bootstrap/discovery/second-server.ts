@@ -2,13 +2,15 @@
 // from its catalog. These functions handle that request and persist the decision in `servers.json`.
 
 import { randomUUID } from 'node:crypto'
+import type { Enrollment } from '../../../catalog/index.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
 import type { RpcServer } from '../../rpc/index.js'
 import { methods, readServer, type RaftJoinResponse } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
 import { directoryFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
-import { checkDatacenter, checkMayJoin, joinRequirements } from '../member-rpcs.js'
+import { checkMayJoin, checkNotRemoved, joinRequirements } from '../join/join-permission.js'
+import { checkDatacenter } from '../member-rpcs.js'
 
 /**
  * Handles join requests on a single server, which runs no etcd member and must move to etcd first. If `admit` resolves,
@@ -18,11 +20,13 @@ export function registerSecondServerHandler(
   rpc: Pick<RpcServer, 'handle'>,
   self: () => ServerInfo,
   admit: (server: ServerInfo) => Promise<void>,
+  enrollmentOf: (nodeId: string) => Enrollment | undefined,
 ): void {
   rpc.handle(methods.joinRaft, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
     const server = readServer(fieldsOf(body).server)
     checkDatacenter(server, self())
-    checkMayJoin(await caller.authorize(), server)
+    checkNotRemoved(server, enrollmentOf(server.id))
+    checkMayJoin(await caller.authorize(), server, enrollmentOf(server.id))
     await admit(server)
     return { wait: `server ${self().name} is moving its catalog to etcd` }
   })

@@ -4,6 +4,7 @@ import { aclAuthMethodRoutes } from './auth-methods.js'
 import { aclAuthorizeRoutes } from './authorize.js'
 import { aclBootstrapRoutes } from './bootstrap.js'
 import { aclExplainRoutes } from './explain.js'
+import { aclJoinTokenRoutes } from './join-tokens.js'
 import { aclLegacyRoutes } from './legacy.js'
 import { aclLoginRoutes } from './login.js'
 import { aclMissingRoutes } from './missing.js'
@@ -25,6 +26,7 @@ export const aclRoutes = (deps: RouteDeps): readonly Route[] =>
     aclRoleRoutes,
     aclAuthMethodRoutes,
     aclLoginRoutes,
+    aclJoinTokenRoutes,
     aclTemplateRoutes,
     aclAuthorizeRoutes,
     aclExplainRoutes,

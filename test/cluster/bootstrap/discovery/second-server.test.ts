@@ -14,6 +14,7 @@ function singleServer() {
     { handle: (_method, _requirements, handler) => void handlers.push(handler) },
     () => serverInfo('s1', '1'),
     async ({ name }) => void admitted.push(name),
+    () => undefined,
   )
   const join = (rules: string, datacenter = 'dc1') =>
     handlers[0]!(

@@ -1,0 +1,213 @@
+import PQueue from 'p-queue'
+import { requestEnrollment, type EnrollmentTargets, type JoinFailure } from '../../cluster/index.js'
+import { closingController } from '../../lib/async/closing-controller.js'
+import { jittered } from '../../lib/async/jittered.js'
+import { pause } from '../../lib/async/pause.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
+import { shuffled } from '../../lib/data/shuffled.js'
+import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
+import { readSmallFileBytes } from '../../lib/fs/small-files.js'
+import type { Problem } from '../../lib/problem.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { decodeLeniently } from '../../lib/text/decode-text.js'
+import type { AgentSecrets } from '../../model/acl/enrollment.js'
+import { parseJoinString, type JoinString } from '../../model/acl/join-string.js'
+import { openAutoJoin } from '../cluster/auto-join.js'
+import { removeForeignKeyring } from '../cluster/keyring-file.js'
+import { replaceIdentity } from '../cluster/new-node-id.js'
+import { openProbeKey } from '../cluster/probe-key.js'
+import type { StartConfig } from '../lifecycle/read-config.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
+import { pendingSecrets, persistEnrollment, readEnrollment } from './enrollment-file.js'
+import { preflight } from './preflight.js'
+
+export interface EnrollerDeps extends RoleDeps {
+  readonly config: StartConfig
+  /** Restarts the agent within the process. */
+  readonly restart: () => void
+}
+
+/** How often an enrolled agent checks that the servers know its tokens. */
+const checkIntervalMs = 5000
+const firstDelayMs = 1000
+const maxFileBytes = 64 * 1024
+
+const joinAgainHint = 'create a token with "muster join-token create", and run "muster join TOKEN" on this machine'
+
+/**
+ * Enrolls this agent with a join token, from `muster join` or from `join_token_file`. The result is persisted, and the
+ * agent restarts to apply it.
+ */
+export class Enroller {
+  readonly #deps: EnrollerDeps
+  readonly #role: Pick<AgentRole, 'catalog' | 'callers' | 'membership'>
+  readonly #log: Logger
+  readonly #closing = closingController()
+  readonly #attempts = new PQueue({ concurrency: 1 })
+  readonly #configured: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>
+  #nodeId: string
+  #failure: (JoinFailure & { readonly since: number }) | undefined
+  #hasEnrolled = false
+
+  constructor(deps: EnrollerDeps, role: Pick<AgentRole, 'catalog' | 'callers' | 'membership'>) {
+    const { settings } = deps
+    this.#deps = deps
+    this.#role = role
+    this.#log = deps.log.child('cluster')
+    this.#nodeId = deps.nodeId
+    const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
+    this.#configured = { addresses: [...settings.cluster.startJoin, ...addresses], autoJoin }
+    deps.problems.add(() => this.#problems())
+    deps.closers.add('enrollment', async () => {
+      this.#closing.abort()
+      await this.#attempts.onIdle()
+    })
+  }
+
+  /** Why the agent is not enrolled, or is not accepted any more. It names no secret. */
+  get failure(): JoinFailure | undefined {
+    return this.#failure
+  }
+
+  start(): void {
+    const { enrollment, joinTokenFile } = this.#deps.settings
+    if (enrollment !== 'none') void this.#run()
+    else if (joinTokenFile !== '') this.#log.info('ignoring "join_token_file": this agent has credentials already')
+  }
+
+  /**
+   * Enrolls at the operator's request, and resolves with whether the agent will restart. One that is enrolled in that
+   * cluster and role already stays as it is.
+   */
+  readonly enroll = (text: string, addresses: readonly string[]): Promise<boolean> =>
+    this.#attempts.add(async () => {
+      const { settings } = this.#deps
+      const token = parseJoinString(text)
+      if (this.#hasEnrolled) return true
+      const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
+      // A server without a catalog may have been removed, or may still be joining with its present secrets.
+      const isCutOffServer = isEnrolled && settings.server && !this.#role.catalog.loaded
+      if (isEnrolled && !isCutOffServer && !(await this.#areTokensUnknown())) return false
+      const secrets = isCutOffServer ? readEnrollment(settings.dataDir)?.secrets : undefined
+      await this.#enroll(token, addresses.length > 0 ? { addresses } : this.#configured, secrets)
+      return true
+    })
+
+  async #run(): Promise<void> {
+    const { settings, clock, random } = this.#deps
+    const { signal } = this.#closing
+    const failures = new DeduplicatingLog(this.#log, clock)
+    const delays = { min: firstDelayMs, max: settings.cluster.retryInterval }
+    for (let failed = 0; !signal.aborted && !this.#hasEnrolled;) {
+      try {
+        await this.#attempts.add(() => this.#enrollIfNeeded())
+        this.#failure = undefined
+        failed = 0
+        await pause(clock, checkIntervalMs, signal)
+      } catch (error) {
+        if (this.#closing.signal.aborted) return
+        const [reason, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
+        this.#failure = { reason, hint, since: this.#failure?.since ?? clock.now() }
+        failures.log('error', 'failed to enroll; retrying', reason, { error: reason, remedy: hint ?? '' })
+        await pause(clock, jittered(retryDelay(delays, ++failed), 0.5, random()), signal)
+      }
+    }
+  }
+
+  async #enrollIfNeeded(): Promise<void> {
+    const { enrollment: state, joinTokenFile, dataDir, nodeName } = this.#deps.settings
+    if (this.#hasEnrolled || (state === 'done' && !(await this.#areTokensUnknown()))) return
+    const enrollment = readEnrollment(dataDir)
+    if (joinTokenFile === '') {
+      const reason =
+        state === 'done'
+          ? "the servers do not know this agent's tokens: it was removed, or is newer than a restored snapshot"
+          : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
+      throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint })
+    }
+    const token = readTokenFile(joinTokenFile)
+    // With the same secrets, a snapshot that has this agent's earlier tokens can still be restored.
+    const secrets = state === 'done' && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
+    await this.#enroll(token, this.#configured, secrets)
+  }
+
+  async #enroll(
+    token: JoinString,
+    targets: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>,
+    previousSecrets?: AgentSecrets,
+  ): Promise<void> {
+    const { settings, config, clock, random, restart } = this.#deps
+    const { dataDir, nodeName: node } = settings
+    const { server, ca, secret } = token
+    const addresses = [...new Set([...shuffled(targets.addresses, random), ...shuffled(token.addresses, random)])]
+    if (addresses.length === 0 && targets.autoJoin === undefined)
+      throw new MusterError('ENROLL_UNFIT', 'the join token contains no address of a server', {
+        status: 409,
+        hint: 'set retry_join, or run "muster join TOKEN ADDRESS"',
+      })
+    const datacenter = await preflight(token, { config, ...this.#role, isOwnCluster: this.#hasKeyOf(token) })
+    const secrets = previousSecrets ?? pendingSecrets(dataDir, node, ca)
+    const request = (): ReturnType<typeof requestEnrollment> =>
+      requestEnrollment(
+        { secret, server, node, nodeId: this.#nodeId, probeKey: openProbeKey(this.#deps), datacenter, secrets },
+        { ...targets, addresses, port: settings.ports.serfLan || defaultLanPort, ca },
+        { clock, signal: this.#closing.signal },
+      )
+    const grant = await request().catch(async (error: unknown) => {
+      if (errorCode(error) !== 'ENROLL_ID_IN_USE' || settings.nodeId !== '' || settings.engine === 'etcd') throw error
+      const { id, ...moved } = await replaceIdentity(dataDir, this.#nodeId, config.persistence)
+      this.#log.warn('this machine is a clone; enrolling with a new node ID', { id, ...moved })
+      this.#nodeId = id
+      return request()
+    })
+    removeForeignKeyring(settings, grant.key)
+    // The operator's addresses may be names that outlast the servers.
+    const servers = [...new Set([...grant.servers, ...(targets === this.#configured ? [] : targets.addresses)])]
+    persistEnrollment(dataDir, { ...grant, servers, node, server, secrets })
+    this.#hasEnrolled = true
+    this.#log.info(`enrolled; restarting as ${server ? 'a server' : 'a client agent'}`, {
+      datacenter: grant.datacenter,
+    })
+    restart()
+  }
+
+  #hasKeyOf({ ca }: JoinString): boolean {
+    return this.#deps.identities.agent.keyring?.keys.some(key => key.servers.publicKey === ca) === true
+  }
+
+  /** False without a definite response. A client agent that knows a leader has had its last heartbeat accepted. */
+  async #areTokensUnknown(): Promise<boolean> {
+    const { settings, tokens } = this.#deps
+    const { catalog, membership, callers } = this.#role
+    if (settings.server ? !catalog.loaded : membership.leader() !== '') return false
+    try {
+      await callers?.of(tokens.agent)
+      return false
+    } catch (error) {
+      return errorCode(error) === 'ACL_NOT_FOUND'
+    }
+  }
+
+  #problems(): readonly Problem[] {
+    if (this.#failure === undefined) return []
+    const { reason: cause, hint = joinAgainHint, since } = this.#failure
+    return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
+  }
+}
+
+const defaultLanPort = 8301
+
+function readTokenFile(file: string): JoinString {
+  const unreadable = (reason: string): MusterError =>
+    new MusterError('JOIN_TOKEN_FILE', `the join_token_file ${file} ${reason}`, {
+      hint: 'write the output of "muster join-token create" to it, readable by the user of the agent',
+    })
+  let bytes: Buffer | undefined
+  try {
+    bytes = readSmallFileBytes(file, maxFileBytes)
+  } catch (error) {
+    throw unreadable(`cannot be read: ${errorMessage(error)}`)
+  }
+  if (bytes === undefined) throw unreadable('does not exist')
+  return parseJoinString(decodeLeniently(bytes), `the join token in ${file}`)
+}

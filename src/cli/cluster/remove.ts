@@ -1,0 +1,38 @@
+import { MusterError } from '../../lib/errors.js'
+import { printable } from '../../lib/text/printable.js'
+import { clientFlags } from '../api/client-settings.js'
+import { ApiClient, unexpected } from '../api/client.js'
+import type { CliCommand } from '../command.js'
+
+interface Removal {
+  readonly Node: string
+  readonly Server: boolean
+  readonly DeletedTokens: readonly string[]
+  readonly RemainingTokens: readonly string[]
+}
+
+export const command: CliCommand = {
+  usage: 'remove [options] NODE',
+  description:
+    'Removes a machine for good: deletes its tokens, its node and services, and its membership, also in Raft. It can return, and its name can be used again, only with a join token that is created afterwards. To remove a server, send the request to another one.',
+  exits: [
+    [0, 'the machine is removed'],
+    [1, 'it was not removed, or some of its tokens remain'],
+  ],
+  examples: [['muster remove web3', 'a machine that was shut down, lost or compromised']],
+  flags: clientFlags,
+  async run(flags, io) {
+    const [node, ...others] = flags.positional
+    if (node === undefined || others.length > 0) throw new MusterError('USAGE', 'Specify one node name.')
+    const client = await ApiClient.connect(flags, io)
+    const response = await client.request('DELETE', `/v1/operator/machine/${encodeURIComponent(node)}`)
+    if (response.status !== 200) throw unexpected(response)
+    const { Node, Server, DeletedTokens, RemainingTokens } = JSON.parse(response.body) as Removal
+    io.out(`Removed ${printable(Node)}, and deleted ${DeletedTokens.length} of its tokens.\n`)
+    if (Server)
+      io.out('Its disk has the encryption key and all data. Erase it, or else replace the key and all tokens.\n')
+    for (const id of RemainingTokens)
+      io.err(`Its token ${id} is still valid: run "muster acl token delete -id=${id}", or remove its declaration.\n`)
+    return RemainingTokens.length === 0 ? 0 : 1
+  },
+}

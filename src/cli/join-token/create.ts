@@ -1,0 +1,76 @@
+import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { MusterError } from '../../lib/errors.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { clientFlags } from '../api/client-settings.js'
+import { ApiClient } from '../api/client.js'
+import type { CliCommand } from '../command.js'
+import { formatFlag, printJson, wantsJson } from '../output/format.js'
+
+export const command: CliCommand = {
+  usage: 'join-token create [options]',
+  description:
+    'Creates a join token and prints only its string. A machine that joins with it gets the key and ACL tokens of its own. The string is a secret, and is not shown again. That of a server is as powerful as the encryption key.',
+  examples: [
+    ['muster join-token create', 'for any number of client agents, within 24 hours'],
+    ['muster join-token create -server', 'for one server, within an hour'],
+    ['muster join-token create -ttl=0 -ephemeral -node-prefix=web- -service=web', 'for a launch template'],
+    ['muster join-token create -node=db1', 'to replace the machine db1'],
+  ],
+  flags: [
+    { name: 'server', type: 'bool', help: 'add servers instead of client agents' },
+    {
+      name: 'ttl',
+      type: 'string',
+      placeholder: 'DURATION',
+      help: 'how long it is valid; 0 for ever (default 24h; with -server 1h, at most 24h)',
+    },
+    {
+      name: 'uses',
+      type: 'int',
+      help: 'how many machines it adds; 0 for any number (default 0; with -server or -node 1)',
+    },
+    { name: 'node-prefix', type: 'string', placeholder: 'PREFIX', help: 'accept only node names that start with this' },
+    {
+      name: 'node',
+      type: 'string',
+      placeholder: 'NAME',
+      help: 'accept only this node name, even if a machine that has stopped has it',
+    },
+    {
+      name: 'service',
+      type: 'string',
+      placeholder: 'NAME',
+      repeatable: true,
+      help: "let the machine's files register only this service (default: all)",
+    },
+    { name: 'ephemeral', type: 'bool', help: "delete a machine's tokens when it is removed from the member list" },
+    { name: 'description', type: 'string', placeholder: 'TEXT', help: 'shown by "muster join-token list"' },
+    formatFlag,
+    ...clientFlags,
+  ],
+  rejectsArguments: true,
+  async run(flags, io) {
+    const json = wantsJson(flags)
+    const [ttl, uses] = [flagValue(flags, 'ttl'), flagValue(flags, 'uses')]
+    if (ttl !== undefined && parseDuration(ttl) === undefined)
+      throw new MusterError('USAGE', `-ttl: "${ttl}" is not a duration`, { hint: 'write 30m, 24h or 720h' })
+    // An unset shell variable would otherwise lift the limit.
+    const empty = ['node', 'node-prefix', 'service'].find(name => flags.values.get(name)?.includes(''))
+    if (empty !== undefined) throw new MusterError('USAGE', `-${empty} is empty`)
+    const client = await ApiClient.connect(flags, io)
+    const request = {
+      Server: flagIsSet(flags, 'server'),
+      TTL: ttl,
+      Uses: uses === undefined ? undefined : Number(uses),
+      Node: flagValue(flags, 'node'),
+      NodePrefix: flagValue(flags, 'node-prefix'),
+      Services: flags.values.get('service'),
+      Ephemeral: flagIsSet(flags, 'ephemeral'),
+      Description: flagValue(flags, 'description'),
+    }
+    const token = JSON.parse((await client.put('/v1/acl/join-token', {}, request)).body) as { Token: string }
+    if (json) printJson(io, token)
+    else io.out(`${token.Token}\n`)
+    return 0
+  },
+}
