@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { WeakCache } from '../lib/data/weak-cache.js'
+import type { NodeBinding } from '../model/acl/node-binding.js'
 import { Authorizer, type DefaultPolicy } from './authorizer.js'
 import { CompiledPolicy } from './compiled-policy.js'
 import type { PolicyRules } from './merge.js'
@@ -16,8 +17,8 @@ export interface PolicySource {
 }
 
 /**
- * Compiles each policy source once, and returns one authorizer for all tokens with the same sources. Entries live as
- * long as a caller holds the authorizer.
+ * Compiles each policy source once, and returns one authorizer for all tokens with the same sources and binding.
+ * Entries live as long as a caller holds the authorizer.
  */
 export class AuthorizerCache {
   readonly #defaultPolicy: DefaultPolicy
@@ -32,17 +33,17 @@ export class AuthorizerCache {
    * Returns the authorizer for a set of policy sources, in any order.
    * @throws MusterError ACL_RULES_INVALID if the rules of a source cannot be parsed
    */
-  get(sources: readonly PolicySource[]): Authorizer {
+  get(sources: readonly PolicySource[], binding?: NodeBinding): Authorizer {
     const distinct = new Map(sources.map(source => [source.id, source]))
     // Hashed, because a token may have hundreds of sources and the key is stored for each token.
     const key = createHash('sha256')
-      .update([...distinct.keys()].sort().join('\n'))
+      .update([JSON.stringify(binding), ...[...distinct.keys()].sort()].join('\n'))
       .digest('base64url')
     return this.#authorizers.get(key, () => {
       const policies = [...distinct.values()].map(source =>
         this.#policies.get(source.id, () => new CompiledPolicy(parsePolicySource(source))),
       )
-      return new Authorizer(policies, this.#defaultPolicy)
+      return new Authorizer(policies, this.#defaultPolicy, binding)
     })
   }
 }

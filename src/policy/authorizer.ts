@@ -1,5 +1,7 @@
 import { createHash } from 'node:crypto'
 import type { Access, NamedResource, Resource, WholeResource } from '../model/acl/access.js'
+import type { NodeBinding } from '../model/acl/node-binding.js'
+import { bindingDenies } from './binding.js'
 import { CompiledPolicy } from './compiled-policy.js'
 import { LayeredRuleTable } from './layered-rule-table.js'
 import { mergeRules, type PolicyRules, type EffectiveRule } from './merge.js'
@@ -10,16 +12,18 @@ import { readableHash } from './read-fingerprint.js'
 /** Applies when no rule matches. */
 export type DefaultPolicy = 'allow' | 'deny'
 
-/** The reason for a decision: the matching rule and its policy, or the default policy. */
+/** The reason for a decision: the matching rule and its policy, the default policy, or the token's binding. */
 export type Reason =
   | { readonly allowed: boolean; readonly policy: string; readonly rule: Rule }
   | { readonly allowed: boolean; readonly byDefault: DefaultPolicy }
+  | { readonly allowed: false; readonly binding: NodeBinding }
 
 /**
  * Decides what the holder of some policies may do, as if their rules were merged. It references the compiled policies
  * and copies no rules. Names are case-sensitive.
  */
 export class Authorizer {
+  readonly binding: NodeBinding | undefined
   readonly #defaultPolicy: DefaultPolicy
   readonly #policies: readonly CompiledPolicy[]
   /** Filled on first use. */
@@ -27,15 +31,21 @@ export class Authorizer {
   readonly #views = new Map<string, string>()
   #fingerprint: string | undefined
 
-  constructor(policies: readonly (CompiledPolicy | PolicyRules)[], defaultPolicy: DefaultPolicy) {
+  constructor(
+    policies: readonly (CompiledPolicy | PolicyRules)[],
+    defaultPolicy: DefaultPolicy,
+    binding?: NodeBinding,
+  ) {
+    this.binding = binding
     this.#defaultPolicy = defaultPolicy
     this.#policies = policies.map(policy => (policy instanceof CompiledPolicy ? policy : new CompiledPolicy(policy)))
   }
 
-  /** Equal for authorizers whose policies have the same rules, in any order. */
+  /** Equal for authorizers with the same binding, whose policies have the same rules in any order. */
   get fingerprint(): string {
     return (this.#fingerprint ??= createHash('sha256')
       .update([this.#defaultPolicy, ...[...new Set(this.#policies.map(({ digest }) => digest))].sort()].join())
+      .update(this.binding === undefined ? '' : JSON.stringify(this.binding))
       .digest('base64url'))
   }
 
@@ -44,11 +54,12 @@ export class Authorizer {
    * @param name omitted for whole resources, and '' for an object without a name
    */
   allows(resource: Resource, access: Access, name = ''): boolean {
+    if (this.#bindingDenies(resource, access, name)) return false
     if (resource === 'intention' && name === '*') return this.#allowsIntentions(access)
     return this.#grants(resource, this.#ruleFor(resource, name), access)
   }
 
-  /** Whether the access is allowed for at least one name, such as any one service. */
+  /** Whether the rules allow the access for at least one name, such as any one service. */
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean {
     if (this.#allowsPrefix(resource, access, '')) return true
     for (const effective of this.#tableFor(resource).below(''))
@@ -61,7 +72,7 @@ export class Authorizer {
    * grants it, and no more specific rule revokes it. Used for recursive KV deletes. An empty prefix covers all names.
    */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix = ''): boolean {
-    if (!this.#allowsPrefix(resource, access, prefix)) return false
+    if (this.#bindingDenies(resource, access, '') || !this.#allowsPrefix(resource, access, prefix)) return false
     for (const effective of this.#tableFor(resource).below(prefix))
       if (!this.#grants(resource, effective, access)) return false
     return true
@@ -85,11 +96,21 @@ export class Authorizer {
 
   /** Returns the result of {@link allows} with its reason. */
   explain(resource: Resource, access: Access, name = ''): Reason {
+    if (this.binding !== undefined && this.#bindingDenies(resource, access, name))
+      return { allowed: false, binding: this.binding }
     const allowed = this.allows(resource, access, name)
     const effective = this.#ruleFor(resource, name)
     return effective === undefined
       ? { allowed, byDefault: this.#defaultPolicy }
       : { allowed, policy: effective.policy, rule: effective.rule }
+  }
+
+  #bindingDenies(resource: Resource, access: Access, name: string): boolean {
+    if (!bindingDenies(this.binding, resource, access, name)) return false
+    // A server joins client agents and other datacenters with its agent token. It retains what a default policy of
+    // allow grants to anyone.
+    const isForJoins = resource === 'agent' || resource === 'operator'
+    return !(isForJoins && this.#defaultPolicy === 'allow' && this.#ruleFor(resource, name) === undefined)
   }
 
   #allowsPrefix(resource: NamedResource | 'intention', access: Access, prefix: string): boolean {

@@ -1,5 +1,6 @@
 export { Authorizer, type DefaultPolicy } from './authorizer.js'
 export { AuthorizerCache, parsePolicySource, type PolicySource } from './authorizer-cache.js'
+export { bindingDenies } from './binding.js'
 export { authMethodTypes, readAuthConfig, variablesOf, type AuthMethodType } from './auth-config/read-auth-config.js'
 export type { JwtConfig, KeySource } from './auth-config/jwt-config.js'
 export type { KubernetesConfig } from './auth-config/kubernetes-config.js'

@@ -17,6 +17,7 @@ export function localCaller(node: string, tokenless: Caller | undefined): Caller
   const authorizer: AclAuthorizer = {
     // Open requests compare it with that of the token, which is the only part that can change.
     fingerprint: other?.fingerprint ?? '',
+    binding: undefined,
     allows: (...request) => own.allows(...request) || other?.allows(...request) === true,
     allowsSome: (...request) => own.allowsSome(...request) || other?.allowsSome(...request) === true,
     allowsAll: (...request) => own.allowsAll(...request) || other?.allowsAll(...request) === true,

@@ -1,4 +1,5 @@
 import type { Access, AclAuthorizer, Resource } from '../model/acl/access.js'
+import type { NodeBinding } from '../model/acl/node-binding.js'
 import { MusterError } from '../lib/errors.js'
 import { Authorizer } from './authorizer.js'
 import { ruleFor } from './denials/rule-for.js'
@@ -35,6 +36,8 @@ export interface PermissionExplanation {
   readonly allowed: boolean
   /** The deciding policy and rule. Undefined if no rule matches. */
   readonly decidedBy?: { readonly policy: string; readonly rule: string }
+  /** Set if the token's binding denies the access, which no rule can then grant. */
+  readonly binding?: NodeBinding
   /** A rule that would grant the access. */
   readonly grantedBy: string
 }
@@ -64,6 +67,7 @@ export function explainPermissionQuery(permissions: AclAuthorizer, query: Permis
   return {
     allowed: reason.allowed,
     ...('rule' in reason && { decidedBy: { policy: reason.policy, rule: ruleText(reason.rule) } }),
+    ...('binding' in reason && { binding: reason.binding }),
     grantedBy: ruleFor({ resource, access, name: query.segment, isPrefix: false }),
   }
 }

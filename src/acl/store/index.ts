@@ -1,6 +1,6 @@
 export { declaredId, putDeclaredObject, removeDeclaredObject } from './commands/declare.js'
 export { authMethodFromApi, bindingRuleFromApi, identitiesFromApi, nameVariable } from './from-api.js'
-export { policySourcesOf } from './policy-sources.js'
+export { bindingOf, policySourcesOf } from './policy-sources.js'
 export { startEnrollmentReaper } from './enrollment-reaper.js'
 export { enroll } from './commands/enroll.js'
 export { unknownJoinToken } from './commands/enroll-admission.js'

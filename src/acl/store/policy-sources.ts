@@ -1,4 +1,6 @@
 import { nodeRules, serviceRules, templateRules, type PolicySource } from '../../policy/index.js'
+import type { NodeBinding } from '../../model/acl/node-binding.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { CatalogReads } from '../../catalog/api.js'
 import type { Grants, Policy, Token } from '../../catalog/acl/types.js'
 
@@ -15,6 +17,13 @@ export function policySourcesOf(state: AclReads, token: Token, datacenter: strin
     ...[token, ...roles].flatMap(grants => sourcesOfGrants(state, grants, datacenter)),
     ...(token.rules === '' ? [] : [legacySource(token)]),
   ]
+}
+
+/** Returns a token's binding as it applies in a datacenter, or undefined if it has none. */
+export function bindingOf(token: Token | undefined, datacenter: string): NodeBinding | undefined {
+  if (token?.boundNode === undefined) return undefined
+  const { boundNode: node, boundDatacenter = datacenter } = token
+  return { node, datacenter: boundDatacenter, isLocal: sameName(boundDatacenter, datacenter) }
 }
 
 /** The policies linked to a token, directly or through its roles. */

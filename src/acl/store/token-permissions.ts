@@ -1,5 +1,6 @@
 import {
   AuthorizerCache,
+  bindingDenies,
   missingRules,
   parsePolicySource,
   type Authorizer,
@@ -11,7 +12,7 @@ import type { Caller } from '../../model/acl/access.js'
 import type { Revision } from '../../store/index.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
 import { invalidAcl, isRootName, unknownSecret } from '../../catalog/acl/names.js'
-import { policySourcesOf, policiesOf, type AclReads } from './policy-sources.js'
+import { bindingOf, policySourcesOf, policiesOf, type AclReads } from './policy-sources.js'
 import { anonymousSecret, type Policy, type Token } from '../../catalog/acl/types.js'
 
 /** A caller with its full token and authorizer. */
@@ -73,10 +74,11 @@ export class TokenPermissions {
     return permissionsOf(secret, token, this.#authorizerOf(token))
   }
 
-  /** Returns the rules that would grant a token the permissions it was denied. */
+  /** Returns the rules that would grant a token the permissions it was denied, where a rule can. */
   missing(token: Token, denied: readonly MissingPermission[]): MissingRules {
+    const binding = bindingOf(token, this.#datacenter)
     return missingRules(
-      denied,
+      denied.filter(({ resource, access, name }) => !bindingDenies(binding, resource, access, name)),
       policySourcesOf(this.#state, token, this.#datacenter).map(parsePolicySource),
       this.#defaultPolicy,
     )
@@ -87,10 +89,11 @@ export class TokenPermissions {
    * @throws as {@link TokenPermissions.of}
    */
   describe(secret: string) {
-    const { token } = this.of(secret)
+    const { token, authorizer } = this.of(secret)
     return {
       accessor: token?.accessor,
       ...(token?.expirationTime !== undefined && { expires: token.expirationTime }),
+      ...(authorizer.binding !== undefined && { binding: authorizer.binding }),
       defaultPolicy: this.#defaultPolicy,
       parts: token === undefined ? [] : policySourcesOf(this.#state, token, this.#datacenter),
     }
@@ -101,7 +104,10 @@ export class TokenPermissions {
     const rolesAt = this.#state.roles.topics.all().index
     const known = this.#cache.get(token)
     if (known?.policiesAt === policiesAt && known.rolesAt === rolesAt) return known.authorizer
-    const authorizer = this.#authorizers.get(policySourcesOf(this.#state, token, this.#datacenter))
+    const authorizer = this.#authorizers.get(
+      policySourcesOf(this.#state, token, this.#datacenter),
+      bindingOf(token, this.#datacenter),
+    )
     this.#cache.set(token, { authorizer, policies: policiesOf(this.#state, token), policiesAt, rolesAt })
     if (policiesAt !== this.#policiesAt && ++this.#policyChanges % changesPerSweep === 0) this.#dropOutdated()
     this.#policiesAt = policiesAt

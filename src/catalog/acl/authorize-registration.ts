@@ -7,14 +7,16 @@ import type { DraftReads } from '../commands/kv/key-draft.js'
 import type { RegisterRequest } from '../commands/register.js'
 import { entryId } from '../entry-id.js'
 import { nodeNamed, nodeWithId } from '../named-node.js'
+import { checkBoundNode, consulServiceDenial } from './bound-tokens.js'
 
 /**
  * Authorizes a catalog registration. Requires write permission on the node if it is new or changed, on the service and
  * any service that it replaces, and on each check's service or node. Also requires it on services whose names differ
- * only in case, since lookups are case-insensitive.
+ * only in case, since lookups are case-insensitive. A bound token must be bound to the node.
  * @throws MusterError ACL_DENIED (403), or REGISTER_INVALID for a check of an unknown service
  */
 export function authorizeRegister(caller: Caller, state: DraftReads, request: RegisterRequest): void {
+  checkBoundNode(caller, request.node)
   const node = nodeNamed(state, request.node)
   const nodeName = node?.node ?? request.node
   if (node === undefined || changesNode(node, request))
@@ -25,6 +27,8 @@ export function authorizeRegister(caller: Caller, state: DraftReads, request: Re
   if (service !== undefined) {
     const { name = '' } = service
     checkPermission(caller, 'service', 'write', name)
+    const denial = consulServiceDenial(caller, state, nodeName, name)
+    if (denial !== undefined) throw denial
     for (const found of state.services.spellings(name)) checkPermission(caller, 'service', 'write', { found, by: name })
     const existing = state.services.get(nodeName, id)
     if (existing !== undefined) checkPermission(caller, 'service', 'write', { found: existing.name, by: id })
@@ -100,7 +104,8 @@ function changesNode(node: NonNullable<ReturnType<DraftReads['nodes']['find']>>,
   if (request.skipNodeUpdate === true) return false
   const { id = '', address = '', taggedAddresses = null, meta = null } = request
   return (
-    (id !== '' && id !== node.id)
+    // With an ID, a registration also sets the letter case of the name, to which ACL rules are sensitive.
+    (id !== '' && (id !== node.id || request.node !== node.node))
     || address !== node.address
     || !sameData(taggedAddresses ?? {}, node.taggedAddresses ?? {})
     || !sameData(meta ?? {}, node.meta ?? {})
@@ -121,6 +126,7 @@ export function authorizeDeregister(
     checkId = '',
   }: { readonly node: string; readonly serviceId?: string; readonly checkId?: string },
 ): void {
+  checkBoundNode(caller, node)
   const nodeName = nodeNamed(state, node)?.node ?? node
   if (caller.authorizer.allows('node', 'write', nodeName)) return
   if (serviceId !== '') {

@@ -63,7 +63,7 @@ export interface TokenData extends Grants {
   readonly createTime: number
   readonly expirationTime?: number
   readonly login?: LoginSource
-  /** The name of the only node that the token may change, whatever its policies allow. Immutable. */
+  /** The name of the only node that the token may change, whatever its policies allow. Final once set. */
   readonly boundNode?: string
   /** The datacenter of `boundNode`. A local token may omit it. */
   readonly boundDatacenter?: string

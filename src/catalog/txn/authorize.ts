@@ -2,6 +2,7 @@ import { denied, type AccessDenied, type AclFilter, type Subject } from '../../p
 import type { Caller } from '../../model/acl/access.js'
 import type { CatalogReads } from '../api.js'
 import { nodesWritten } from '../acl/authorize-registration.js'
+import { consulServiceDenial, otherNodeDenial } from '../acl/bound-tokens.js'
 import { entryId } from '../entry-id.js'
 import { nodeNamed } from '../named-node.js'
 import { isWriteOp } from './transaction.js'
@@ -12,6 +13,8 @@ export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): Access
   if (caller.unrestricted) return undefined
   if (op.kind === 'kv') return kvDenial(caller, op)
   if (!isWriteOp(op)) return undefined
+  const bound = bindingDenial(caller, op, state)
+  if (bound !== undefined) return bound
   for (const [resource, subject] of writtenBy(op, state)) {
     const name = typeof subject === 'string' ? subject : subject.found
     // DNS does not distinguish case, so a write affects every spelling of a service name.
@@ -21,6 +24,17 @@ export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): Access
       return denied(caller, resource, 'write', { found, by: typeof subject === 'string' ? subject : subject.by })
   }
   return undefined
+}
+
+function bindingDenial(caller: Caller, op: Exclude<TxnOp, KvOp>, state: CatalogReads): AccessDenied | undefined {
+  switch (op.kind) {
+    case 'node':
+      return otherNodeDenial(caller, op.node.node)
+    case 'service':
+      return otherNodeDenial(caller, op.node) ?? consulServiceDenial(caller, state, op.node, op.service.name ?? '')
+    case 'check':
+      return otherNodeDenial(caller, op.check.node ?? '')
+  }
 }
 
 function kvDenial(caller: Caller, { verb, data: { key } }: KvOp): AccessDenied | undefined {

@@ -1,5 +1,6 @@
 import { AuthorizerCache, type DefaultPolicy, type PolicySource } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
+import type { NodeBinding } from '../../model/acl/node-binding.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
@@ -19,6 +20,7 @@ export interface DescribedToken {
   readonly accessor: string | undefined
   /** Unix time in ms. */
   readonly expires?: number
+  readonly binding?: NodeBinding
   readonly defaultPolicy: DefaultPolicy
   /** The rules that apply to the token, from which its authorizer is compiled. */
   readonly parts: readonly PolicySource[]
@@ -260,9 +262,9 @@ export class RemoteTokenResolver {
   }
 
   #verdictOf(secret: string, described: DescribedToken): CachedToken['verdict'] {
-    const { defaultPolicy, parts, accessor } = described
+    const { defaultPolicy, parts, accessor, binding } = described
     const token = accessor === undefined ? undefined : { accessor }
-    const authorizer = this.#authorizers[defaultPolicy].get(parts)
+    const authorizer = this.#authorizers[defaultPolicy].get(parts, binding)
     return { described, caller: { secret, token, authorizer, unrestricted: false } }
   }
 
@@ -282,10 +284,17 @@ export function readDescribedToken(body: unknown): DescribedToken {
   return {
     accessor: response.optionalText('accessor'),
     ...(response.has('expires') && { expires: response.number('expires') }),
+    ...(response.has('binding') && { binding: readBinding(response.object('binding')) }),
     defaultPolicy: response.text('defaultPolicy') === 'allow' ? 'allow' : 'deny',
     parts: response.list('parts', maxParts, readPart),
   }
 }
+
+const readBinding = (binding: MessageReader): NodeBinding => ({
+  node: binding.text('node'),
+  datacenter: binding.text('datacenter'),
+  isLocal: binding.flag('isLocal'),
+})
 
 function readPart(value: unknown): PolicySource {
   const { id, policy, rules, language } = fieldsOf(value)

@@ -14,6 +14,7 @@ import type {
 } from '../../cluster/rpc/index.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAborted } from '../request/aborted.js'
+import { checkAgentWrite } from '../access/bound-tokens.js'
 import { type Callers, secretOf } from '../access/caller.js'
 import { empty, headerText, text, type ApiResponse } from '../response/api-response.js'
 import { acceptsGzip } from '../response/prepared-body.js'
@@ -45,7 +46,15 @@ import type { RequestLimiter } from '../limits/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
 import { startRequestLog, logRequest } from './request-log.js'
-import { defaultBodyLimit, allowHeader, endpointAt, operationOf, isAcceptedOn, type Operation } from '../route.js'
+import {
+  defaultBodyLimit,
+  allowHeader,
+  endpointAt,
+  operationOf,
+  isAcceptedOn,
+  type Endpoint,
+  type Operation,
+} from '../route.js'
 import type { Router } from './router.js'
 import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
 import { rejectForeignScope, rejectTenancy } from '../middleware/tenancy.js'
@@ -242,7 +251,7 @@ export class Endpoints {
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }
     const remote = destination(routing, this.#deps.forwarding, settings)
-    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(exchange, parsed, rest, operation)
+    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(exchange, parsed, rest, endpoint, operation)
     const requested = { exchange, parsed, endpoint, operation, rest, reauthorize }
     if (remote !== undefined) return this.#serveRemotely(requested, remote)
     if (isForOtherAgent(routing, settings))
@@ -299,9 +308,10 @@ export class Endpoints {
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   #authorize(
-    { header, clusterPort }: ApiExchange,
-    { path, query }: ParsedTarget,
+    { method, header, clusterPort }: ApiExchange,
+    { path, query, prepared }: ParsedTarget,
     rest: string,
+    endpoint: Endpoint,
     { requires, filtersBy }: Operation,
   ): Caller | Promise<Caller> {
     if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
@@ -316,6 +326,7 @@ export class Endpoints {
       : this.#callers.of(secret, clusterPort !== undefined)
     const checked = (caller: Caller): Caller => {
       checkAccessRequirements(caller, requires, { rest, query })
+      checkAgentWrite(caller, { method, query }, endpoint, prepared.settings.nodeName)
       return caller
     }
     return found instanceof Promise ? found.then(checked) : checked(found)

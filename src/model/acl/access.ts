@@ -1,3 +1,5 @@
+import type { NodeBinding } from './node-binding.js'
+
 /** ACL resources with names. A rule applies to one name or to a prefix. */
 export type NamedResource = 'agent' | 'event' | 'key' | 'node' | 'query' | 'service' | 'session'
 /** ACL resources without names. */
@@ -12,6 +14,8 @@ export type Access = 'read' | 'list' | 'write'
 export interface AclAuthorizer {
   /** Changes when any rule does. Equal fingerprints imply equal permissions. */
   readonly fingerprint: string
+  /** Set for a bound token. `allows` applies it, but cannot tell on which node a service is. */
+  readonly binding: NodeBinding | undefined
   /** Omit `name` for resources without names; pass '' for an entry that has no name. */
   allows(resource: Resource, access: Access, name?: string): boolean
   /** Whether the access is allowed for at least one name. */

@@ -17,12 +17,11 @@ export interface JoinScope {
 
 export const maxJoinServices = 64
 
-/**
- * Validates the name of a node or service in an enrollment. It becomes part of ACL rules, so nothing in it may end a
- * string literal.
- */
+/** Whether an enrollment may name this node or service. It becomes part of ACL rules, so it must not end a string. */
+export const isEnrolledName = (name: string): boolean => /^[a-z0-9][\w.-]{0,252}$/i.test(name)
+
 export const enrolledNameError = (what: string, name: string): string | undefined =>
-  /^[a-z0-9][\w.-]{0,252}$/i.test(name)
+  isEnrolledName(name)
     ? undefined
     : `${what} ${printable(JSON.stringify(name.slice(0, 100)))} must start with a letter or digit, and have at most 253 letters, digits, "-", "_" and "."`
 

@@ -1,4 +1,6 @@
 import type { Access, Caller, Requirement, Requirements, Resource, ResultFilter } from '../../model/acl/access.js'
+import { describeBinding } from '../../model/acl/node-binding.js'
+import { bindingDenies } from '../binding.js'
 import { AccessDenied, type MissingPermission } from './missing-permission.js'
 import { ruleFor } from './rule-for.js'
 
@@ -100,6 +102,9 @@ function remedy(caller: Requester, permission: MissingPermission): string {
   const { resource, access, name, isPrefix } = permission
   const target = name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`
   const lacks = `${describeToken(caller)} lacks ${resource}:${access}${target}`
+  const { binding } = caller.authorizer
+  if (binding !== undefined && bindingDenies(binding, resource, access, name))
+    return `${lacks}: it ${describeBinding(binding)}, whatever its policies allow; use another token`
   const rule = ruleFor(permission)
   return caller.secret === ''
     ? `${lacks}; use a token that has ${rule} in a policy`

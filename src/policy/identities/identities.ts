@@ -15,7 +15,7 @@ export interface NodeIdentity {
 const block = (word: string, name: string, policy: 'read' | 'write'): string =>
   `${word} "${name}" {\n\tpolicy = "${policy}"\n}`
 
-/** Returns the rules of a service identity. The name must pass `isIdentityName`. */
+/** Returns the rules of a service identity. The name must pass `isIdentityName` or `isEnrolledName`. */
 export const serviceRules = (service: string): string =>
   [
     block('service', service, 'write'),
@@ -24,7 +24,7 @@ export const serviceRules = (service: string): string =>
     block('node_prefix', '', 'read'),
   ].join('\n')
 
-/** Returns the rules of a node identity. The name must pass `isIdentityName`. */
+/** Returns the rules of a node identity. The name must pass `isIdentityName` or `isEnrolledName`. */
 export const nodeRules = (node: string): string =>
   [block('node', node, 'write'), block('service_prefix', '', 'read')].join('\n')
 
@@ -33,19 +33,24 @@ export function serviceIdentityError(
   { service, datacenters }: ServiceIdentity,
   holder: 'token' | 'role',
   isLocal: boolean,
+  isName = isIdentityName,
 ): string | undefined {
   if (service === '') return `Service identity is missing the service name field on this ${holder}`
   const named = `Service identity ${JSON.stringify(service)}`
   if (isLocal && datacenters.length > 0) return `${named} cannot specify a list of datacenters on a local token`
-  if (isIdentityName(service)) return undefined
+  if (isName(service)) return undefined
   return `${named} has an invalid name. Only alphanumeric characters, '-' and '_' are allowed`
 }
 
 /** Returns Consul's error message for an invalid node identity, or undefined if it is valid. */
-export function nodeIdentityError({ node, datacenter }: NodeIdentity, holder: 'token' | 'role'): string | undefined {
+export function nodeIdentityError(
+  { node, datacenter }: NodeIdentity,
+  holder: 'token' | 'role',
+  isName = isIdentityName,
+): string | undefined {
   if (node === '') return `Node identity is missing the node name field on this ${holder}`
   if (datacenter === '') return `Node identity is missing the datacenter field on this ${holder}`
-  if (isIdentityName(node)) return undefined
+  if (isName(node)) return undefined
   return "Node identity has an invalid name. Only alphanumeric characters, '-' and '_' are allowed"
 }
 

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { startWorld } from './world.js'
+import { ids, startWorld } from './world.js'
 
 const everything = ['event', 'key', 'node', 'query', 'service', 'session']
   .map(word => `${word}_prefix "" { policy = "write" }`)
@@ -25,6 +25,7 @@ void t.test('changing the letter case of a resource name does not bypass an ACL 
     ['PUT', '/v1/coordinate/update', coordinate, denied],
     ['PUT', '/v1/session/create', { Node: 'BOX', Checks: [] }, denied],
     ['PUT', '/v1/catalog/register', { Node: 'BOX', Address: '192.0.2.7' }, denied],
+    ['PUT', '/v1/catalog/register', { Node: 'BOX', ID: ids.node, Address: '192.0.2.1' }, denied],
     ['PUT', '/v1/catalog/deregister', { Node: 'BOX' }, denied],
     ['PUT', '/v1/txn', [{ Node: { Verb: 'delete', Node: { Node: 'BOX' } } }], deniedInTransaction],
     ['PUT', '/v1/txn', [{ Check: { Verb: 'set', Check: { Node: 'BOX', Name: 'x' } } }], deniedInTransaction],

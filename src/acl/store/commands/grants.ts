@@ -9,6 +9,8 @@ import {
   type ServiceIdentity,
   type TemplatedPolicy,
 } from '../../../policy/index.js'
+import { isIdentityName } from '../../../model/acl/identity-names.js'
+import { isEnrolledName } from '../../../model/acl/join-scope.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { invalidAcl } from '../../../catalog/acl/names.js'
 import type { Grants } from '../../../catalog/acl/types.js'
@@ -40,12 +42,15 @@ export function resolveIdentities(
   { serviceIdentities, nodeIdentities, templatedPolicies, retainsOrder = false }: Omit<GrantsRequest, 'policies'>,
   holder: 'token' | 'role',
   isLocal = false,
+  isBound = false,
 ): Omit<Grants, 'policies'> {
+  // Enrollment gives bound tokens identities with dots and capitals, and such a token must be writable as it is read.
+  const isName = (name: string): boolean => isIdentityName(name) || (isBound && isEnrolledName(name))
   assertWithinLimit('service identities', serviceIdentities)
   assertWithinLimit('node identities', nodeIdentities)
   assertWithinLimit('templated policies', templatedPolicies)
-  throwFirstError(serviceIdentities.map(identity => serviceIdentityError(identity, holder, isLocal)))
-  throwFirstError(nodeIdentities.map(identity => nodeIdentityError(identity, holder)))
+  throwFirstError(serviceIdentities.map(identity => serviceIdentityError(identity, holder, isLocal, isName)))
+  throwFirstError(nodeIdentities.map(identity => nodeIdentityError(identity, holder, isName)))
   throwFirstError(templatedPolicies.map(use => templatedPolicyError(use, holder, isLocal)))
   const merged = {
     serviceIdentities: mergeServiceIdentities(serviceIdentities),

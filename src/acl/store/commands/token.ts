@@ -1,5 +1,7 @@
 import { anonymousAccessor } from '../../../model/acl/access.js'
+import { nodeNameError } from '../../../model/catalog/name-limits.js'
 import { sameData } from '../../../lib/data/plain-data.js'
+import { sameName } from '../../../lib/text/same-name.js'
 import { isUuid } from '../../../lib/text/uuid.js'
 import { isLive } from '../../../catalog/acl/token-validity.js'
 import { aclNotFound, assertDescription, invalidAcl } from '../../../catalog/acl/names.js'
@@ -24,6 +26,8 @@ export interface TokenRequest extends GrantsRequest, ExpiryRequest {
   readonly authMethod: string
   /** Must be '': only legacy tokens have their own rules. */
   readonly rules: string
+  /** The node to bind the token to. An update without it retains the binding. */
+  readonly binding?: { readonly node: string; readonly datacenter: string }
 }
 
 /**
@@ -43,6 +47,7 @@ export const createToken =
         accessor: request.accessor === '' ? generated.accessor : request.accessor,
         secret: request.secret === '' ? generated.secret : request.secret,
         ...contentOf(state, request),
+        ...newBinding(request),
         local: request.local,
         createTime: now,
         ...(expirationTime !== undefined && { expirationTime }),
@@ -56,8 +61,8 @@ export const updateToken = (request: TokenRequest, now: number): CatalogCommand<
   unlessDeclared('token', request.accessor, replaceToken(request, now))
 
 /**
- * Updates a token by accessor ID, keeping its secret, timestamps and auth method. Writes only if it differs. Upgrades a
- * legacy token. Rejects with ACL_INVALID and Consul's message.
+ * Updates a token by accessor ID, keeping its secret, timestamps, auth method and binding. Writes only if it differs.
+ * Upgrades a legacy token. Rejects with ACL_INVALID and Consul's message.
  */
 const replaceToken =
   (request: TokenRequest, now: number): CatalogCommand<string> =>
@@ -71,15 +76,15 @@ const replaceToken =
         throw invalidAcl(`Cannot find token ${JSON.stringify(request.accessor)}`)
       assertImmutableFields(existing, request)
       const before = withoutRevisions(existing)
-      const after: TokenData = { ...before, ...contentOf(state, request) }
+      const after: TokenData = { ...before, ...contentOf(state, request, existing), ...newBinding(request, existing) }
       // The initial management token has a legacy type, which no read shows.
       if (isLegacy(before) || !sameData({ ...before, type: '' }, after)) putToken(draft, after, existing)
       return existing.accessor
     })(state)
 
 /**
- * Clones a token, including its expiration time, and returns the new accessor ID. Rejects with ACL_NOT_FOUND (403) if
- * it does not exist, and with ACL_INVALID for login and legacy tokens.
+ * Clones a token, including its expiration time and binding, and returns the new accessor ID. Rejects with
+ * ACL_NOT_FOUND (403) if it does not exist, and with ACL_INVALID for login and legacy tokens.
  * @param description '' keeps the original description
  */
 export const cloneToken =
@@ -201,13 +206,33 @@ export const isLegacy = ({ type, rules, policies, roles, serviceIdentities, node
 function contentOf(
   state: CatalogReads,
   request: TokenRequest,
+  existing?: Token,
 ): Pick<TokenData, 'description' | 'roles' | 'type' | 'rules' | keyof Grants> {
   const policies = resolveLinks('policy', request.policies, state.policies)
   const roles = resolveLinks('role', request.roles, state.roles)
-  const identities = resolveIdentities(request, 'token', request.local)
+  const isBound = request.binding !== undefined || existing?.boundNode !== undefined
+  const identities = resolveIdentities(request, 'token', request.local, isBound)
   if (request.rules !== '') throw invalidAcl('Rules cannot be specified for this token')
   assertDescription('Token', request.description)
   return { policies, roles, ...identities, description: request.description, type: '', rules: '' }
+}
+
+/**
+ * Returns the fields that bind a token which is not bound yet.
+ * @throws MusterError ACL_INVALID if the token is bound to another node, or a name is invalid
+ */
+function newBinding({ binding }: TokenRequest, existing?: Token): Pick<TokenData, 'boundNode' | 'boundDatacenter'> {
+  if (binding === undefined) return {}
+  const { node, datacenter } = binding
+  if (existing?.boundNode !== undefined) {
+    if (sameName(existing.boundNode, node) && sameName(existing.boundDatacenter ?? datacenter, datacenter)) return {}
+    throw invalidAcl(`Cannot change BoundNode or BoundDatacenter of ${existing.accessor}: create another token`)
+  }
+  const problem = nodeNameError(node)
+  if (problem !== undefined) throw invalidAcl(`Invalid BoundNode: ${problem}`)
+  if (!/^[\w-]{1,255}$/.test(datacenter))
+    throw invalidAcl('Invalid BoundDatacenter: only letters, digits, - and _ are allowed')
+  return { boundNode: node, boundDatacenter: datacenter }
 }
 
 /** @throws MusterError ACL_INVALID with Consul's message if the request changes an immutable field */

@@ -5,6 +5,7 @@ import { runWithErrorPrefix } from '../command-errors.js'
 import { agentFlags, stringFlag } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
+import { describeBinding } from '../../../model/acl/node-binding.js'
 import { formatFlag, printJson, wantsJson } from '../../output/format.js'
 
 /** The response of `/v1/acl/explain`. */
@@ -19,6 +20,9 @@ interface ExplainResponse {
   readonly Rule?: string
   readonly DefaultPolicy?: string
   readonly GrantedBy: string
+  /** Set if the token's binding denies the access. */
+  readonly BoundNode?: string
+  readonly BoundDatacenter?: string
 }
 
 export const command: CliCommand = {
@@ -73,6 +77,14 @@ function explanation(result: ExplainResponse): readonly string[] {
   return [
     `${result.Allow ? 'allowed' : 'denied'}: ${result.Resource}:${result.Access}${name}`,
     result.AccessorID === '' ? '  for requests without a token' : `  for token ${result.AccessorID}${description}`,
+    ...reasonLines(result),
+  ]
+}
+
+function reasonLines(result: ExplainResponse): readonly string[] {
+  const { BoundNode: node, BoundDatacenter: datacenter = '' } = result
+  if (node !== undefined) return [`  it ${describeBinding({ node, datacenter })}, so no rule can allow this`]
+  return [
     result.Rule === undefined
       ? `  no rule matches, so acl.default_policy applies: ${result.DefaultPolicy ?? ''}`
       : `  policy ${JSON.stringify(result.Policy)} says: ${result.Rule}`,

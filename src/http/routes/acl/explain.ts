@@ -35,7 +35,7 @@ function explain({ catalog, clock }: RouteDeps, { request, caller, permissions, 
     segment: query.first('segment'),
     access: query.first('access'),
   }
-  const { allowed, decidedBy, grantedBy } = explainPermissionQuery(subject.authorizer, check)
+  const { allowed, decidedBy, grantedBy, binding } = explainPermissionQuery(subject.authorizer, check)
   return json({
     Resource: check.resource,
     Segment: check.segment,
@@ -47,5 +47,6 @@ function explain({ catalog, clock }: RouteDeps, { request, caller, permissions, 
       ? { DefaultPolicy: defaultPolicy }
       : { Policy: decidedBy.policy, Rule: decidedBy.rule }),
     GrantedBy: grantedBy,
+    ...(binding !== undefined && { BoundNode: binding.node, BoundDatacenter: binding.datacenter }),
   })
 }

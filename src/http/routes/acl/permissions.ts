@@ -1,4 +1,4 @@
-import { policySourcesOf } from '../../../acl/store/index.js'
+import { bindingOf, policySourcesOf } from '../../../acl/store/index.js'
 import { permissionDenied } from '../../../catalog/index.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
@@ -31,6 +31,7 @@ function describePermissions({ catalog, settings }: RouteDeps, { request, caller
   return json({
     accessor: token?.accessor,
     expires: token?.expirationTime,
+    binding: bindingOf(token, forDatacenter),
     parts: token === undefined ? [] : policySourcesOf(catalog, token, forDatacenter),
   })
 }
