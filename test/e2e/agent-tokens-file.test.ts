@@ -27,6 +27,12 @@ void t.test('muster acl agent-tokens prints a config with valid tokens, even for
   t.equal(await print(), file, 'a second run prints the same tokens')
   t.not((await run('acl', 'agent-tokens', '-node=web-1.example.com')).out, file, 'other nodes get other tokens')
 
+  const Description = `DNS of ${node} in dc1 (muster acl agent-tokens)`
+  await run('acl', 'token', 'create', `-description=${Description}`, '-templated-policy=builtin/dns')
+  t.match(await run('acl', 'agent-tokens', `-node=${node}`), { code: 0, err: /^Warning: .* not bound .* -bind\n$/ })
+  t.match(await run('acl', 'agent-tokens', `-node=${node}`, '-bind'), { code: 0, err: /^$/ })
+  t.equal((await run('acl', 'token', 'list')).out.match(/Bound Node: +Web-1/g)?.length, 4)
+
   const replaced = await print('-replace')
   t.strictSame([await statusOf(file), await statusOf(replaced)], [403, 200])
   t.match(await run('acl', 'agent-tokens'), { code: 0 })

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto'
+import { rejectsBoundNode } from '../../compat/unbound-releases.js'
+import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { putObject } from './api.js'
@@ -6,8 +8,7 @@ import type { Links, ApiToken } from './objects.js'
 
 /** One of the tokens that an agent needs under a default policy of deny. */
 export interface AgentTokenSpec {
-  /** The token's name in the agent API and under `acl.tokens`. */
-  readonly kind: 'agent' | 'config_file_service_registration' | 'dns'
+  readonly kind: AgentTokenKind
   /** Identifies the token in later runs. */
   readonly description: string
   readonly links: Links
@@ -20,13 +21,6 @@ interface PolicySpec {
   readonly Description: string
   readonly Rules: string
   readonly Datacenters?: readonly string[]
-}
-
-/** Shared by all agents, so that one edit restricts what files may register. */
-export const filesPolicy: PolicySpec = {
-  Name: 'config-file-services',
-  Description: 'Lets agents register the services in their configuration files',
-  Rules: 'service_prefix "" { policy = "write" }\n',
 }
 
 /** The node name and datacenter of the agent that `client` is connected to. */
@@ -46,7 +40,7 @@ export async function prepareAgentTokens(
   const nodePolicySpec = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
   await ensurePolicy(client, filesPolicy)
   if (nodePolicySpec) await ensurePolicy(client, nodePolicySpec)
-  const describe = (purpose: string): string => `${purpose} ${node} in ${datacenter} (muster acl agent-tokens)`
+  const describe = (kind: AgentTokenKind): string => agentTokenDescription(kind, node, datacenter, 'acl agent-tokens')
   return [
     {
       kind: 'agent',
@@ -58,21 +52,39 @@ export async function prepareAgentTokens(
     },
     {
       kind: 'config_file_service_registration',
-      description: describe('services in the files of'),
+      description: describe('config_file_service_registration'),
       links: { Policies: [{ Name: filesPolicy.Name }] },
       summary: `registers the services in its files, by the policy ${filesPolicy.Name}`,
     },
     {
       kind: 'dns',
-      description: describe('DNS of'),
+      description: describe('dns'),
       links: { TemplatedPolicies: [{ TemplateName: 'builtin/dns' }] },
       summary: 'sees all services, nodes and prepared queries',
     },
   ]
 }
 
-export const createAgentToken = (client: ApiClient, { description, links }: AgentTokenSpec): Promise<ApiToken> =>
-  putObject<ApiToken>(client, '/v1/acl/token', { Description: description, ...links })
+/** The fields of a token that bind it to a node. */
+export type ApiBinding = Required<Pick<ApiToken, 'BoundNode' | 'BoundDatacenter'>>
+
+/** Creates a token that is bound to a node. It is unbound if the server is too old for that. */
+export async function createAgentToken(
+  client: ApiClient,
+  { description, links }: AgentTokenSpec,
+  binding: ApiBinding,
+): Promise<ApiToken> {
+  const token = { Description: description, ...links }
+  const body = Buffer.from(JSON.stringify({ ...token, ...binding }))
+  const response = await client.request('PUT', '/v1/acl/token', {}, body)
+  if (rejectsBoundNode(response)) return putObject<ApiToken>(client, '/v1/acl/token', token)
+  if (response.status !== 200) throw unexpected(response)
+  return JSON.parse(response.body) as ApiToken
+}
+
+export const unboundWarning = (node: string): string =>
+  `the tokens of ${node} are not bound to it, so they can change the services of other nodes. `
+  + `Once all servers run 0.4.0 or later, run: muster acl agent-tokens -node=${node} -bind`
 
 /** Returns a policy equivalent to a node identity, for a name that identities reject, such as one with dots. */
 function nodePolicy(node: string, datacenter: string): PolicySpec {

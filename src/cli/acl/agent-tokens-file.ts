@@ -1,30 +1,61 @@
+import { rejectsBoundNode } from '../../compat/unbound-releases.js'
 import { unexpected, type ApiClient } from '../api/client.js'
-import { agentIdentity, createAgentToken, prepareAgentTokens, type AgentTokenSpec } from './agent-token-specs.js'
+import {
+  agentIdentity,
+  createAgentToken,
+  prepareAgentTokens,
+  type AgentTokenSpec,
+  type ApiBinding,
+} from './agent-token-specs.js'
+import { deleteObject } from './api.js'
+import { aclCommandError } from './command-errors.js'
 import type { ApiToken } from './objects.js'
 
+interface AgentTokensOptions {
+  /** Create new tokens and delete the previous ones. */
+  readonly replace: boolean
+  /** Bind the tokens that are reused. Not the default, because other machines may have copies of them. */
+  readonly bind: boolean
+}
+
 /**
- * Returns a configuration file with the tokens of a node. It reuses the tokens that the node already has, so that
- * repeating a failed copy does not lock the agent out, and creates the missing ones.
+ * Returns a configuration file with the tokens of a node, and whether all its tokens are bound to it. It reuses the
+ * tokens that the node already has, so that repeating a failed copy does not lock the agent out, and creates the
+ * missing ones.
  * @param client has a management token
- * @param replace whether to create new tokens and delete the previous ones
  */
-export async function agentTokensFile(client: ApiClient, node: string, replace: boolean): Promise<string> {
+export async function agentTokensFile(
+  client: ApiClient,
+  node: string,
+  { replace, bind }: AgentTokensOptions,
+): Promise<{ readonly file: string; readonly isBound: boolean }> {
   const datacenter = client.datacenter || (await agentIdentity(client)).datacenter
+  const binding = { BoundNode: node, BoundDatacenter: datacenter }
   const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
   const tokens: Partial<Record<AgentTokenSpec['kind'], string>> = {}
   const replaced: ApiToken[] = []
+  const retained: ApiToken[] = []
   for (const spec of await prepareAgentTokens(client, node, datacenter)) {
     const previous = existing.filter(token => token.Description === spec.description)
     if (replace) replaced.push(...previous)
-    const reused = replace ? undefined : previous[0]
-    const token = reused
-      ? await client.get<ApiToken>(`/v1/acl/token/${reused.AccessorID}`)
-      : await createAgentToken(client, spec)
+    const [reused, ...clones] = replace ? [] : previous
+    const token = reused ? await readToken(client, reused) : await createAgentToken(client, spec, binding)
+    retained.push(token, ...clones)
     tokens[spec.kind] = token.SecretID
   }
-  for (const { AccessorID } of replaced) {
-    const response = await client.request('DELETE', `/v1/acl/token/${AccessorID}`)
-    if (response.status !== 200) throw unexpected(response)
-  }
-  return `${JSON.stringify({ acl: { tokens } }, undefined, 2)}\n`
+  const unbound = retained.filter(token => token.BoundNode === undefined)
+  if (bind) for (const token of unbound) await bindToken(client, token, binding)
+  for (const { AccessorID } of replaced) await deleteObject(client, `/v1/acl/token/${AccessorID}`)
+  return { file: `${JSON.stringify({ acl: { tokens } }, undefined, 2)}\n`, isBound: bind || unbound.length === 0 }
+}
+
+const readToken = (client: ApiClient, { AccessorID }: ApiToken): Promise<ApiToken> =>
+  client.get<ApiToken>(`/v1/acl/token/${AccessorID}`)
+
+async function bindToken(client: ApiClient, token: ApiToken, binding: ApiBinding): Promise<void> {
+  const body = Buffer.from(JSON.stringify({ ...token, ...binding }))
+  const response = await client.request('PUT', `/v1/acl/token/${token.AccessorID}`, {}, body)
+  if (rejectsBoundNode(response))
+    throw aclCommandError('A server of 0.3.0 or earlier cannot bind tokens', 'upgrade all servers, and repeat this')
+  if (response.status !== 200) throw unexpected(response)
 }

@@ -1,11 +1,12 @@
 import { errorMessage } from '../../lib/errors.js'
 import { unmarkedAgentTokens } from '../../compat/unmarked-agent-tokens.js'
+import { filesPolicy } from '../../model/acl/agent-token-names.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import {
   agentIdentity,
   createAgentToken,
-  filesPolicy,
   prepareAgentTokens,
+  unboundWarning,
   type AgentTokenSpec,
 } from './agent-token-specs.js'
 import type { ApiToken } from './objects.js'
@@ -29,13 +30,15 @@ export async function provisionAgentTokens(client: ApiClient): Promise<Provision
   let isComplete = true
   const warnings = new Set<string>()
   const replaced: ApiToken[] = []
+  const binding = { BoundNode: node, BoundDatacenter: datacenter }
   for (const spec of await prepareAgentTokens(client, node, datacenter)) {
-    const { line, isSet, warning } = await provisionToken(client, spec)
+    const token = await createAgentToken(client, spec, binding)
+    if (token.BoundNode === undefined) warnings.add(unboundWarning(node))
+    const { line, isSet, warning } = await provisionToken(client, spec, token)
     lines.push(line)
     isComplete &&= isSet
     if (warning !== undefined) warnings.add(warning)
-    if (isSet)
-      replaced.push(...existing.filter(token => token.Description === spec.description), ...unmarked[spec.kind])
+    if (isSet) replaced.push(...existing.filter(one => one.Description === spec.description), ...unmarked[spec.kind])
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
   for (const token of replaced) lines.push(await deleteReplaced(client, token))
@@ -67,9 +70,8 @@ export async function setAgentToken(client: ApiClient, kind: string, secret: str
   return typeof warning === 'string' ? warning : undefined
 }
 
-async function provisionToken(client: ApiClient, spec: AgentTokenSpec): Promise<ProvisionResult> {
+async function provisionToken(client: ApiClient, spec: AgentTokenSpec, token: ApiToken): Promise<ProvisionResult> {
   const { kind, summary } = spec
-  const token = await createAgentToken(client, spec)
   const line = `   ${kind.padEnd(33)} ${token.AccessorID}  ${summary}`
   try {
     const warning = await setAgentToken(client, kind, token.SecretID)

@@ -22,6 +22,8 @@ export const tokenLines = (token: ApiToken, withMeta: boolean): readonly string[
     ['SecretID', token.SecretID],
     ['Description', token.Description],
     ['Local', String(token.Local)],
+    ...(token.BoundNode === undefined ? [] : [['Bound Node', token.BoundNode] as const]),
+    ...(token.BoundDatacenter === undefined ? [] : [['Bound Datacenter', token.BoundDatacenter] as const]),
     ...(token.AuthMethod === undefined ? [] : [['Auth Method', token.AuthMethod] as const]),
     ['Create Time', formatGoTime(token.CreateTime)],
     ...(token.ExpirationTime === undefined ? [] : [['Expiration Time', formatGoTime(token.ExpirationTime)] as const]),

@@ -54,6 +54,8 @@ export interface ApiToken extends Links, Meta {
   readonly SecretID: string
   readonly Description: string
   readonly Local: boolean
+  readonly BoundNode?: string
+  readonly BoundDatacenter?: string
   readonly AuthMethod?: string
   readonly CreateTime: string
   readonly ExpirationTime?: string

@@ -67,6 +67,8 @@ const token = object({
   ...grants,
   Roles: list(link),
   Local: boolean,
+  BoundNode: string,
+  BoundDatacenter: string,
   AuthMethod: string,
   ExpirationTTL: duration,
   ExpirationTime: timestamp,
@@ -84,11 +86,12 @@ const token = object({
 
 /**
  * Parses the body of a token create or update.
+ * @param datacenter the default of `BoundDatacenter`
  * @throws MusterError 400
  */
-export function readToken(body: Buffer, consul: ConsulVersion): TokenRequest {
+export function readToken(body: Buffer, consul: ConsulVersion, datacenter: string): TokenRequest {
   const input = decodedAs('Bad request: Token decoding failed: ', () => decodeBody(body, token))
-  const { ExpirationTTL: ttl, ExpirationTime: at } = input
+  const { ExpirationTTL: ttl, ExpirationTime: at, BoundNode: node = '', BoundDatacenter: nodeDatacenter = '' } = input
   return {
     accessor: input.AccessorID ?? '',
     secret: input.SecretID ?? '',
@@ -98,6 +101,7 @@ export function readToken(body: Buffer, consul: ConsulVersion): TokenRequest {
     local: input.Local ?? false,
     authMethod: input.AuthMethod ?? '',
     rules: input.Rules ?? '',
+    ...(node + nodeDatacenter !== '' && { binding: { node, datacenter: nodeDatacenter || datacenter } }),
     ...(ttl !== undefined && { expirationTtl: ttl }),
     ...(at !== undefined && { expirationTime: at }),
   }

@@ -16,6 +16,13 @@ export const agentTokenDescription = (
   command: 'acl agent-tokens' | 'join',
 ): string => `${purposes[kind]} ${node} in ${datacenter} (muster ${command})`
 
+const description = new RegExp(
+  `^(?:${Object.values(purposes).join('|')}) (.+) in [\\w-]+ \\(muster acl agent-tokens\\)$`,
+)
+
+/** Returns the node that `acl agent-tokens` created a token for, given the token's description. */
+export const nodeOfAgentToken = (text: string): string | undefined => description.exec(text)?.[1]
+
 /** Shared by all agents, so that one edit restricts what files may register. */
 export const filesPolicy = {
   Name: 'config-file-services',

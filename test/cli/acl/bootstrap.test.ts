@@ -17,7 +17,7 @@ const responses = {
   'GET /v1/agent/self': { body: { Config: { NodeName: 'n1', Datacenter: 'dc1' } } },
   'GET /v1/acl/tokens': { body: [] },
   'PUT /v1/acl/policy': { body: {} },
-  'PUT /v1/acl/token': { body: { ...first, AccessorID: 'a1', SecretID: 's1' } },
+  'PUT /v1/acl/token': { body: { ...first, AccessorID: 'a1', SecretID: 's1', BoundNode: 'n1' } },
   'DELETE /v1/acl/token/a1': { body: 'true' },
   'PUT /v1/agent/token/agent': {},
   'PUT /v1/agent/token/config_file_service_registration': { headers: { 'X-Muster-Warning': 'it forgets the token' } },
@@ -58,7 +58,7 @@ For each other agent, create a file and copy it into its configuration directory
         Description: 'DNS of n1 in dc1 (muster acl agent-tokens)',
         TemplatedPolicies: [{ TemplateName: 'builtin/dns' }],
       },
-    ].map(body => `PUT /v1/acl/token ${JSON.stringify(body)}`),
+    ].map(body => `PUT /v1/acl/token ${JSON.stringify({ ...body, BoundNode: 'n1', BoundDatacenter: 'dc1' })}`),
   )
   t.ok(stub.requests.includes('PUT /v1/agent/token/agent?keep= {"Token":"s1"}'))
   t.ok(stub.requests.includes('DELETE /v1/acl/token/a1'), 'a token that the agent did not accept is deleted')

@@ -1,4 +1,5 @@
 import { flagIsSet, flagValue } from '../../../lib/process/flags.js'
+import { unboundWarning } from '../agent-token-specs.js'
 import { agentTokensFile } from '../agent-tokens-file.js'
 import { provisionAgentTokens } from '../agent-tokens.js'
 import { runWithErrorPrefix, aclCommandError } from '../command-errors.js'
@@ -9,14 +10,19 @@ import type { CliCommand } from '../../command.js'
 export const command: CliCommand = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. The shared policy config-file-services also covers services that are added later. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
+    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. They are bound to the node, and cannot change any other. The shared policy config-file-services also covers services that are added later. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
     ['muster acl agent-tokens -token-file root.token -node=web1 > tokens.json', 'a file to copy to web1'],
+    [
+      'muster acl agent-tokens -token-file root.token -node=web1 -bind > /dev/null',
+      'bind tokens from 0.3.0 or earlier',
+    ],
   ],
   flags: [
     stringFlag('node', 'NAME', 'print a configuration file with the tokens of this node; existing ones are reused'),
     boolFlag('replace', 'with -node: create new tokens and delete the previous ones'),
+    boolFlag('bind', 'with -node: bind its existing tokens to it, which no other machine may use; their secrets stay'),
     ...agentFlags,
   ],
   rejectsArguments: true,
@@ -24,9 +30,13 @@ export const command: CliCommand = {
     runWithErrorPrefix(io, 'Failed to set the agent tokens', async () => {
       const node = flagValue(flags, 'node')
       if (node === '') throw aclCommandError('-node is empty', 'pass the name that "muster members" shows')
+      const bind = flagIsSet(flags, 'bind')
+      if (bind && node === undefined) throw aclCommandError('-bind requires -node', 'add -node=NAME')
       const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
-        io.out(await agentTokensFile(client, node, flagIsSet(flags, 'replace')))
+        const { file, isBound } = await agentTokensFile(client, node, { replace: flagIsSet(flags, 'replace'), bind })
+        io.out(file)
+        if (!isBound) io.err(`Warning: ${unboundWarning(node)}\n`)
         return
       }
       const { lines, isComplete } = await provisionAgentTokens(client)

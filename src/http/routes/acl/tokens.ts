@@ -47,7 +47,7 @@ export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Create a token',
-      body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`.',
+      body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`. `BoundNode` [binds it to a node](../../security.md#tokens-bound-to-a-node) of `BoundDatacenter`, which defaults to the datacenter that stores the token.',
       ...aclEndpoint(deps, 'acl:write', call => create(deps, call), 'newToken'),
     },
   },
@@ -71,7 +71,7 @@ export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
     },
     PUT: {
       summary: 'Update a token',
-      body: 'The complete token, as returned by a read.',
+      body: 'The complete token, as returned by a read. `BoundNode` can be added, but not changed or removed.',
       ...aclEndpoint(deps, 'acl:write', call => update(deps, call), 'token'),
     },
     DELETE: { summary: 'Delete a token', ...aclEndpoint(deps, 'acl:write', call => remove(deps, call), 'token') },
@@ -118,16 +118,17 @@ function tokenFilter({ query }: AclCall['request']): (token: Token) => boolean {
     && (method === '' || login?.method === method)
 }
 
-async function create({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
+async function create({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
+  const input = readToken(request.body, request.consul, settings().datacenter)
   const { result } = await catalog.execute(
-    createToken(readToken(request.body, request.consul), newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
+    createToken(input, newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
   )
   return tokenResponse(catalog, result, request.consul)
 }
 
-async function update({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
+async function update({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  const input = readToken(request.body, request.consul)
+  const input = readToken(request.body, request.consul, settings().datacenter)
   if (input.accessor !== '' && !sameName(input.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
   const { result } = await catalog.execute(updateToken({ ...input, accessor }, clock.now()))
