@@ -45,6 +45,8 @@ export const problemSeverities = {
   'declared-host-name': 'warning',
   'acl-unapplied': 'warning',
   'acl-previous-token': 'warning',
+  'acl-unbound-tokens': 'warning',
+  'acl-binding-ignored': 'warning',
   'acl-replication-failing': 'error',
   'catalog-unused': 'warning',
   'move-failed': 'error',

@@ -34,6 +34,7 @@ import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
 import { isSecondary } from '../../config/index.js'
+import { bindingProblems } from '../problems/binding-problems.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
 import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
@@ -77,7 +78,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
-  monitorAcls(deps, backend)
+  monitorAcls(deps, backend, withWan(membership, wan))
   return {
     catalog,
     membership: withWan(membership, wan),
@@ -288,8 +289,14 @@ const tokenPermissionsOf = (
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
     : undefined
 
-function monitorAcls({ settings, problems }: RoleDeps, { catalog, store }: ServerBackend): void {
+function monitorAcls(
+  { settings, problems }: RoleDeps,
+  { catalog, store }: ServerBackend,
+  membership: AgentRole['membership'],
+): void {
   if (!settings.acl.enabled) return
+  const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
+  problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))
   if (store !== 'single-server') problems.add(replicationProblems(catalog, settings.primaryDatacenter))
   if (!isSecondary(settings)) problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }

@@ -1,0 +1,68 @@
+import type { CatalogReads, Token } from '../../catalog/index.js'
+import type { Member } from '../../cluster/index.js'
+import { predatesBoundTokens } from '../../compat/unbound-releases.js'
+import type { Problem } from '../../lib/problem.js'
+import type { Caller } from '../../model/acl/access.js'
+import { nodeOfAgentToken } from '../../model/acl/agent-token-names.js'
+import { buildOf } from '../../version.js'
+import type { ProblemSource } from './problem-list.js'
+
+const maxNames = 3
+
+/**
+ * Why one machine's tokens can still change other nodes: they are not bound, or an agent ignores that they are.
+ * @param members the agents of this datacenter, and the servers of the others
+ */
+export function bindingProblems(
+  catalog: Pick<CatalogReads, 'tokens'>,
+  members: () => readonly Member[],
+): ProblemSource {
+  let cached = { index: 0, ...summarize([]) }
+  return caller => {
+    const { index } = catalog.tokens.topics.all()
+    if (cached.index !== index) cached = { index, ...summarize(catalog.tokens.all()) }
+    return [...unboundProblems(cached.unboundNodes, caller), ...(cached.hasBound ? olderAgents(members(), caller) : [])]
+  }
+}
+
+function summarize(tokens: readonly Token[]) {
+  const unbound = tokens.filter(({ boundNode }) => boundNode === undefined)
+  const nodes = unbound.flatMap(({ description }) => nodeOfAgentToken(description) ?? [])
+  return { hasBound: unbound.length < tokens.length, unboundNodes: [...new Set(nodes)] }
+}
+
+function unboundProblems(nodes: readonly string[], { authorizer }: Caller): readonly Problem[] {
+  if (nodes.length === 0) return []
+  const which = describe(nodes, 'node', () => authorizer.allows('acl', 'read'))
+  return [
+    {
+      code: 'acl-unbound-tokens',
+      subject: 'agent tokens',
+      cause: `the agent tokens of ${which} are not bound to their node, so they can change the services of all others`,
+      remedy: 'once all servers run 0.4.0 or later, run "muster acl agent-tokens -node=NAME -bind" for each node',
+    },
+  ]
+}
+
+function olderAgents(members: readonly Member[], { authorizer }: Caller): readonly Problem[] {
+  const names = members
+    .filter(({ status, tags }) => status !== 'left' && predatesBoundTokens(buildOf(tags.build ?? '')))
+    .map(({ name }) => name)
+  if (names.length === 0) return []
+  const which = describe(names, 'agent', name => authorizer.allows('node', 'read', name))
+  return [
+    {
+      code: 'acl-binding-ignored',
+      subject: 'agent tokens',
+      cause: `a token that is bound to one node can change others through ${which} of 0.3.0 or earlier`,
+      remedy: 'upgrade the agents that "muster members" and "muster members -wan" list with such a version',
+    },
+  ]
+}
+
+/** Returns a count with the first names that the caller may see, such as `2 nodes (n1, n2)`. */
+function describe(names: readonly string[], noun: string, isVisible: (name: string) => boolean): string {
+  const shown = names.filter(isVisible).sort().slice(0, maxNames)
+  const examples = shown.length === 0 ? '' : ` (${shown.join(', ')}${shown.length < names.length ? ', ...' : ''})`
+  return `${names.length} ${noun}${names.length === 1 ? '' : 's'}${examples}`
+}
