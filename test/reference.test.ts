@@ -98,6 +98,7 @@ const withoutExample = [
   'GET /debug/pprof/trace',
   'GET /metrics',
   'GET /v1/agent/config/settings',
+  'GET /v1/agent/init',
   'GET /v1/agent/metrics/stream',
   'GET /v1/agent/monitor',
   'GET /v1/agent/stream',
@@ -106,6 +107,7 @@ const withoutExample = [
   'GET /v1/internal/acl/copies/tokens',
   'POST /v1/operator/raft/transfer-leader',
   'PUT /v1/agent/force-leave/*',
+  'PUT /v1/agent/init',
   'PUT /v1/agent/leave',
   'PUT /v1/agent/stop',
 ]

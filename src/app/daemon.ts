@@ -5,7 +5,7 @@ import { logChanges, rpcLimitOf, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
-import { createHttpServer, type HttpServer } from '../http/index.js'
+import { createHttpServer, type HttpServer, type HttpServerOptions } from '../http/index.js'
 import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
@@ -135,7 +135,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const context: DaemonContext = { options, nodeId, role, membership, metrics, problems, tokens, certificates }
   const agent = (running = createAgent(context, deps))
   config.setKnownServices(() => agent.services().keys())
-  const servers = createServers(context, agent, openHttpAcl(role, deps))
+  const httpAcl = openHttpAcl(role, deps)
+  const init = server && new server.ClusterInit({ ...options, ...deps, ...httpAcl, agent, membership })
+  const servers = createServers(context, agent, { ...httpAcl, init })
   problems.add(...agentProblems({ ...options, ...deps, ...servers, agent, certificates }))
   rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
   propagateSettings(agent, servers, { ...deps, role }, options)
@@ -248,7 +250,7 @@ const isDnsReady = ({ isSingleServer, catalog }: AgentRole, agent: Agent): boole
 function createServers(
   { options, role, membership, metrics, problems, certificates, tokens }: DaemonContext,
   agent: Agent,
-  access: ReturnType<typeof openHttpAcl>,
+  httpDeps: ReturnType<typeof openHttpAcl> & Pick<HttpServerOptions, 'init'>,
 ): Servers {
   const { config, logs, clock, random } = options
   const { settings } = config
@@ -278,7 +280,7 @@ function createServers(
   })
   const http: HttpServer = createHttpServer({
     ...role,
-    ...access,
+    ...httpDeps,
     settings,
     certificates: certificates.https,
     agent,

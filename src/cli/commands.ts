@@ -130,6 +130,7 @@ const automation: readonly CommandEntry[] = [
 
 const cluster: readonly CommandEntry[] = [
   { name: 'members', summary: 'List the members of the cluster', load: () => import('./cluster/members.js') },
+  { name: 'init', summary: 'Start a secured cluster on this machine', load: () => import('./cluster/init/command.js') },
   { name: 'join', summary: 'Join the agent to a cluster', load: () => import('./cluster/join.js') },
   {
     name: 'join-token create',

@@ -1,3 +1,4 @@
+import type { InitPlan } from '../model/cluster-init.js'
 import type { Caller } from '../model/acl/access.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
@@ -97,6 +98,12 @@ export interface JoinTokenIssuer {
   prepare(): { readonly ca: string; readonly addresses: readonly string[] }
 }
 
+/** The agent's side of `muster init`. Both reject with INIT_REJECTED if it cannot become the first server. */
+export interface ClusterInitSteps {
+  plan(bind: string): Promise<InitPlan>
+  apply(): Promise<InitPlan>
+}
+
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
   readonly catalog: CatalogReads
@@ -144,6 +151,8 @@ export interface RouteDeps {
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
   /** Enrolls the agent with a join token, and resolves with whether it will restart. */
   readonly enroll: (token: string, addresses: readonly string[]) => Promise<boolean>
+  /** Undefined on a client agent. */
+  readonly init?: ClusterInitSteps | undefined
   /** Undefined on a client agent. */
   readonly joinTokens?: JoinTokenIssuer | undefined
   readonly templates?: TemplateReports | undefined

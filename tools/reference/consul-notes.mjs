@@ -15,6 +15,7 @@ export const ownEndpoints = [
   '/v1/agent/plan',
   '/v1/agent/dns',
   '/v1/agent/dns/verdict',
+  '/v1/agent/init',
   '/v1/agent/local-credential',
   '/v1/agent/problems',
   '/v1/agent/sources',

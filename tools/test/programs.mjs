@@ -59,6 +59,7 @@ export const packages = {
   'tar': 'tar',
   'tcpdump': 'tcpdump',
   'unshare': 'util-linux',
+  'setpriv': 'util-linux',
   'wine': 'wine',
   'wrk': 'wrk',
   'zip': 'zip',

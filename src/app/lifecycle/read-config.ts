@@ -31,8 +31,11 @@ export interface StartConfig {
   readonly format: ConfigFormat | undefined
   /** Supplies the IDs of services not declared in files, once the agent exists. Checks in files may refer to them. */
   setKnownServices(ids: () => Iterable<string>): void
-  /** The configuration that a restart would load if the data directory had these changes. Changes nothing. */
-  preview(history?: Partial<AgentHistory>): ConfigLoad
+  /**
+   * The configuration that a restart would load if the data directory had these changes. Changes nothing.
+   * @param defaultFlags values for flags that the agent was started without
+   */
+  preview(history?: Partial<AgentHistory>, defaultFlags?: Readonly<Record<string, string>>): ConfigLoad
   /** Starts persisting the last good contents of files. Call it once the data directory is locked. */
   persistLastGood(): void
 }
@@ -48,10 +51,10 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const at = clock.now()
   const startedAt = clock.monotonic()
   let known: () => Iterable<string> = () => []
-  const open = (lastGood: LastGoodStore, history = readHistory): ConfigSource =>
+  const open = (lastGood: LastGoodStore, history = readHistory, withFlags = flags): ConfigSource =>
     new ConfigSource({
       paths,
-      flags,
+      flags: withFlags,
       hostname: platform.hostName(),
       interfaces: machineInterfaces,
       lastGood,
@@ -89,14 +92,23 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
     setKnownServices: ids => {
       known = ids
     },
-    preview: history =>
-      open(new BufferedLastGood(persistence.lastGood.all()), folder => ({ ...readHistory(folder), ...history })).load(),
+    preview: (history, defaultFlags = {}) =>
+      open(
+        new BufferedLastGood(persistence.lastGood.all()),
+        folder => ({ ...readHistory(folder), ...history }),
+        withDefaults(flags, defaultFlags),
+      ).load(),
     persistLastGood: () => {
       bufferedLastGood.flushTo(persistence.lastGood)
       if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)
     },
   }
 }
+
+const withDefaults = (flags: ParsedFlags, defaults: Readonly<Record<string, string>>): ParsedFlags => ({
+  ...flags,
+  values: new Map([...Object.entries(defaults).map(([name, value]) => [name, [value]] as const), ...flags.values]),
+})
 
 interface LoadAttempt {
   readonly source: ConfigSource

@@ -9,6 +9,7 @@ import { readAtMost } from '../../lib/data/read-at-most.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { clientSettings, type ClientSettings } from './client-settings.js'
 import { findLocalCredential, type LocalCredential } from './local-credential.js'
+import { SavedTokens, type SavedToken } from './saved-token.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
 
@@ -26,6 +27,7 @@ interface DialOptions {
   readonly body?: string | Buffer | undefined
   readonly signal: AbortSignal | undefined
   readonly local?: LocalCredential
+  readonly saved?: SavedToken
 }
 
 const plainAgent = new KeepAliveAgent()
@@ -36,17 +38,20 @@ export class ApiClient {
   readonly #reportHint: (hint: string) => void
   readonly #reportedHints = new Set<string>()
   readonly #secureAgent = new KeepAliveAgent()
+  readonly #savedTokens: SavedTokens | undefined
 
-  constructor(settings: ClientSettings, reportHint: (hint: string) => void) {
+  constructor(settings: ClientSettings, reportHint: (hint: string) => void, savedTokens?: SavedTokens) {
+    this.#savedTokens = savedTokens
     this.#settings = settings
     this.#reportHint = reportHint
   }
 
   /** Creates a client from the flags, the environment and the settings file. */
   static async connect(flags: ParsedFlags, io: Io): Promise<ApiClient> {
-    return new ApiClient(await clientSettings(flags, io), hint => {
+    const reportHint = (hint: string): void => {
       io.err(`Nothing is shown: ${hint}\n`)
-    })
+    }
+    return new ApiClient(await clientSettings(flags, io), reportHint, new SavedTokens(io.env))
   }
 
   get hasToken(): boolean {
@@ -55,6 +60,16 @@ export class ApiClient {
 
   withToken(token: string): ApiClient {
     return new ApiClient({ ...this.#settings, token, usesLocalCredential: false }, this.#reportHint)
+  }
+
+  /** Returns a client that ignores the user's tokens. */
+  withLocalCredential(): ApiClient {
+    return new ApiClient({ ...this.#settings, token: '', usesLocalCredential: true }, this.#reportHint)
+  }
+
+  /** @throws MusterError CLI_UNREACHABLE */
+  localCredential(signal?: AbortSignal): ReturnType<typeof findLocalCredential> {
+    return findLocalCredential(this.#settings.target, lookup => this.#dial('GET', lookup, { signal }))
   }
 
   /** The datacenter to query. '' means the agent's. */
@@ -162,23 +177,36 @@ export class ApiClient {
     body?: string | Buffer,
     signal?: AbortSignal,
   ): Promise<http.IncomingMessage> {
-    const { target, usesLocalCredential } = this.#settings
+    const isLocalPath = acceptsLocalCredential(path)
     // Looked up for each request, since the agent may have restarted, or another process may have taken its port.
     const local =
-      usesLocalCredential === true && acceptsLocalCredential(path)
-        ? await findLocalCredential(target, lookup => this.#dial('GET', lookup, { signal }))
+      this.#settings.usesLocalCredential === true && (isLocalPath || this.#savedTokens?.exist === true)
+        ? await this.localCredential(signal)
         : undefined
-    const options = { body, signal, ...(typeof local === 'object' && { local }) }
+    const saved = typeof local === 'object' && !isLocalPath ? this.#savedTokens?.read(local) : undefined
+    const options = {
+      body,
+      signal,
+      ...(typeof local === 'object' && isLocalPath && { local }),
+      ...(saved !== undefined && { saved }),
+    }
     const response = await this.#dial(method, path + this.#search(query), options)
     const hint = response.headers['x-muster-hint']
-    if (local === 'unreadable' && typeof hint === 'string' && /^a request without a token/.test(hint))
+    if (saved !== undefined && response.statusCode === 403 && typeof hint === 'string')
+      response.headers['x-muster-hint'] = `${hint} (the token is from ${saved.file})`
+    if (local === 'unreadable' && isLocalPath && typeof hint === 'string' && /^a request without a token/.test(hint))
       response.headers['x-muster-hint'] = `${hint}, or run this command as root or as the agent's user`
     return response
   }
 
-  async #dial(method: string, path: string, { body, signal, local }: DialOptions): Promise<http.IncomingMessage> {
-    const { auth, token } = this.#settings
-    const { target } = local ?? this.#settings
+  async #dial(
+    method: string,
+    path: string,
+    { body, signal, local, saved }: DialOptions,
+  ): Promise<http.IncomingMessage> {
+    const { auth } = this.#settings
+    const { token } = saved ?? this.#settings
+    const { target } = local ?? saved ?? this.#settings
     const tls = { ...this.#settings.tls, serverName: this.#settings.tls.serverName || this.host }
     const secure = target.kind === 'tcp' && target.tls
     const options = {

@@ -20,6 +20,8 @@ type Target = ClientSettings['target']
 
 export interface LocalCredential {
   readonly secret: string
+  /** Its path, as the agent spells it. */
+  readonly file: string
   /** The only address that may receive it. A host name or a link may lead elsewhere the next time. */
   readonly target: Target
 }
@@ -49,7 +51,8 @@ export async function findLocalCredential(
     const secret = readSmallFile(file, maxFileBytes)?.trim() ?? ''
     if (!/^[0-9a-f]{64}$/.test(secret) || !proofs.includes(localCredentialProof(secret, nonce, connection)))
       return undefined
-    return { secret, target: target.kind === 'unix' ? { ...target, path: connection } : { ...target, host } }
+    const verified = target.kind === 'unix' ? { ...target, path: connection } : { ...target, host }
+    return { secret, file, target: verified }
   } catch (error) {
     return ['EACCES', 'EPERM'].includes(errorCode(error) ?? '') ? 'unreadable' : undefined
   }

@@ -1,7 +1,7 @@
 import { lookup, Resolver } from 'node:dns/promises'
 import { errorCode } from '../../lib/errors.js'
 import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.js'
-import { isWildcard } from '../../lib/net/listen.js'
+import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { platform } from '../../lib/platform/index.js'
 import { machineInterfaces } from '../../config/index.js'
 import { agentListeners } from '../api/agent-listeners.js'
@@ -119,8 +119,6 @@ async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPo
   const host = isAtClient ? (isAtLoopback ? '127.0.0.1' : address) : listener.host
   return { host, port: listener.port, domain: domain.replace(/\.$/, '') }
 }
-
-const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
 
 /** Returns `answered` or the error code. */
 async function tryResolve(query: Promise<unknown>): Promise<string> {

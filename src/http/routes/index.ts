@@ -7,6 +7,7 @@ import { agentConfigRoutes } from './agent/config.js'
 import { agentControlRoutes } from './agent/control.js'
 import { agentEnrollRoutes } from './agent/enroll.js'
 import { agentHealthRoutes } from './agent/health.js'
+import { agentInitRoutes } from './agent/init.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
 import { agentProblemRoutes } from './agent/problems.js'
@@ -52,6 +53,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentHealthRoutes,
   agentControlRoutes,
   agentEnrollRoutes,
+  agentInitRoutes,
   agentConfigRoutes,
   agentMonitorRoutes,
   agentMetricsRoutes,

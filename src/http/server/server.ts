@@ -107,6 +107,7 @@ class AgentHttpServer implements HttpServer {
       dispatch: (request, signal) => this.#endpoints.local(request, signal),
       ...{ lookupDns: options.lookupDns, traceDns: options.traceDns, stopAgent: options.stopAgent },
       enroll: options.enroll,
+      init: options.init,
       joinTokens: options.joinTokens,
       webUi: options.webUi,
       ...{ templates: options.templates, declarations: options.declarations, externalChecks: options.externalChecks },

@@ -59,6 +59,7 @@ export interface HttpServerOptions {
   readonly dnsQueries?: () => number
   readonly stopAgent: RouteDeps['stopAgent']
   readonly enroll: RouteDeps['enroll']
+  readonly init?: RouteDeps['init']
   readonly joinTokens?: RouteDeps['joinTokens']
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']

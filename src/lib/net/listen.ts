@@ -36,3 +36,5 @@ export function peerAddress(socket: Pick<Socket, 'remoteAddress'>): string | und
     ? address.slice(mappedPrefix.length)
     : address
 }
+
+export const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')

@@ -2,6 +2,8 @@ import os from 'node:os'
 import path from 'node:path'
 import { platform } from '../platform/index.js'
 
+type Environment = Readonly<Record<string, string | undefined>>
+
 const localNames = [
   'package.json',
   '.musterrc',
@@ -15,10 +17,7 @@ const localNames = [
 const userNames = ['config', 'config.json', 'config.yaml', 'config.yml']
 
 /** Yields the files that the command line may take its settings from, in order. */
-export function* cliSettingsFiles(
-  cwd: string | undefined,
-  env: Readonly<Record<string, string | undefined>>,
-): Generator<string> {
+export function* cliSettingsFiles(cwd: string | undefined, env: Environment): Generator<string> {
   const { locations } = platform
   const home = env[locations.homeVariable] ?? homeOfAccount()
   // The shell still knows where a deleted working directory was.
@@ -28,7 +27,12 @@ export function* cliSettingsFiles(
     yield* localNames.map(name => path.join(directory, name))
     if (path.relative(last, directory) === '' || directory === path.dirname(directory)) break
   }
-  yield* userNames.map(name => path.join(locations.userSettings(home, env), 'muster', name))
+  yield* userNames.map(name => path.join(userSettingsDirectory(env), name))
+}
+
+export function userSettingsDirectory(env: Environment): string {
+  const { locations } = platform
+  return path.join(locations.userSettings(env[locations.homeVariable] ?? homeOfAccount(), env), 'muster')
 }
 
 function homeOfAccount(): string {

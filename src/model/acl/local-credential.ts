@@ -5,7 +5,7 @@
  */
 import { createHmac } from 'node:crypto'
 import type { Socket } from 'node:net'
-import { peerAddress } from '../../lib/net/listen.js'
+import { isLoopback, peerAddress } from '../../lib/net/listen.js'
 
 /** Separate from the token's header, so that no code that stores or forwards a token sees it. */
 export const localCredentialHeader = 'x-muster-local-credential'
@@ -18,7 +18,7 @@ export const localCredentialRoute = '/v1/agent/local-credential'
 const exactPaths: ReadonlySet<string> = new Set([
   ...['self', 'problems', 'sync', 'sources', 'templates', 'monitor', 'dns', 'dns/verdict'],
   ...['services', 'checks', 'service/register', 'maintenance'],
-  ...['config', 'plan', 'reload', 'stop', 'leave', 'enroll'],
+  ...['config', 'plan', 'reload', 'stop', 'leave', 'enroll', 'init'],
 ])
 const pathPrefixes = ['service/deregister/', 'service/maintenance/', 'join/', 'token/']
 const agentPrefix = '/v1/agent/'
@@ -30,8 +30,6 @@ export function acceptsLocalCredential(path: string): boolean {
 }
 
 export type SocketEnds = Pick<Socket, 'localAddress' | 'localPort' | 'remoteAddress' | 'remotePort'>
-
-const isLoopback = (address: string): boolean => address === '::1' || address.startsWith('127.')
 
 /**
  * Names a TCP connection within this machine, equally at both ends. The two halves of a tunnel or a proxy have

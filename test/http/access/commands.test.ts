@@ -30,6 +30,8 @@ const free = [
   'completion',
   // Compares versions only if it may read the agent's version.
   'doctor',
+  // Takes no token. test/e2e/init.long.test.ts covers who may repeat it.
+  'init',
   'keygen',
   'login',
   'man',

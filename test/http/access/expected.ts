@@ -130,6 +130,8 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
   'PUT /v1/agent/leave': [{ requires: may('agent:write n1') }],
   'PUT /v1/agent/force-leave/*': [{ target: '/v1/agent/force-leave/box', requires: may('operator:write') }],
   'PUT /v1/agent/reload': [{ requires: may('agent:write n1') }],
+  'GET /v1/agent/init': [{ requires: may('agent:write n1'), whenAllowed: replyWith(409) }],
+  'PUT /v1/agent/init': [{ requires: may('agent:write n1'), whenAllowed: replyWith(409) }],
   'GET /v1/agent/plan': [{ requires: may('agent:read n1') }],
   'GET /v1/agent/templates': [{ requires: may('agent:read n1') }],
   'GET /v1/agent/dns': [{ requires: may('agent:read n1') }],

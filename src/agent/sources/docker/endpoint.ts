@@ -1,5 +1,6 @@
 import { isIP, isIPv6 } from 'node:net'
 import { MusterError } from '../../../lib/errors.js'
+import { isLoopback } from '../../../lib/net/listen.js'
 import type { Attachment, Container, ContainerPort } from './container.js'
 import { portIndex } from './port-index.js'
 
@@ -109,7 +110,6 @@ function bindingsOf(
     portIndex(owner)
       .byInner.get(inner)
       ?.find(one => one.bindings.length > 0 && (protocol ?? one.protocol) === one.protocol) ?? {}
-  const isLoopback = (address: string): boolean => address.startsWith('127.') || address === '::1'
   const wantsIpv6 = isIPv6(isIP(declared) === 0 ? nodeAddress : declared)
   const rank = (address: string): number =>
     declared !== '' && address === declared

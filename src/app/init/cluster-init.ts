@@ -1,0 +1,175 @@
+import fs from 'node:fs'
+import { isIPv6 } from 'node:net'
+import path from 'node:path'
+import type { AgentApi } from '../../agent/index.js'
+import type { Membership } from '../../cluster/index.js'
+import { machineInterfaces, type AgentHistory, type Settings } from '../../config/index.js'
+import type { HttpServerOptions } from '../../http/index.js'
+import { hostPort } from '../../lib/net/host-port.js'
+import { isWildcard } from '../../lib/net/listen.js'
+import { initFileName, initProof, type InitPlan } from '../../model/cluster-init.js'
+import { isListenable } from '../../store/etcd/supervisor/index.js'
+import type { StartConfig } from '../lifecycle/read-config.js'
+import type { RoleDeps } from '../roles/role.js'
+import {
+  assertHasBind,
+  assertIsUnsecuredAndAlone,
+  assertNoConflict,
+  assertNoPendingRestart,
+  cannotInit,
+  validSettings,
+} from './checks.js'
+import { addressWarnings, etcdWarnings, tokenWarnings } from './warnings.js'
+
+interface ClusterInitDeps
+  extends Pick<RoleDeps, 'rpc' | 'identities' | 'clock' | 'log'>, Pick<HttpServerOptions, 'access'> {
+  readonly config: StartConfig
+  readonly agent: AgentApi
+  readonly membership: Membership
+  readonly restart: () => void
+}
+
+/** Time for the response to be sent before the agent restarts. */
+const responseDelayMs = 100
+
+const anyAddress = '0.0.0.0'
+
+const singleServer: AgentHistory = { etcd: false, role: undefined }
+
+/** The agent's side of `muster init`: only the agent knows its flags, its user and its machine's addresses. */
+export class ClusterInit {
+  readonly #deps: ClusterInitDeps
+
+  constructor(deps: ClusterInitDeps) {
+    this.#deps = deps
+  }
+
+  /**
+   * Changes nothing.
+   * @param bind the operator's choice for `bind_addr`; '' for none
+   * @throws MusterError INIT_REJECTED
+   */
+  async plan(bind: string): Promise<InitPlan> {
+    const { config, agent, identities } = this.#deps
+    const { settings } = config
+    const activeFile = settings.acl.enabled ? ownFileIn(config.initial.load) : undefined
+    if (activeFile !== undefined) {
+      assertHasBind(settings, bind)
+      return { ...(await this.#describe(activeFile, settings)), State: 'active', Bind: '', SetsUi: false }
+    }
+    assertIsUnsecuredAndAlone({ settings, isEncrypted: identities.agent.keyring !== undefined, others: this.#others })
+    const load = config.preview(singleServer)
+    const ownFile = ownFileIn(load)
+    const file = ownFile ?? this.#newFile()
+    assertNoConflict(load, ownFile)
+    const newBind = ownFile === undefined && load.settingOrigin('bind_addr') === undefined ? this.#newBind(bind) : ''
+    const next = this.#nextSettings(newBind)
+    assertHasBind(next, bind)
+    await this.#assertCanRestart(next)
+    const { Warnings, ...described } = await this.#describe(file, next)
+    return {
+      ...described,
+      State: ownFile === undefined ? 'missing' : 'written',
+      Bind: newBind,
+      SetsUi: load.settingOrigin('ui_config.enabled') === undefined,
+      Warnings: [...Warnings, ...tokenWarnings(agent)],
+    }
+  }
+
+  /**
+   * Restarts the agent within its process, unless it already runs with the file.
+   * @throws MusterError INIT_REJECTED
+   */
+  async apply(): Promise<InitPlan> {
+    const { clock, log, restart } = this.#deps
+    const plan = await this.plan('')
+    if (plan.State === 'missing')
+      throw cannotInit(`the agent finds no file ${plan.File}`, 'run "muster init" on the machine of the agent')
+    if (plan.State === 'written') {
+      log.info('restarting as the first server of a secured cluster', { file: plan.File })
+      clock.after(responseDelayMs, restart)
+    }
+    return plan
+  }
+
+  async #describe(file: string, next: Settings): Promise<Omit<InitPlan, 'State' | 'Bind' | 'SetsUi'>> {
+    const { access, config } = this.#deps
+    const localCredential = access?.localCredential?.secret
+    const { initialManagement } = config.settings.acl.tokens
+    return {
+      File: path.resolve(file),
+      Address: next.advertiseAddr,
+      Uid: process.geteuid?.() ?? -1,
+      Gid: process.getegid?.() ?? -1,
+      Warnings: [...addressWarnings(next), ...(await etcdWarnings(next))],
+      Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential),
+    }
+  }
+
+  #nextSettings(bind: string): Settings {
+    return validSettings(this.#deps.config.preview(singleServer, { server: 'true', ...(bind !== '' && { bind }) }))
+  }
+
+  /**
+   * Returns '' if the agent has the flag -bind. Prefers an address to the wildcard, with which the agent would not
+   * start once the machine has a second network, such as Docker's.
+   */
+  #newBind(chosen: string): string {
+    const requested = chosen || anyAddress
+    const { bindAddr, advertiseAddr } = this.#nextSettings(requested)
+    if (bindAddr !== requested) return ''
+    return chosen === '' && machineInterfaces().some(({ address }) => address === advertiseAddr)
+      ? advertiseAddr
+      : requested
+  }
+
+  get #others(): readonly string[] {
+    const { membership, config } = this.#deps
+    const { nodeName, datacenter } = config.settings
+    return [...membership.members(), ...membership.wanMembers()]
+      .filter(({ name, status }) => status !== 'left' && name !== nodeName && name !== `${nodeName}.${datacenter}`)
+      .map(({ name }) => name)
+  }
+
+  #newFile(): string {
+    const { paths, format } = this.#deps.config
+    const directory = paths.find(one => fs.statSync(one, { throwIfNoEntry: false })?.isDirectory() === true)
+    if (directory === undefined)
+      throw cannotInit(
+        'this agent has no configuration directory to write the settings to',
+        'create one, and start the agent with -config-dir=DIR',
+      )
+    if (format === 'hcl')
+      throw cannotInit('this agent reads every file as HCL', 'start it without -config-format, then repeat the command')
+    return path.join(directory, initFileName)
+  }
+
+  /** A configured server does not start without its cluster ports. */
+  async #assertCanRestart(next: Settings): Promise<void> {
+    const { config, rpc } = this.#deps
+    assertNoPendingRestart(config.settings, next)
+    const { lanBind, wanBind } = config.settings.cluster
+    const listeners = [
+      { key: 'serf_lan', bind: next.cluster.lanBind, port: next.ports.serfLan, bound: lanBind },
+      { key: 'serf_wan', bind: next.cluster.wanBind, port: next.ports.serfWan, bound: wanBind },
+    ]
+    for (const { key, bind, port, bound } of listeners.filter(one => one.port > 0))
+      for (const address of addressesOf(bind)) {
+        const isOwn = rpc.server.ports.lan !== 0 && (address === bound || isWildcard(bound))
+        if (!isOwn && !(await isListenable(hostPort(address, port))))
+          throw cannotInit(
+            `the agent cannot listen on ${hostPort(address, port)}`,
+            `use an address of this machine, and stop the program that has the port or change ports.${key}`,
+          )
+      }
+  }
+}
+
+const ownFileIn = ({ files }: StartConfig['initial']['load']): string | undefined =>
+  files.find(file => path.basename(file.path) === initFileName)?.path
+
+/** A wildcard cannot be tried while the agent listens on one of its addresses. Link-local ones need an interface. */
+const addressesOf = (bind: string): readonly string[] =>
+  isWildcard(bind)
+    ? machineInterfaces().flatMap(({ address, isIdle }) => (isIPv6(address) || isIdle === true ? [] : address))
+    : [bind]

@@ -1,0 +1,33 @@
+import { count } from '../../../lib/text/count.js'
+import type { ApiClient } from '../../api/client.js'
+
+/** The fewest that tolerate a failure. */
+const recommendedServers = 3
+
+interface CreatedJoinToken {
+  readonly Token: string
+  readonly ExpirationTime: string
+}
+
+/** Creates a join token for each server that is still missing and one for client agents, and says how to use them. */
+export async function joinInstructions(admin: ApiClient): Promise<string> {
+  const create = async (Server: boolean): Promise<CreatedJoinToken> => {
+    const { body } = await admin.put('/v1/acl/join-token', {}, { Server, Description: 'muster init' })
+    return JSON.parse(body) as CreatedJoinToken
+  }
+  const missing = recommendedServers - (await admin.get<readonly string[]>('/v1/status/peers')).length
+  const servers: CreatedJoinToken[] = []
+  while (servers.length < missing) servers.push(await create(true))
+  return [
+    section(`To add ${count(missing, 'more server')}, run one of these lines on each`, servers),
+    section('To add client agents, run this line on each', [await create(false)]),
+    '\nFor more join tokens, run "muster join-token create", with -server for a server.\n',
+  ].join('')
+}
+
+function section(heading: string, tokens: readonly CreatedJoinToken[]): string {
+  const [first] = tokens
+  if (first === undefined) return ''
+  const expiry = `${new Date(first.ExpirationTime).toISOString().slice(0, 16).replace('T', ' ')} UTC`
+  return `\n${heading}, before ${expiry}:\n${tokens.map(({ Token }) => `  muster join ${Token}\n`).join('')}`
+}
