@@ -122,7 +122,8 @@ function handshakeError(cause: Error): Error {
       cause,
       hint: 'upgrade all servers to muster 0.4.0 or later, and specify their cluster port (8301)',
     })
-  if (!code.startsWith('ERR_SSL_')) return cause
+  // A server without encryption closes the connection.
+  if (!code.startsWith('ERR_SSL_') && code !== 'ECONNRESET') return cause
   return new MusterError('ENROLL_UNSUPPORTED', `the TLS handshake failed: ${code}`, {
     cause,
     hint: 'join tokens need servers with "encrypt" and ACLs, as "muster init" sets them up, and their cluster port (8301)',

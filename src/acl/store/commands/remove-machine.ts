@@ -27,7 +27,7 @@ export function tokensOfNode({ tokens }: CatalogReads, node: string, datacenter:
     .all()
     .filter(({ boundNode, boundDatacenter = datacenter, description }) =>
       boundNode === undefined
-        ? descriptions.includes(description)
+        ? descriptions.some(known => sameName(known, description))
         : sameName(boundNode, node) && boundDatacenter === datacenter,
     )
 }
