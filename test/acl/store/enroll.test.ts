@@ -249,5 +249,10 @@ void t.test('expired join tokens are deleted after a week, or when there is no r
   t.strictSame([catalog.joinTokens.get(expired.id), catalog.joinTokens.get(recent.id)?.id], [undefined, recent.id])
   for (let i = 0; i < 2; i++) await addJoinToken(catalog, {}, later)
   t.equal(catalog.joinTokens.get(recent.id), undefined)
-  await assertRejected(catalog, putJoinToken(joinTokenRequest(), later), 'there are 1000 valid join tokens already', 409)
+  await assertRejected(
+    catalog,
+    putJoinToken(joinTokenRequest(), later),
+    'there are 1000 valid join tokens already',
+    409,
+  )
 })
