@@ -38,6 +38,8 @@ export const texts = {
   refused: {
     title: 'You do not have permission to do this',
     allFiltered: 'You do not have permission to view this',
+    filtered: 'ACLs hide entries from your token.',
+    mayBeFiltered: 'ACLs may hide entries, because you have not logged in.',
     logIn: 'Log in with another token',
     failed: 'The request failed',
   },

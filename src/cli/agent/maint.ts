@@ -2,6 +2,7 @@ import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
+import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
@@ -47,9 +48,9 @@ export const command: CliCommand = {
     // As in Consul's CLI, fail if the token cannot read the agent.
     await client.get('/v1/agent/self')
     if (!enable && !disable) {
-      const entries = inMaintenance(
-        Object.values(await client.get<Record<string, MaintenanceCheckRow>>('/v1/agent/checks')),
-      )
+      const { body, hidden } = await getList<Record<string, MaintenanceCheckRow>>(client, '/v1/agent/checks')
+      const entries = inMaintenance(Object.values(body))
+      if (entries.length === 0) reportEmpty(io, hidden)
       if (json) printJson(io, entries)
       else io.out(entries.map(formatEntry).join(''))
       return 0

@@ -1,7 +1,8 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { ApiClient } from '../api/client.js'
+import { ApiClient, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
+import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
@@ -62,21 +63,25 @@ export const command: CliCommand = {
       'node-meta': Object.entries(pairs(flags, 'node-meta')).map(([key, value]) => `${key}:${value}`),
     }
     const service = flagValue(flags, 'service')
-    const nodes =
+    const { body: nodes, hidden } =
       service === undefined
-        ? await client.get<Node[]>('/v1/catalog/nodes', query)
-        : distinct(await client.get<CatalogInstanceRow[]>(`/v1/catalog/service/${encodeURIComponent(service)}`, query))
+        ? await getList<Node[]>(client, '/v1/catalog/nodes', query)
+        : await nodesOfService(client, service, query)
+    if (nodes.length === 0)
+      reportEmpty(io, hidden, !json && 'No nodes match the given query - try expanding your search.')
     if (json) printJson(io, nodes)
-    else if (nodes.length === 0) io.err('No nodes match the given query - try expanding your search.\n')
-    else io.out(table(flagIsSet(flags, 'detailed') ? detailed(await withOrigins(client, nodes)) : standard(nodes)))
+    else if (nodes.length > 0)
+      io.out(table(flagIsSet(flags, 'detailed') ? detailed(await withOrigins(client, nodes)) : standard(nodes)))
     return 0
   },
 }
 
 /** Returns one row per node, even if it runs several instances. */
-const distinct = (instances: readonly CatalogInstanceRow[]): Node[] => [
-  ...new Map(instances.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }])).values(),
-]
+async function nodesOfService(client: ApiClient, service: string, query: ApiQuery): Promise<Listing<Node[]>> {
+  const found = await getList<CatalogInstanceRow[]>(client, `/v1/catalog/service/${encodeURIComponent(service)}`, query)
+  const byName = new Map(found.body.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }]))
+  return { ...found, body: [...byName.values()] }
+}
 
 const standard = (nodes: readonly Node[]): string[][] => [
   ['Node', 'ID', 'Address', 'DC'],

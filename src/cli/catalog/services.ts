@@ -1,6 +1,7 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
@@ -33,14 +34,15 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const node = flagValue(flags, 'node')
     const meta = Object.entries(pairs(flags, 'node-meta')).map(([key, value]) => `${key}:${value}`)
-    const services =
+    const { body: services, hidden } =
       node === undefined
-        ? await client.get<Record<string, string[]>>('/v1/catalog/services', { 'node-meta': meta })
+        ? await getList<Record<string, string[]>>(client, '/v1/catalog/services', { 'node-meta': meta })
         : await ofNode(client, node)
     const rows = Object.entries(services).sort(([a], [b]) => (a < b ? -1 : 1))
+    if (rows.length === 0)
+      reportEmpty(io, hidden, !json && 'No services match the given query - try expanding your search.')
     if (json) printJson(io, Object.fromEntries(rows))
-    else if (rows.length === 0) io.err('No services match the given query - try expanding your search.\n')
-    else
+    else if (rows.length > 0)
       io.out(
         table(rows.map(([name, tags]) => (flagIsSet(flags, 'tags') ? [name, [...tags].sort().join(',')] : [name]))),
       )
@@ -48,14 +50,15 @@ export const command: CliCommand = {
   },
 }
 
-async function ofNode(client: ApiClient, node: string): Promise<Record<string, string[]>> {
-  const found = await client.get<{ Services: Record<string, { Service: string; Tags: string[] }> } | null>(
+async function ofNode(client: ApiClient, node: string): Promise<Listing<Record<string, string[]>>> {
+  const found = await getList<{ Services: Record<string, { Service: string; Tags: string[] }> } | null>(
+    client,
     `/v1/catalog/node/${encodeURIComponent(node)}`,
   )
   const tags = new Map<string, Set<string>>()
-  for (const service of Object.values(found?.Services ?? {})) {
+  for (const service of Object.values(found.body?.Services ?? {})) {
     const known = tags.get(service.Service) ?? new Set()
     tags.set(service.Service, new Set([...known, ...service.Tags]))
   }
-  return Object.fromEntries([...tags].map(([name, set]) => [name, [...set]]))
+  return { ...found, body: Object.fromEntries([...tags].map(([name, set]) => [name, [...set]])) }
 }

@@ -4,6 +4,7 @@ import { addTo } from '../../lib/data/grouped.js'
 import { buildOf } from '../../version.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
+import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
@@ -63,17 +64,20 @@ export const command: CliCommand = {
     const status = pattern(flagValue(flags, 'status') ?? '.*')
     const wan = flagIsSet(flags, 'wan')
     const client = await ApiClient.connect(flags, io)
-    const { body, headers } = await client.getResponse('/v1/agent/members', {
+    const { body, headers, hidden } = await getList<MemberRow[]>(client, '/v1/agent/members', {
       ...(wan ? { wan: '1' } : { segment: flagValue(flags, 'segment') ?? '_all' }),
       filter: flagValue(flags, 'filter'),
     })
     const warning = headers['x-muster-warning']
     if (typeof warning === 'string') io.err(`Warning: ${warning}\n`)
-    const matching = (JSON.parse(body) as MemberRow[])
+    const matching = body
       .filter(member => status.test(statusNames[member.Status] ?? 'none'))
       .sort((a, b) => compare(segment(a), segment(b)) || compare(a.Name, b.Name))
     if (json) printJson(io, matching)
-    if (matching.length === 0) return 2
+    if (matching.length === 0) {
+      reportEmpty(io, hidden)
+      return 2
+    }
     const rows = flagIsSet(flags, 'detailed') ? detailed(matching) : standard(matching)
     if (!json) io.out(table(rows) + matching.map(absenceNote).join('') + unknownStatusNote(matching))
     return 0

@@ -4,6 +4,7 @@ import { flagIsSet } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
+import { getList } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
@@ -50,7 +51,7 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const other = second ?? (await agentName(client, wan))
     const find = await (wan ? serverCoordinates(client, [first, other]) : nodeCoordinates(client))
-    const [from, to] = [requireCoordinate(find, first), requireCoordinate(find, other)]
+    const [from, to] = [find(first), find(other)]
     const milliseconds = (roundTrip(from, to) * 1000).toFixed(3)
     const coordinates = wan ? 'WAN' : 'LAN'
     if (json) printJson(io, { From: first, To: other, Milliseconds: Number(milliseconds), Coordinates: coordinates })
@@ -59,7 +60,7 @@ export const command: CliCommand = {
   },
 }
 
-type CoordinateLookup = (name: string) => Coordinate | undefined
+type CoordinateLookup = (name: string) => Coordinate
 
 async function agentName(client: ApiClient, wan: boolean): Promise<string> {
   const {
@@ -69,8 +70,13 @@ async function agentName(client: ApiClient, wan: boolean): Promise<string> {
 }
 
 async function nodeCoordinates(client: ApiClient): Promise<CoordinateLookup> {
-  const entries = await client.get<readonly CoordinateRow[]>('/v1/coordinate/nodes')
-  return name => coordinateOf(entries.find(({ Node }) => sameName(Node, name)))
+  const { body: entries, hidden } = await getList<readonly CoordinateRow[]>(client, '/v1/coordinate/nodes')
+  return name =>
+    requireCoordinate(
+      entries.find(({ Node }) => sameName(Node, name)),
+      name,
+      hidden,
+    )
 }
 
 async function serverCoordinates(client: ApiClient, names: readonly string[]): Promise<CoordinateLookup> {
@@ -85,18 +91,19 @@ async function serverCoordinates(client: ApiClient, names: readonly string[]): P
       '/v1/coordinate/datacenters',
     )
   return name =>
-    coordinateOf(
+    requireCoordinate(
       datacenters.flatMap(({ Datacenter, Coordinates }) =>
         Coordinates.filter(({ Node }) => sameName(`${Node}.${Datacenter}`, name)),
       )[0],
+      name,
     )
 }
 
-function requireCoordinate(find: CoordinateLookup, name: string): Coordinate {
-  const coordinate = find(name)
+function requireCoordinate(row: CoordinateRow | undefined, name: string, hidden?: string): Coordinate {
+  const coordinate = coordinateOf(row)
   if (coordinate === undefined) {
     throw new MusterError('CLI_NO_COORDINATE', `Could not find a coordinate for node "${name}"`, {
-      hint: 'a newly started agent gets a coordinate within 30 seconds, unless disable_coordinates is set',
+      hint: hidden ?? 'a newly started agent gets a coordinate within 30 seconds, unless disable_coordinates is set',
     })
   }
   return coordinate

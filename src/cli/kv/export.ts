@@ -1,7 +1,8 @@
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
-import { keyArgument, kvPairs } from './keys.js'
+import { keyArgument, kvQuery } from './keys.js'
 
 export const command: CliCommand = {
   usage: 'kv export [options] [PREFIX]',
@@ -17,7 +18,9 @@ export const command: CliCommand = {
       io.err(`Error! Too many arguments (expected 1, got ${flags.positional.length})\n`)
       return 1
     }
-    const pairs = await kvPairs(await ApiClient.connect(flags, io), keyArgument(flags.positional[0]), { recurse: '' })
+    const client = await ApiClient.connect(flags, io)
+    const { pairs, hidden } = await kvQuery(client, keyArgument(flags.positional[0]), { recurse: '' })
+    if (pairs.length === 0) reportEmpty(io, hidden)
     // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
       ({ key, flags: number, value }) =>

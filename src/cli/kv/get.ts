@@ -3,9 +3,10 @@ import { printable } from '../../lib/text/printable.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { tryReadOrigins } from '../api/origins.js'
+import { reportEmpty, whyHidden } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { keyArgument, kvPairs, kvPath, type KvPair } from './keys.js'
+import { keyArgument, kvQuery, kvPath, type KvPair } from './keys.js'
 
 export const command: CliCommand = {
   usage: 'kv get [options] KEY_OR_PREFIX',
@@ -47,17 +48,19 @@ export const command: CliCommand = {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
     if (flagIsSet(flags, 'keys')) {
-      const names = await namesBelow(client, key, flagValue(flags, 'separator') ?? '/')
+      const { names, hidden } = await namesBelow(client, key, flagValue(flags, 'separator') ?? '/')
+      if (names.length === 0) reportEmpty(io, hidden)
       if (json) printJson(io, names)
       else io.out(names.map(name => `${printable(name)}\n`).join(''))
       return 0
     }
     const recurse = flagIsSet(flags, 'recurse')
-    const pairs = await kvPairs(client, key, recurse ? { recurse: '' } : {})
+    const { pairs, hidden } = await kvQuery(client, key, recurse ? { recurse: '' } : {})
     if (pairs.length === 0 && !recurse) {
       io.err(`Error! No key exists at: ${key}\n`)
       return 1
     }
+    if (pairs.length === 0) reportEmpty(io, hidden)
     if (json) {
       printJson(io, recurse ? pairs.map(pairJson) : pairs.map(pairJson)[0])
       return 0
@@ -90,11 +93,15 @@ const pairJson = (pair: KvPair): object => ({
   ModifyIndex: pair.modifyIndex,
 })
 
-async function namesBelow(client: ApiClient, prefix: string, separator: string): Promise<readonly string[]> {
+async function namesBelow(
+  client: ApiClient,
+  prefix: string,
+  separator: string,
+): Promise<{ readonly names: readonly string[]; readonly hidden: string | undefined }> {
   const response = await client.request('GET', kvPath(prefix), { keys: '', separator })
   const { status, body } = response
   if (status !== 200 && status !== 404) throw unexpected(response)
-  return status === 404 ? [] : (JSON.parse(body) as readonly string[])
+  return { names: status === 404 ? [] : (JSON.parse(body) as readonly string[]), hidden: whyHidden(response) }
 }
 
 /** Formats the metadata lines, ending with the `Value` label. */

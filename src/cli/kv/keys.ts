@@ -1,5 +1,6 @@
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
+import { whyHidden } from '../api/hidden-results.js'
 
 export interface KvPair {
   readonly key: string
@@ -35,9 +36,18 @@ export async function kvPairs(client: ApiClient, key: string, query: ApiQuery): 
   return (await kvQuery(client, key, query)).pairs
 }
 
+export interface KvListing {
+  readonly pairs: readonly KvPair[]
+  /** For a blocking query. */
+  readonly index: string
+  /** Whether the agent reports that ACLs hide entries. */
+  readonly isFiltered: boolean
+  /** The result of {@link whyHidden}. */
+  readonly hidden: string | undefined
+}
+
 /**
- * Like {@link kvPairs}, but also returns the index for a blocking query, and whether the agent reports that ACLs
- * hide entries. `signal` aborts the request.
+ * Like {@link kvPairs}, with what the headers report. `signal` aborts the request.
  * @throws as {@link kvPairs}
  */
 export async function kvQuery(
@@ -45,16 +55,18 @@ export async function kvQuery(
   key: string,
   query: ApiQuery,
   signal?: AbortSignal,
-): Promise<{ readonly pairs: readonly KvPair[]; readonly index: string; readonly isFiltered: boolean }> {
+): Promise<KvListing> {
   const response = await client.request('GET', kvPath(key), query, undefined, signal)
   const { status, body, headers } = response
   const index = String(headers['x-consul-index'] ?? '')
   const isFiltered = 'x-consul-results-filtered-by-acls' in headers
-  if (status === 404) return { pairs: [], index, isFiltered }
+  const hidden = whyHidden(response)
+  if (status === 404) return { pairs: [], index, isFiltered, hidden }
   if (status !== 200) throw unexpected(response)
   return {
     index,
     isFiltered,
+    hidden,
     pairs: (parseExactly(body) as readonly KvPairJson[]).map(row => ({
       key: row.Key,
       value: Buffer.from(row.Value ?? '', 'base64'),

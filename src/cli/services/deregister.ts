@@ -4,6 +4,7 @@ import { flagValue } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
+import { getList } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { servicesInFiles } from './service-files.js'
@@ -13,6 +14,12 @@ interface ServiceOwner {
   readonly service: string
   /** `live`: the node's agent is running. `failed`: its agent has failed. `none`: an external node without an agent. */
   readonly agent: 'live' | 'failed' | 'none'
+}
+
+interface OwnerSearch {
+  readonly owners: readonly ServiceOwner[]
+  /** Why there may be others. */
+  readonly hidden: string | undefined
 }
 
 interface Node {
@@ -33,24 +40,23 @@ const concurrency = 16
  * Returns the nodes that have a service with this ID. Queries every node because IDs are unique only per node.
  * @throws MusterError CLI_ANSWER, CLI_UNREACHABLE
  */
-async function serviceOwners(client: ApiClient, id: string): Promise<readonly ServiceOwner[]> {
-  const nodes = (await client.get<Node[]>('/v1/catalog/nodes')).map(({ Node }) => Node)
+async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch> {
+  const listing = await getList<Node[]>(client, '/v1/catalog/nodes')
+  const nodes = listing.body.map(({ Node }) => Node)
   const owners: ServiceOwner[] = []
+  let { hidden } = listing
   const work = async (): Promise<void> => {
     for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) {
-      const service = await serviceOn(client, node, id)
+      const found = await getList<Services | null>(client, `/v1/catalog/node-services/${encodeURIComponent(node)}`, {
+        filter: `ID == ${JSON.stringify(id)}`,
+      })
+      hidden ??= found.hidden
+      const service = found.body?.Services?.find(({ ID }) => ID === id)?.Service
       if (service !== undefined) owners.push({ node, service, agent: await agentOf(client, node) })
     }
   }
   await Promise.all(Array.from({ length: concurrency }, work))
-  return owners.sort((a, b) => (a.node < b.node ? -1 : 1))
-}
-
-async function serviceOn(client: ApiClient, node: string, id: string): Promise<string | undefined> {
-  const found = await client.get<Services | null>(`/v1/catalog/node-services/${encodeURIComponent(node)}`, {
-    filter: `ID == ${JSON.stringify(id)}`,
-  })
-  return found?.Services?.find(({ ID }) => ID === id)?.Service
+  return { owners: owners.sort((a, b) => (a.node < b.node ? -1 : 1)), hidden }
 }
 
 async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['agent']> {
@@ -88,7 +94,7 @@ export const command: CliCommand = {
     if (id !== '' && flags.positional.length > 0) throw new MusterError('USAGE', 'Cannot specify both -id and files')
     const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
     const client = await ApiClient.connect(flags, io)
-    const services = await client.get<Record<string, unknown>>('/v1/agent/services')
+    const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
     let code = 0
     for (const one of ids) {
       const done =
@@ -121,13 +127,15 @@ async function deregisterOnOwner(
   id: string,
   nodeName: string | undefined,
 ): Promise<boolean> {
-  const all = await serviceOwners(client, id)
+  const { owners: all, hidden } = await serviceOwners(client, id)
   const owners = nodeName === undefined ? all : all.filter(({ node }) => sameName(node, nodeName))
   const [owner] = owners
   if (owner === undefined) {
+    if (hidden !== undefined) io.err(`Warning: found no service "${id}", but ${hidden}\n`)
     // Deregistering twice succeeds, as in Consul.
     await deregister(client, io, id, undefined)
-    io.err(`  note: ${nodeName === undefined ? 'no node' : `node ${nodeName}`} has a service "${id}"\n`)
+    const absence = nodeName === undefined ? 'no node has a service' : `node ${nodeName} has no service`
+    if (hidden === undefined) io.err(`  note: ${absence} "${id}"\n`)
     return true
   }
   if (owners.length > 1) {

@@ -4,6 +4,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
+import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
@@ -42,9 +43,9 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
-    const [services, checks, denials] = await Promise.all([
-      client.get<Record<string, Service>>('/v1/agent/services', { filter: flagValue(flags, 'filter') }),
-      client.get<Record<string, CheckRow>>('/v1/agent/checks'),
+    const [{ body: services, hidden }, { body: checks }, denials] = await Promise.all([
+      getList<Record<string, Service>>(client, '/v1/agent/services', { filter: flagValue(flags, 'filter') }),
+      getList<Record<string, CheckRow>>(client, '/v1/agent/checks'),
       readDenials(client),
     ])
     const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
@@ -54,9 +55,9 @@ export const command: CliCommand = {
         ...service,
         ...(deniedStatus(denied.get(service.ID)) ?? serviceStatusOf(service.ID, Object.values(checks))),
       }))
+    if (rows.length === 0) reportEmpty(io, hidden, !json && 'No services are registered with this agent.')
     if (json) printJson(io, rows)
-    else if (rows.length === 0) io.err('No services are registered with this agent.\n')
-    else {
+    else if (rows.length > 0) {
       const reasons = rows.some(row => row.Reason !== '')
       io.out(
         table(

@@ -2,6 +2,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock } from '../../lib/async/clock.js'
+import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
 import { laneOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
@@ -146,6 +147,7 @@ class PooledRpcClient implements RpcClient {
       body: response.body,
       ...(hint !== undefined && { hint }),
       ...(response.header('x-consul-results-filtered-by-acls') === 'true' && { isFiltered: true }),
+      ...(response.header(mayBeFilteredHeader.toLowerCase()) === 'true' && { mayBeFiltered: true }),
     }
   }
 

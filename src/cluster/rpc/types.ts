@@ -227,6 +227,8 @@ export interface InternalResponse {
   readonly hint?: string
   /** Whether ACLs removed entries from the result. */
   readonly isFiltered?: true
+  /** Set instead of `isFiltered` for a request without a token, if its rules can remove entries. */
+  readonly mayBeFiltered?: true
 }
 
 /**

@@ -1,5 +1,6 @@
 import { allFilteredHint } from '../../policy/index.js'
 import type { Caller, ResultFilter } from '../../model/acl/access.js'
+import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { hintHeaders } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 
@@ -9,9 +10,15 @@ const emptyLength = 4
 /** Whether a body has no entries: `[]`, `{}`, `null` or nothing. */
 export const isEmptyBody = ({ length }: { readonly length: number }): boolean => length <= emptyLength
 
+const readsAll = ({ unrestricted, authorizer }: Caller, filtersBy: ResultFilter): boolean =>
+  unrestricted
+  || filtersBy === 'nothing'
+  || filtersBy.every(resource => resource === 'secrets' || authorizer.allowsAll(resource, 'read'))
+
 /**
  * Returns the headers that report ACL filtering. As in Consul, a caller with a token is told if entries were filtered
- * out. If the result is empty and the caller could not read any entry, a hint names the required rule.
+ * out; one without is told only that they may have been. If the result is empty and the caller could not read any
+ * entry, a hint names the required rule.
  */
 export const aclFilterHeaders = (
   { leftOut, isEmpty }: { readonly leftOut: boolean; readonly isEmpty: boolean },
@@ -19,5 +26,6 @@ export const aclFilterHeaders = (
   filtersBy: ResultFilter,
 ): HeaderList => [
   ...(leftOut && caller.secret !== '' ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
+  ...(caller.secret === '' && !readsAll(caller, filtersBy) ? [mayBeFilteredHeader, 'true'] : []),
   ...(isEmpty ? hintHeaders(allFilteredHint(caller, filtersBy)) : []),
 ]

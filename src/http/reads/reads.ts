@@ -170,8 +170,9 @@ export class HttpReads {
     const aclFilter = AclFilter.of(request.caller, request.filtersBy)
     const key = contentKey(request, varyBy, aclFilter)
     const body = this.#deps.cache.body(key) ?? (await this.#prepare(request, source, { build }, key, aclFilter))
-    this.#deps.cacheResponse(request, key, body, [])
-    return { kind: 'prepared', body, headers: aclFilterHeaders(outcome(body), request.caller, request.filtersBy) }
+    const headers = aclFilterHeaders(outcome(body), request.caller, request.filtersBy)
+    this.#deps.cacheResponse(request, key, body, headers)
+    return { kind: 'prepared', body, headers }
   }
 
   /** Serializes content in the requested format. Above `maxBytes`, the result is a 413 response. */

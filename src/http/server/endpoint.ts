@@ -1,4 +1,5 @@
 import type { Caller } from '../../model/acl/access.js'
+import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../policy/index.js'
@@ -188,6 +189,7 @@ export class Endpoints {
       body: bytes.toString(),
       ...(hint !== undefined && { hint }),
       ...(headerValue(headers, 'X-Consul-Results-Filtered-By-ACLs') === 'true' && { isFiltered: true }),
+      ...(headerValue(headers, mayBeFilteredHeader) === 'true' && { mayBeFiltered: true }),
     }
   }
 

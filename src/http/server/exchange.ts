@@ -1,4 +1,5 @@
 import { takeBufferedBody } from '../../lib/http/buffered-body.js'
+import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import type { SocketEnds } from '../../model/acl/local-credential.js'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
@@ -108,6 +109,7 @@ export const inProcessExchange = (
           [
             ...(response.index === '' ? [] : ['X-Consul-Index', response.index]),
             ...(response.isFiltered === true ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
+            ...(response.mayBeFiltered === true ? [mayBeFilteredHeader, 'true'] : []),
             ...hintHeaders(response.hint),
           ],
           'application/json',

@@ -1,6 +1,7 @@
 import type { ComponentChildren } from 'preact'
 import { linkTo } from '../route.js'
 import type { Live } from '../live/live.js'
+import { token } from '../session.js'
 import { texts } from '../texts.js'
 
 /** Renders a response's data, or its loading or error state. */
@@ -44,13 +45,29 @@ export function LoadedList<Item>({
     <LoadedData of={of}>
       {items =>
         items.length === 0 ? (
-          <Empty title={emptyTitle}>{emptyDetail !== undefined && <p>{emptyDetail}</p>}</Empty>
+          <EmptyResult of={of} title={emptyTitle}>
+            {emptyDetail !== undefined && <p>{emptyDetail}</p>}
+          </EmptyResult>
         ) : (
           children(items)
         )
       }
     </LoadedData>
   )
+}
+
+/** The empty state of a list, or a notice if ACLs may be the reason for it. */
+export function EmptyResult({
+  of,
+  title,
+  children,
+}: {
+  readonly of: Pick<Live<unknown>, 'filtered'>
+  readonly title: string
+  readonly children?: ComponentChildren
+}) {
+  if (of.filtered !== true) return <Empty title={title}>{children}</Empty>
+  return <FilteredNotice hint={token.value === '' ? texts.refused.mayBeFiltered : texts.refused.filtered} />
 }
 
 /** Shown when ACLs filtered out all results, which differs from an empty list. */

@@ -7,6 +7,8 @@ export interface ResponseEvent {
   readonly index?: string
   /** Accompanies an error. */
   readonly hint?: string
+  /** Set if ACLs have removed entries, or may have. */
+  readonly filtered?: true
   /** If set, `body` is a patch: it replaces all but this many leading and trailing characters of the previous body. */
   // eslint-disable-next-line muster/word-list -- a field of the stream
   readonly keep?: readonly [number, number]

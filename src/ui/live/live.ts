@@ -6,12 +6,13 @@ import { bodyAfter, EventReader, type ResponseEvent } from './events.js'
 
 /**
  * The current response to a watched request. When ready, `hint` is set if the result is empty because ACLs filtered out
- * everything.
+ * everything. `filtered` is set if ACLs have removed entries, or may have.
  */
-export type Live<Data> =
+export type Live<Data> = { readonly filtered?: boolean } & (
   | { readonly state: 'loading' }
   | { readonly state: 'ready'; readonly data: Data; readonly index: string; readonly hint: string }
   | { readonly state: 'refused'; readonly status: number; readonly message: string; readonly hint: string }
+)
 
 interface WatchedRequest {
   readonly path: string
@@ -142,11 +143,11 @@ function applyEvent(entry: WatchedRequest | undefined, event: ResponseEvent): vo
   if (entry === undefined) return
   entry.body = bodyAfter(entry.body, event)
   entry.index = event.index
-  const { status, index = '', hint = '' } = event
+  const { status, index = '', hint = '', filtered = false } = event
   entry.response.value =
     status < 400
-      ? { state: 'ready', data: JSON.parse(entry.body) as unknown, index, hint }
-      : { state: 'refused', status, message: entry.body.trim(), hint }
+      ? { state: 'ready', data: JSON.parse(entry.body) as unknown, index, hint, filtered }
+      : { state: 'refused', status, message: entry.body.trim(), hint, filtered }
 }
 
 document.addEventListener('visibilitychange', () => {

@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
-import { useLive } from '../live/live.js'
-import { LoadedData, Empty } from '../components/loaded-data.js'
+import { useLive, type Live } from '../live/live.js'
+import { LoadedData, Empty, EmptyResult } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
 import { HealthBar, StatusMark, worst } from '../components/status.js'
@@ -21,13 +21,13 @@ export function Nodes() {
       <div class="filters">
         <Search label={words.search} />
       </div>
-      <LoadedData of={live}>{all => <NodeList all={all} />}</LoadedData>
+      <LoadedData of={live}>{all => <NodeList all={all} of={live} />}</LoadedData>
       <Datacenters />
     </>
   )
 }
 
-function NodeList({ all }: { readonly all: readonly NodeDetailsJson[] }) {
+function NodeList({ all, of }: { readonly all: readonly NodeDetailsJson[]; readonly of: Live<unknown> }) {
   const search = queryParam('q')
   const sorted = useMemo(
     () =>
@@ -39,9 +39,9 @@ function NodeList({ all }: { readonly all: readonly NodeDetailsJson[] }) {
   const found = sorted.filter(({ node }) => matches(search, node.Node, node.Address))
   if (all.length === 0) {
     return (
-      <Empty title={words.none}>
+      <EmptyResult of={of} title={words.none}>
         <p>{words.noneDetail}</p>
-      </Empty>
+      </EmptyResult>
     )
   }
   return (

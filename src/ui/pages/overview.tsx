@@ -63,7 +63,9 @@ export function Overview() {
       <h1>{overview.title}</h1>
       <section aria-labelledby="problems">
         {problems.length + denials.length === 0 ? (
-          <LoadedData of={pending ?? critical}>{() => <NoProblems />}</LoadedData>
+          <LoadedData of={pending ?? critical}>
+            {() => <NoProblems isPartial={token.value !== '' || critical.filtered === true} />}
+          </LoadedData>
         ) : (
           <>
             <h2 id="problems">{overview.problems}</h2>
@@ -97,11 +99,11 @@ function Raft({ health: { FailureTolerance, Servers } }: { readonly health: Clus
   )
 }
 
-function NoProblems() {
+function NoProblems({ isPartial }: { readonly isPartial: boolean }) {
   return (
     <>
       <h2 id="problems">{overview.fine}</h2>
-      <p class="fine">{token.value === '' ? overview.fineDetail : overview.fineToken}</p>
+      <p class="fine">{isPartial ? overview.fineToken : overview.fineDetail}</p>
     </>
   )
 }
@@ -111,6 +113,7 @@ function Counts({ config }: { readonly config: AgentConfigJson | undefined }) {
   const services = useLive<readonly ServiceSummary[]>(withQuery('/v1/internal/ui/services', { dc: datacenter.value }))
   if (services.state !== 'ready') return null
   const all = services.data
+  if (all.length === 0 && services.filtered === true) return null
   const sum = (of: (service: ServiceSummary) => number): number => all.reduce((before, one) => before + of(one), 0)
   const counts = [
     [overview.services, all.length, linkTo(['services'])],

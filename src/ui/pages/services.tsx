@@ -1,8 +1,8 @@
 import { useMemo } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { setQueryParam, queryParam, datacenter, linkTo } from '../route.js'
-import { useLive } from '../live/live.js'
-import { LoadedData, Empty } from '../components/loaded-data.js'
+import { useLive, type Live } from '../live/live.js'
+import { LoadedData, Empty, EmptyResult } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
 import { HealthBar, StatusMark } from '../components/status.js'
@@ -32,7 +32,7 @@ export function Services() {
         <Statuses />
         <Expression />
       </div>
-      <LoadedData of={live}>{all => <ServiceList all={all} />}</LoadedData>
+      <LoadedData of={live}>{all => <ServiceList all={all} of={live} />}</LoadedData>
     </>
   )
 }
@@ -76,7 +76,7 @@ function Expression() {
   )
 }
 
-function ServiceList({ all }: { readonly all: readonly ServiceSummary[] }) {
+function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; readonly of: Live<unknown> }) {
   const search = queryParam('q')
   const status = queryParam('status')
   const sorted = useMemo(() => all.toSorted(bySeverity), [all])
@@ -90,7 +90,7 @@ function ServiceList({ all }: { readonly all: readonly ServiceSummary[] }) {
   )
   // The servers register as the `consul` service; if there is no other, nothing has been declared yet.
   if (all.every(({ Name }) => Name === 'consul') && search === '' && status === '' && queryParam('filter') === '')
-    return <FirstService />
+    return <FirstService of={of} />
   return (
     <>
       <p class="sum" role="status">
@@ -148,11 +148,11 @@ const example = `{
   },
 }`
 
-function FirstService() {
+function FirstService({ of }: { readonly of: Live<unknown> }) {
   return (
-    <Empty title={words.none}>
+    <EmptyResult of={of} title={words.none}>
       <p>{words.noneDetail}</p>
       <pre tabIndex={0}>{example}</pre>
-    </Empty>
+    </EmptyResult>
   )
 }

@@ -49,7 +49,9 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.getByRole('link', { name: 'web' }).waitFor()
   t.equal(await page.getByText('1 service', { exact: true }).count(), 1, 'db is hidden')
   await go('#/services/db')
-  await page.getByText('There is no service db').waitFor()
+  await page.getByText('ACLs hide entries from your token.').waitFor()
+  await go('#/services/absent')
+  await page.getByText('There is no service absent').waitFor()
   await go('#/kv')
   await page.getByText('You do not have permission to view this').waitFor()
   await go('#/access')
@@ -57,6 +59,20 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await page.getByText('You have not logged in').waitFor()
   const left = await agent.api('/v1/acl/tokens?authmethod=ci', { headers: { 'X-Consul-Token': secret } })
   t.strictSame(await left.json(), [], 'logging out deletes the token')
+
+  const unused = 'service "x" { policy = "read" } node "x" { policy = "read" } key "x" { policy = "read" }'
+  await put('/v1/acl/policy', { Name: 'unused', Rules: unused })
+  await put('/v1/acl/token/00000000-0000-0000-0000-000000000002', { Policies: [{ Name: 'unused' }] })
+  for (const [hash, title] of [
+    ['#/services', 'Services'],
+    ['#/nodes', 'Nodes'],
+    ['#/kv', 'Key/value'],
+  ] as const) {
+    await go(hash)
+    await page.getByRole('heading', { name: title, level: 1 }).waitFor()
+    await page.getByText('ACLs may hide entries, because you have not logged in.').waitFor()
+  }
+  await go('#/access')
 
   await logIn(page, 'a-wrong-one')
   await page.getByText('ACL not found').waitFor()

@@ -9,6 +9,7 @@ import type { InternalResponse, InternalRequest } from '../../../cluster/rpc/ind
 import { secretOf } from '../../access/caller.js'
 import type { ApiResponse } from '../../response/api-response.js'
 import { changedPart } from '../../response/changed-part.js'
+import { isEmptyBody } from '../../reads/acl-filter-headers.js'
 import type { RouteDeps } from '../../deps.js'
 import { ChangeCount } from '../../reads/change-count.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -107,6 +108,14 @@ interface StreamWatch {
   readonly patches: boolean
 }
 
+const isFiltered = ({ isFiltered, mayBeFiltered }: InternalResponse): boolean => (isFiltered ?? mayBeFiltered) === true
+
+/** Filtering alone is a change only for an empty result, which then means something else. */
+const differs = (before: InternalResponse, now: InternalResponse): boolean =>
+  before.status !== now.status
+  || before.body !== now.body
+  || (isEmptyBody(now.body) && isFiltered(before) !== isFiltered(now))
+
 /** Sends the response to one request, and again after each change, until the stream ends or the permission is lost. */
 async function runWatch(
   deps: RouteDeps,
@@ -136,7 +145,7 @@ async function runWatch(
     if (response === undefined) return
     // An error replaces the previous body, whose bytes are still reserved.
     if (response.status >= 400) reserve(0)
-    if (sent?.status !== response.status || sent.body !== response.body) {
+    if (sent === undefined || differs(sent, response)) {
       const part = patches && sent !== undefined ? changedPart(sent.body, response.body) : undefined
       await events.send(
         {
@@ -144,6 +153,7 @@ async function runWatch(
           status: response.status,
           ...(response.index !== '' && { index: response.index }),
           ...(response.hint !== undefined && { hint: response.hint }),
+          ...(isFiltered(response) && { filtered: true }),
           ...(part && { keep: [part.start, part.end] }),
         },
         part?.text ?? response.body,

@@ -3,7 +3,7 @@ import { withQuery } from '../../api.js'
 import { setQueryParam, queryParam, datacenter, linkTo, goTo } from '../../route.js'
 import { useLive } from '../../live/live.js'
 import { useOrigins } from '../../live/origins.js'
-import { LoadedData, Empty } from '../../components/loaded-data.js'
+import { LoadedData, EmptyResult } from '../../components/loaded-data.js'
 import { Rows } from '../../components/rows.js'
 import { texts } from '../../texts.js'
 import { pathOf } from './path.js'
@@ -97,7 +97,13 @@ function Folder({ prefix }: { readonly prefix: string }) {
   const origins = useOrigins('key', { prefix, separator: '/' })
   const names = keys.state === 'ready' ? keys.data.filter(name => name !== prefix) : []
   const nothing =
-    prefix === '' ? <Empty title={words.none}>{words.noneDetail}</Empty> : <Empty title={words.nothingHere(prefix)} />
+    prefix === '' ? (
+      <EmptyResult of={keys} title={words.none}>
+        {words.noneDetail}
+      </EmptyResult>
+    ) : (
+      <EmptyResult of={keys} title={words.nothingHere(prefix)} />
+    )
   return (
     <>
       <div class="filters">
