@@ -28,7 +28,8 @@ const unresolvedToken = (body: string): DoctorResult => ({
   topic: 'agent',
   state: 'warning',
   message: `it cannot list its problems: ${printable(body.trim())}`,
-  remedy: 'with ACLs, pass its acl.tokens.agent_recovery token, which works without the servers',
+  remedy:
+    "with ACLs, run it as root on the agent's machine without a token, or pass its acl.tokens.agent_recovery token",
 })
 
 /** Reports the agent's own list of problems. */

@@ -6,7 +6,7 @@ const unchecked: DoctorResult = {
   state: 'warning',
   message: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
   remedy:
-    'pass a token that may read the agent, its node and its services, with -token-file; without servers, only acl.tokens.agent_recovery works',
+    "run it as root on the agent's machine without a token, or pass one that may read the agent, its node and its services, with -token-file",
 }
 
 /** Reports the entries that the agent may not write to the catalog. */

@@ -74,6 +74,7 @@ export function explain(facts: Facts): DnsExplanation {
       const { node, nodeAddress, service, declared, checks } = instance
       const problem = facts.isComplete || instance.isInCatalog || instance.denial ? syncProblem(instance) : undefined
       const isKnown = typeof declared !== 'string'
+      const isCompared = isKnown && service !== declared
       return {
         ID: service.ID,
         Node: node,
@@ -81,7 +82,7 @@ export function explain(facts: Facts): DnsExplanation {
         Port: service.Port,
         ...instanceVerdict(instance, facts),
         ...(isKnown ? { Origin: declared.Origin ?? '' } : { Origin: '', OriginUnknown: declared }),
-        Synced: problem === undefined ? (isKnown && instance.isInCatalog ? true : null) : false,
+        Synced: problem === undefined ? (isCompared ? true : null) : false,
         ...(problem !== undefined && { SyncProblem: problem }),
         Priority: priorityOf(service),
         Maintenance: checks.filter(isMaintenance).map(maintenanceText),

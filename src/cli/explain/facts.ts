@@ -6,6 +6,7 @@ import { errorMessage } from '../../lib/errors.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient } from '../api/client.js'
+import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
 import type { CheckRow } from '../services/check-lines.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
@@ -43,7 +44,7 @@ export interface ServiceRow {
 export interface InstanceFacts {
   readonly node: string
   readonly nodeAddress: string
-  /** The catalog's entry, or the agent's if the catalog has none. */
+  /** The catalog's entry, or else `declared` if that is known. */
   readonly service: ServiceRow
   readonly isInCatalog: boolean
   /** The definition on its agent, or the reason why that is unknown. */
@@ -135,11 +136,9 @@ async function readHealth(client: ApiClient, service: string, dc: string): Promi
   if (service === '') return { rows: [], isPartial: false }
   const path = `/v1/health/service/${encodeURIComponent(service)}`
   const response = await client.request('GET', path, { stale: '', ...(dc !== '' && { dc }) })
-  const { status, headers, body } = response
+  const { status, body } = response
   if (status !== 200) return { rows: [], isPartial: false, error: unexpected(response).message }
-  // A request without a token gets only the hint.
-  const isPartial = 'x-consul-results-filtered-by-acls' in headers || 'x-muster-hint' in headers
-  return { rows: JSON.parse(body) as readonly HealthServiceRow[], isPartial }
+  return { rows: JSON.parse(body) as readonly HealthServiceRow[], isPartial: whyHidden(response) !== undefined }
 }
 
 /** @throws MusterError if the agent is unreachable or rejects the token */
@@ -224,7 +223,7 @@ async function describeInstances(
     return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, selected }
   })
   const onlyInDns = [...pending.values()].map(one =>
-    factsFromDns(one, localServiceOf(one.Node, one.ID), checksOf(one.ID)),
+    factsFromDns(one, localServiceOf(one.Node, one.ID), checksOf(one.ID), denialOf(one.ID)),
   )
   const known = [...listed, ...onlyInDns]
   const found = new Set(known.filter(({ node }) => sameName(node, self ?? node)).map(({ service }) => service.ID))
@@ -237,16 +236,26 @@ async function describeInstances(
   return { instances: [...known, ...unlisted], dns }
 }
 
-/** Describes an instance that only DNS has, as in an outage. `local` and `checks` apply if it is on this agent. */
+/**
+ * Describes an instance that only DNS shows, as in an outage or with the local credential. `local`, `checks` and
+ * `denial` apply if it is on this agent.
+ */
 function factsFromDns(
   selected: SelectedInstance,
   local: ServiceRow | undefined,
   checks: readonly CheckRow[],
+  denial: Denial | undefined,
 ): InstanceFacts {
   const { Node: node, ID, Service, Address, Port } = selected
   return {
-    ...{ node, nodeAddress: Address, service: local ?? { ID, Service, Address, Port, Tags: null } },
-    ...{ checks: local ? checks : [], isInCatalog: true, declared: 'not looked up', denial: undefined, selected },
+    node,
+    nodeAddress: Address,
+    service: local ?? { ID, Service, Address, Port, Tags: null },
+    isInCatalog: true,
+    declared: local ?? 'not looked up',
+    checks: local ? checks : [],
+    denial: local && denial,
+    selected,
   }
 }
 

@@ -5,6 +5,7 @@ import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { age, checkText, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
+import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { statusLayout, table } from '../output/table.js'
@@ -15,7 +16,7 @@ const statusColumn = 3
 export const command: CliCommand = {
   usage: 'checks [options]',
   description:
-    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output.',
+    'Lists the checks in the catalog, worst first: node, service, status, time since the last status change, and the first line of output. Without a token, it adds the checks of this agent if ACLs hide them in the catalog or no server responds.',
   examples: [
     ['muster checks', 'all checks'],
     ['muster checks -state=critical', 'only critical checks'],
@@ -43,34 +44,57 @@ export const command: CliCommand = {
         hint: 'write any, passing, warning or critical',
       })
     const client = await ApiClient.connect(flags, io)
-    const checks = (
-      await client.get<readonly CheckRow[]>(`/v1/health/state/${state}`, { filter: flagValue(flags, 'filter') })
-    ).toSorted(worstFirst)
-    const now = Date.now()
-    if (json) printJson(io, checks)
-    else if (checks.length === 0) io.err(state === 'any' ? 'There are no checks.\n' : `No check is ${state}.\n`)
-    else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now)).join('\n'))
-    else {
-      io.out(
-        table(
-          [
-            ['Node', 'Service', 'Check', 'Status', 'Since', 'Output'],
-            ...checks.map(check => [
-              check.Node,
-              check.ServiceID || '-',
-              check.Name || check.CheckID,
-              check.Status,
-              age(check.StatusSince, now),
-              firstLine(checkText(check)) || '-',
-            ]),
-          ],
-          statusLayout(io, statusColumn),
-        ),
-      )
+    const filter = flagValue(flags, 'filter')
+    const print = (found: readonly CheckRow[]): void => {
+      const checks = found.toSorted(worstFirst)
+      const now = Date.now()
+      if (json) printJson(io, checks)
+      else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now)).join('\n'))
+      else if (checks.length > 0) io.out(table(standard(checks, now), statusLayout(io, statusColumn)))
     }
+    const { body: listed, hidden } = await getList<readonly CheckRow[]>(client, `/v1/health/state/${state}`, {
+      filter,
+    }).catch(async (error: unknown) => {
+      const own = isServerError(error) ? await ownChecks(client, state, filter) : []
+      if (own.length > 0) {
+        print(own)
+        io.err('Only the checks of this agent are shown.\n')
+      }
+      throw error
+    })
+    const keys = new Set(listed.map(sortKey))
+    const own = hidden === undefined ? [] : await ownChecks(client, state, filter)
+    const added = own.filter(check => !keys.has(sortKey(check)))
+    print([...listed, ...added])
+    if (added.length > 0) io.err(`The checks of other nodes may be missing: ${hidden}\n`)
+    else if (listed.length === 0)
+      reportEmpty(io, hidden, !json && (state === 'any' ? 'There are no checks.' : `No check is ${state}.`))
     return 0
   },
 }
+
+const isServerError = (error: unknown): boolean =>
+  error instanceof MusterError && error.code === 'CLI_ANSWER' && (error.status ?? 0) >= 500
+
+/** The checks that the local credential shows, even without servers. None if a token is used instead. */
+async function ownChecks(client: ApiClient, state: string, filter: string | undefined): Promise<readonly CheckRow[]> {
+  if (client.hasToken) return []
+  const { status, body } = await client.request('GET', '/v1/agent/checks', { filter })
+  const checks = status === 200 ? Object.values(JSON.parse(body) as Record<string, CheckRow>) : []
+  return checks.filter(({ Status }) => state === 'any' || Status === state)
+}
+
+const standard = (checks: readonly CheckRow[], now: number): string[][] => [
+  ['Node', 'Service', 'Check', 'Status', 'Since', 'Output'],
+  ...checks.map(check => [
+    check.Node,
+    check.ServiceID || '-',
+    check.Name || check.CheckID,
+    check.Status,
+    age(check.StatusSince, now),
+    firstLine(checkText(check)) || '-',
+  ]),
+]
 
 const rank = ({ Status }: CheckRow): number => severity.indexOf(Status)
 const sortKey = ({ Node, ServiceID, CheckID }: CheckRow): string => [Node, ServiceID, CheckID].join('\u0000')

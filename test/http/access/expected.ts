@@ -98,7 +98,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
     { requires: { 'node:read n1': without(/ssd/) }, whenAllowed: shows(/ssd/) },
   ],
   'GET /v1/agent/sync': [{ requires: 'anybody' }],
-  'GET /v1/agent/local-credential': [{ requires: 'anybody' }],
+  'GET /v1/agent/local-credential': [{ requires: 'nothing' }],
   'PUT /v1/agent/check/register': [
     { body: { Name: 'new', ServiceID: 'api-1', TTL: '1s' }, requires: mayWrite('service:write api') },
     { body: { Name: 'new', TTL: '1s' }, requires: mayWrite('node:write n1') },
