@@ -134,6 +134,11 @@ export default tseslint.config(
     rules: { 'no-restricted-syntax': ['error', wallClockArithmetic] },
   },
   {
+    // Wiring is easiest to follow in one piece, in the order in which the components start.
+    files: ['src/app/daemon.ts', 'src/app/roles/*-role.ts'],
+    rules: { 'max-lines-per-function': 'off' },
+  },
+  {
     // A test describes a story from start to end; cutting it into pieces hides the order.
     files: ['test/**/*.ts', 'bench/**/*.ts'],
     rules: {

@@ -90,6 +90,8 @@ t.test('the HTTP reference lists exactly the query parameters that the code read
 
 /** Endpoints without an example: they stop the agent, stream, take seconds, need other servers or return too much. */
 const withoutExample = [
+  'DELETE /v1/acl/join-token/*',
+  'DELETE /v1/operator/machine/*',
   'DELETE /v1/operator/raft/peer',
   'GET /',
   'GET /debug/pprof/goroutine',
@@ -106,6 +108,7 @@ const withoutExample = [
   'GET /v1/internal/acl/copies/roles',
   'GET /v1/internal/acl/copies/tokens',
   'POST /v1/operator/raft/transfer-leader',
+  'PUT /v1/agent/enroll',
   'PUT /v1/agent/force-leave/*',
   'PUT /v1/agent/init',
   'PUT /v1/agent/leave',

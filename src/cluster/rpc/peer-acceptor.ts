@@ -5,7 +5,8 @@ import type { Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { TlsAcceptor, type AgentIdentity, type TlsPeer, type Trusted } from '../../lib/tls/index.js'
 import { peerAddress } from '../../lib/net/listen.js'
-import { enrollmentProtocol } from './enrollment-channel.js'
+import { enrollmentProtocol, serveEnrollment } from './enrollment-channel.js'
+import type { EnrollmentHandler } from './types.js'
 
 /*
  * TLS termination on the cluster ports. A key here is an encryption key of the keyring, from which agents derive their
@@ -22,8 +23,8 @@ export interface PeerAcceptorDeps {
   readonly admit: (socket: Socket) => void
   /** Called for each connection that fails authentication. */
   readonly onRejected: (reason: MusterError, caller: string) => void
-  /** Receives the connections of machines that enroll, which are not authenticated. */
-  readonly onEnrollment: (socket: Socket) => void
+  /** Serves machines that enroll, which are not authenticated. Without one, their connections are closed. */
+  readonly enrollmentHandler: () => EnrollmentHandler | undefined
   /** Called with an exception that a listener of a TLS connection threw. */
   readonly onException: (error: string) => void
   readonly clock: Clock
@@ -68,7 +69,7 @@ export class PeerAcceptor {
       onException: deps.onException,
       protocols: [enrollmentProtocol],
       onConnection: socket => {
-        if (socket.alpnProtocol === enrollmentProtocol) deps.onEnrollment(socket)
+        if (socket.alpnProtocol === enrollmentProtocol) this.#acceptEnrollment(socket)
         else this.#acceptTls(socket)
       },
       onPlaintext: socket => {
@@ -105,6 +106,12 @@ export class PeerAcceptor {
 
   destroyAll(): void {
     for (const socket of this.#open) socket.destroy()
+  }
+
+  #acceptEnrollment(socket: Socket): void {
+    const handler = this.#deps.enrollmentHandler()
+    if (handler === undefined) socket.end(() => socket.destroy())
+    else void serveEnrollment(socket, handler, this.#deps.clock)
   }
 
   /** Closes connections that use a removed key, so their peers must authenticate again. */

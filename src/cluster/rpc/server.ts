@@ -13,7 +13,6 @@ import { serveBatch } from './serve-batch.js'
 import { cannotListen } from './cannot-listen.js'
 import type { ClusterGuard } from './cluster-guard.js'
 import { ConnectionLimit } from './connection-limit.js'
-import { serveEnrollment } from './enrollment-channel.js'
 import { FailoverRedirector } from './failover-redirector.js'
 import { PeerAcceptor, type PeerAcceptorDeps } from './peer-acceptor.js'
 import { checkProtocol, batchPaths, headers, methodPath, maxHops, pingPath, protocolRange } from './protocol.js'
@@ -257,10 +256,7 @@ class HttpRpcServer implements RpcServer {
       // Only servers communicate across datacenters.
       trusted: portName === 'wan' ? 'remote-servers' : 'agents',
       admit,
-      onEnrollment: socket => {
-        if (portName === 'wan' || this.#enroll === undefined) socket.end(() => socket.destroy())
-        else void serveEnrollment(socket, this.#enroll, this.#options.clock)
-      },
+      enrollmentHandler: () => (portName === 'lan' ? this.#enroll : undefined),
       onException: this.#logException,
       onRejected: (reason, caller) => {
         this.#logRejection(portName, reason, caller)

@@ -72,11 +72,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     dataDir,
     enrollment: enrolled.state,
     joinTokenFile: reader.text('join_token_file'),
-    unixSockets: {
-      user: reader.text('unix_sockets.user'),
-      group: reader.text('unix_sockets.group'),
-      mode: socketMode(reader),
-    },
+    unixSockets: resolveUnixSockets(reader),
     dns: resolveDns(reader, identity),
     recursors: resolveRecursors(reader, environment.interfaces),
     http: resolveHttp(reader),
@@ -110,6 +106,12 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     diagnostics: [...merged.conflicts, ...diagnostics],
   }
 }
+
+const resolveUnixSockets = (reader: SettingsReader): Settings['unixSockets'] => ({
+  user: reader.text('unix_sockets.user'),
+  group: reader.text('unix_sockets.group'),
+  mode: socketMode(reader),
+})
 
 const resolveLimits = (reader: SettingsReader): Settings['limits'] => ({
   httpMaxConnsPerClient: reader.number('limits.http_max_conns_per_client'),

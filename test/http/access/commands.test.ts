@@ -32,6 +32,7 @@ const free = [
   'doctor',
   // Takes no token. test/e2e/init.long.test.ts covers who may repeat it.
   'init',
+  'join-token generate',
   'keygen',
   'login',
   'man',
@@ -58,6 +59,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'leave': [[], ['agent:write n1']],
   'stop': [[], ['agent:write n1']],
   'force-leave': [['box'], ['operator:write']],
+  'remove': [['gone'], ['operator:write', 'acl:write'], /there is no machine/],
   'maint': [['-enable'], [agentRead, 'node:write n1']],
   'services list': [[], ['service:read api'], /api-1/],
   'services register': [['-name=new'], ['service:write new']],
@@ -101,6 +103,9 @@ const ofServers: Readonly<Record<string, Expected>> = {
 
 const named = ['-name=new']
 const ofAccess: Readonly<Record<string, Expected>> = {
+  'join-token create': [[], ['acl:write'], /only a server/],
+  'join-token list': [[], ['acl:read']],
+  'join-token revoke': [['gone'], ['acl:write'], /there is no join token/],
   'acl token create': [['-policy-name=ops'], ['acl:write']],
   'acl token list': [[], ['acl:read']],
   'acl token read': [['-id', ids.token], ['acl:read']],

@@ -50,7 +50,7 @@ export function assertUsable(token: JoinToken, now: number): void {
     )
 }
 
-/** @throws MusterError ENROLL_REMOVED, as {@link assertUsable}, JOIN_TOKEN_SCOPE, ENROLL_ID_IN_USE, ENROLL_NAME_IN_USE */
+/** @throws MusterError with status 403, which names the cause and the remedy */
 export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: EnrollingMachine, now: number): void {
   const { node, nodeId } = machine
   const [byName, byId] = [state.enrollments.get(node), state.enrollments.named(nodeId)]

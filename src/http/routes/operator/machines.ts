@@ -24,7 +24,7 @@ export const operatorMachineRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-/** The tokens go before the member, so that it cannot register again. A repeated request finishes an interrupted one. */
+/** The tokens go before the member, so that it cannot register again. An interrupted request can be repeated. */
 async function remove(deps: RouteDeps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
   checkPermission(caller, 'acl', 'write')
   const { catalog, clock } = deps
