@@ -102,6 +102,8 @@ function assertNameIsFree(
   const isOwn = members.length > 0 && others.length === 0
   const exists = members.length > 0 || nodeNamed(state, node) !== undefined
   if (enrollment === undefined && (isOwn || (!exists && tokensOfNode(state, node, datacenter).length === 0))) return
+  if (enrollment?.ephemeral === true && members.length > 0)
+    throw inUse('is enrolled already', `if that machine or its data is gone, run "muster force-leave -prune ${node}"`)
   throw inUse(
     enrollment === undefined ? 'is in use' : 'is enrolled already',
     `to replace that machine, use a token from "muster join-token create${token.server ? ' -server' : ''} -node=${node}"`,
