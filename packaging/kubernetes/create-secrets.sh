@@ -1,11 +1,11 @@
 #!/bin/sh
-# Creates the secrets of muster.yaml. Running it again retains the encryption key and the tokens.
+# Creates the secrets of muster.yaml. Running it again creates only those that are missing.
 # Needs kubectl and muster. Arguments, such as --context=NAME, are passed to kubectl.
 set -eu
 umask 077
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-mkdir "$work/key" "$work/servers" "$work/agents"
+mkdir "$work/key" "$work/servers" "$work/join"
 
 uuid() {
   od -An -N16 -tx1 /dev/urandom | tr -d ' \n' | sed -E 's/(.{8})(.{4})(.{4})(.{4})/\1-\2-\3-\4-/'
@@ -27,28 +27,32 @@ fi
 
 if ! echo "$existing" | grep -qx secret/muster-server-tokens; then
   management=$(uuid)
-  agent=$(uuid)
   echo "$management" > "$work/servers/management.token"
-  echo "$agent" > "$work/servers/agent.token"
   cat > "$work/servers/tokens.json5" << JSON
 { acl: { tokens: {
-  initial_management: '$management', agent: '$management', dns: '$agent', config_file_service_registration: '$agent',
+  initial_management: '$management', agent: '$management',
+  dns: '$management', config_file_service_registration: '$management',
 } } }
 JSON
   kubectl "$@" create secret generic muster-server-tokens --from-file="$work/servers"
+elif echo "$existing" | grep -qx secret/muster-agent; then
+  # The servers of 0.3.0 also use the token that its client agents share, which the upgrade deletes.
+  shared=$(kubectl "$@" get secret muster-server-tokens "$(file agent.token)")
+  management=$(kubectl "$@" get secret muster-server-tokens "$(file management.token)")
+  settings=$(kubectl "$@" get secret muster-server-tokens "$(file tokens.json5)")
+  echo "s/$shared/$management/g" > "$work/replace"
+  encoded=$(printf '%s\n' "$settings" | sed -f "$work/replace" | base64 | tr -d '\n')
+  echo "{\"data\": {\"tokens.json5\": \"$encoded\"}}" > "$work/patch"
+  kubectl "$@" patch secret muster-server-tokens --patch-file="$work/patch"
 fi
 
-# The secret of the client agents is derived from the other two.
-settings=$(kubectl "$@" get secret muster-key "$(file key.json5)")
-key=$(echo "$settings" | sed -nE "s/.*encrypt[\"']? *: *[\"']([^\"']+).*/\1/p")
-if [ -z "$key" ]; then
-  echo "key.json5 in the secret muster-key has no encryption key; it must contain { encrypt: 'KEY' }" >&2
-  exit 1
+if ! echo "$existing" | grep -qx secret/muster-join; then
+  settings=$(kubectl "$@" get secret muster-key "$(file key.json5)")
+  key=$(echo "$settings" | sed -nE "s/.*encrypt[\"']? *: *[\"']([^\"']+).*/\1/p")
+  if [ -z "$key" ]; then
+    echo "key.json5 in the secret muster-key has no encryption key; it must contain { encrypt: 'KEY' }" >&2
+    exit 1
+  fi
+  echo "$key" | muster join-token generate - > "$work/join/join.token"
+  kubectl "$@" create secret generic muster-join --from-file="$work/join"
 fi
-join_key=$(echo "$key" | muster keygen -join -)
-agent=$(kubectl "$@" get secret muster-server-tokens "$(file agent.token)")
-echo "{ encrypt: '$join_key' }" > "$work/agents/key.json5"
-echo "{ acl: { tokens: { agent: '$agent', dns: '$agent', config_file_service_registration: '$agent' } } }" \
-  > "$work/agents/tokens.json5"
-kubectl "$@" create secret generic muster-agent --from-file="$work/agents" --dry-run=client --output=yaml > "$work/yaml"
-kubectl "$@" apply --server-side --filename="$work/yaml"

@@ -41,25 +41,16 @@ data:
 ---
 apiVersion: v1
 kind: ConfigMap
-metadata: { name: muster-server-acl, namespace: muster }
+metadata: { name: muster-join, namespace: muster }
 data:
-  # All client agents share one token, because a DaemonSet cannot give each node its own secret.
-  agent-token.hcl: |
+  # With this token, each node's agent enrolls and gets tokens of its own. They are deleted when the node is reaped.
+  join-token.hcl: |
     acl {
       declared {
-        policies {
-          name = "kubernetes-agents"
-          rules = <<-RULES
-            node_prefix "" { policy = "write" }
-            node_prefix "muster-server-" { policy = "read" }
-            service_prefix "" { policy = "write" }
-            query_prefix "" { policy = "read" }
-            RULES
-        }
-        tokens {
-          name = "kubernetes-agents"
-          secret_file = "/run/muster/agent.token"
-          policies = ["kubernetes-agents"]
+        join_tokens {
+          name = "kubernetes-nodes"
+          secret_file = "/run/muster/join.token"
+          ephemeral = true
         }
       }
     }
@@ -129,7 +120,7 @@ spec:
         # The secret of a declared token must be readable only by its owner, and root owns the files of a secret.
         - name: copy-token
           image: muster:0.4.0
-          command: [busybox, install, -m, '600', /etc/muster/agent.token, /run/muster/agent.token]
+          command: [sh, -c, 'busybox install -m 600 /etc/muster/*.token /run/muster']
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts:
             - { name: settings, mountPath: /etc/muster }
@@ -181,10 +172,14 @@ spec:
             sources:
               - configMap: { name: muster }
               - configMap: { name: muster-acl }
-              - configMap: { name: muster-server-acl }
+              - configMap: { name: muster-join }
+              # Left by the manifest of 0.3.0. It declares the token that its agents share until they have enrolled.
+              - configMap: { name: muster-server-acl, optional: true }
               - configMap: { name: muster-allow-all, optional: true }
+              - configMap: { name: muster-no-server-tokens, optional: true }
               - secret: { name: muster-key }
               - secret: { name: muster-server-tokens }
+              - secret: { name: muster-join }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }
@@ -232,6 +227,7 @@ spec:
             # The next pod has this long to pull its image and start. If none starts, the node leaves the cluster.
             - -hcl=restart_grace="1m"
             - -hcl=leave_after_restart_grace=true
+            - -hcl=join_token_file="/etc/muster/join.token"
             - -config-dir=/etc/muster
             - -data-dir=/var/lib/muster
           env:
@@ -262,7 +258,7 @@ spec:
             - { name: data, mountPath: /var/lib/muster }
             - { name: settings, mountPath: /etc/muster }
       volumes:
-        # Preserves services registered through the API when the agent's pod is replaced.
+        # Preserves the node's credentials, and the services registered through the API, from one pod to the next.
         - { name: data, hostPath: { path: /var/lib/muster-agent, type: DirectoryOrCreate } }
         - name: settings
           projected:
@@ -270,5 +266,4 @@ spec:
               - configMap: { name: muster }
               - configMap: { name: muster-acl }
               - configMap: { name: muster-allow-all, optional: true }
-              # The join key, with which no server can run, and the agents' token.
-              - secret: { name: muster-agent }
+              - secret: { name: muster-join }

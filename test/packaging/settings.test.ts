@@ -38,8 +38,8 @@ t.test('the Kubernetes manifest mounts no server secret in client agents', async
     controllerOf(kind)
       .spec.template.spec.volumes.flatMap(({ projected }) => projected?.sources ?? [])
       .flatMap(({ secret }) => secret?.name ?? [])
-  t.strictSame(secretsOf('StatefulSet'), ['muster-key', 'muster-server-tokens'])
-  t.strictSame(secretsOf('DaemonSet'), ['muster-agent'])
+  t.strictSame(secretsOf('StatefulSet'), ['muster-key', 'muster-server-tokens', 'muster-join'])
+  t.strictSame(secretsOf('DaemonSet'), ['muster-join'])
 })
 
 t.test('a kubelet neither evicts the pods of the Kubernetes manifest nor kills a slow start', async t => {
