@@ -32,8 +32,8 @@ const lists = [
 t.test('lists that ACLs have emptied', async t => {
   const acl = { enabled: true, default_policy: 'deny', tokens: { initial_management: management, agent: management } }
   const service = { name: 'web', token: management, check: { ttl: '1h' } }
-  // Without a data directory, there is no local credential.
-  const agent = await startAgent(t, { dev: true, conf: { 'a.json': { acl, service } } })
+  // Without a data directory, there is no local credential. At the debug level, no response is cached.
+  const agent = await startAgent(t, { dev: true, flags: ['-log-level=info'], conf: { 'a.json': { acl, service } } })
   const cli = (token: string, args: readonly string[]) =>
     commandLine(args, { port: agent.http, env: { MUSTER_HTTP_TOKEN: token } })
   const put = async (path: string, body: object = {}): Promise<void> => {

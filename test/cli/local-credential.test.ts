@@ -48,7 +48,7 @@ t.test('the local credential', async t => {
     addresses: { http: `127.0.0.1 unix://${socket}` },
   }
   const web = { service: { name: 'web', port: 80, check: { name: 'alive', ttl: '1h', status: 'passing' } } }
-  let agent = await startAgent(t, { conf: { 'agent.json': settings, 'web.json': web }, flags: ['-log-level=debug'] })
+  let agent = await startAgent(t, { conf: { 'agent.json': settings, 'web.json': web } })
   const cli = (...args: readonly string[]) => commandLine(args, { port: agent.http })
   const put = async (target: string, body: object): Promise<void> => {
     const init = { method: 'PUT', body: JSON.stringify(body), headers: { 'X-Consul-Token': management } }
@@ -167,6 +167,8 @@ t.test('the local credential', async t => {
   })
 
   await t.test('it is in no log, debug bundle or other file of the agent', async t => {
+    writeConf(path.join(agent.conf, 'log.json'), { log_level: 'debug' })
+    t.match(await cli('reload'), { code: 0 })
     const bundle = path.join(temporaryDirectory(t), 'bundle')
     t.match(await cli('debug', '-capture=agent', '-archive=false', `-output=${bundle}`), { code: 0 })
     const files = [bundle, agent.dataDir]
@@ -177,6 +179,7 @@ t.test('the local credential', async t => {
       files.filter(file => fs.readFileSync(file).includes(credentialOf(agent))),
       [fileOf(agent)],
     )
+    await until('the requests are logged', () => agent.output().includes('/v1/agent/config'))
     t.notMatch(agent.output(), credentialOf(agent))
   })
 
