@@ -5,16 +5,12 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { readText } from '../support/read-text.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { must } from './debian-root.js'
-import { createRunner, runJob, tag, type Runner } from './github-runner.js'
+import { createRunner, runJob, tag } from './github-runner.js'
 import { fakeNodeBuild } from './node-builds.js'
-
-const bundled = /^version=(.*)/m.exec(readText('.github/scripts/fetch-node.sh'))?.[1] ?? ''
-const text = `node.js/v${bundled}`
-const architectures = ['x64', 'arm64'] as const
+import { addImages, architectures, bundled, text } from './runner-images.js'
 
 /** Serves fake builds of Node.js as its project's site does. */
 async function startNodeSite(t: Test): Promise<{ readonly url: string; readonly folder: string }> {
@@ -36,18 +32,6 @@ async function startNodeSite(t: Test): Promise<{ readonly url: string; readonly 
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => server.close())
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, folder }
-}
-
-/** Adds the images that the workflows copy programs from. The Node.js for x64 links libatomic, as version 26 does. */
-function addImages(t: Test, { root }: Runner): void {
-  const images = path.join(root, 'opt/images')
-  for (const architecture of architectures) {
-    const libraries = architecture === 'x64' ? ['libc.so.6', 'libatomic.so.1'] : ['libc.so.6']
-    const target = `${images}/node:${bundled}-bookworm-slim/linux/${architecture.replace('x64', 'amd64')}/usr/local`
-    fs.cpSync(fakeNodeBuild(t, { architecture, libraries, text }), target, { recursive: true })
-    fs.chmodSync(target, 0o755)
-  }
-  fs.cpSync('/bin/true', `${images}/gcr.io/etcd-development/etcd:v3.5.21/usr/local/bin/etcd`)
 }
 
 t.test('actionlint accepts the workflows, and ShellCheck their scripts', async t => {
@@ -90,13 +74,3 @@ t.test('the release workflow builds and publishes the packages on a clean machin
     t.match(await runner.sh('RUNNER_TEMP=/tmp .github/scripts/fetch-node.sh win-x64'), { code: 1, out: 'FAILED' })
   })
 })
-
-for (const [workflow, job, program] of [
-  ['ci.yml', 'gate', 'chromium'],
-  ['long.yml', 'long', 'kube-apiserver'],
-] as const)
-  t.test(`the workflow ${workflow} installs what its tests need on a clean machine`, async t => {
-    const runner = await createRunner(t, {})
-    addImages(t, runner)
-    t.match(await runJob(runner, workflow, job), new RegExp(`^the tests have .*${program}`, 'm'))
-  })
