@@ -83,6 +83,7 @@ void t.test("a client's secrets and token never yield a server's enrollment", as
   t.equal(await tryEnroll(catalog, machine, { ...token, server: true }), 'JOIN_TOKEN_UNKNOWN')
   t.equal(await tryEnroll(catalog, newMachine('n2'), { ...token, server: true }), 'JOIN_TOKEN_UNKNOWN')
   t.equal(await tryEnroll(catalog, machine, spent), 'JOIN_TOKEN_USED')
+  t.equal(await tryEnroll(catalog, machine, await addJoinToken(catalog, { server: true })), 'ENROLL_NAME_IN_USE')
 })
 
 const scopes = [
@@ -131,7 +132,7 @@ void t.test("a machine cannot choose another token's secret", async t => {
     { ...machine, secrets: { ...machine.secrets, dns: secret as never } },
     await addJoinToken(catalog),
   )
-  t.not(outcome, 'new')
+  t.equal(outcome, 'ACL_INVALID')
   t.equal(catalog.tokens.withSecret(secret)?.accessor, accessor)
 })
 
