@@ -5,7 +5,7 @@ import { startAgent } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
 
 /** Commands that need more than an agent and its files; their own tests cover them. */
-const elsewhere = /^acl |^snapshot inspect$|^rtt$/
+const elsewhere = /^acl |^join-token |^snapshot inspect$|^rtt$/
 
 /** Commands whose JSON has the names of datacenters, services and the like as keys. */
 const keyedByName = ['info', 'catalog services', 'keyring', 'operator usage instances']
@@ -18,6 +18,7 @@ const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor', 'template'],
   'it always prints JSON': ['kv export', 'watch'],
   'it prints one word, or input for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
+  'it prints a join token': ['init', 'join-token generate'],
   'it prints only JSON': ['snapshot decode'],
   'it writes files': ['debug', 'login', 'snapshot save', 'tls ca create', 'tls cert create'],
   'it performs an action and prints only a confirmation': [
@@ -25,7 +26,7 @@ const without: Readonly<Record<string, readonly string[]>> = {
     ...['stop', 'template reload', 'template stop', 'kv put', 'kv delete', 'kv import'],
     ...['operator raft remove-peer', 'operator raft transfer-leader', 'operator autopilot set-config'],
     ...['acl agent-tokens', 'acl set-agent-token', 'acl token delete', 'acl policy delete', 'acl role delete'],
-    ...['acl auth-method delete', 'acl binding-rule delete'],
+    ...['acl auth-method delete', 'acl binding-rule delete', 'join-token revoke', 'remove'],
   ],
 }
 

@@ -172,11 +172,9 @@ void t.test('join tokens need ACLs and encryption, and that of a server is limit
   for (const flag of ['-ttl=0', '-ttl=25h', '-uses=0', '-uses=10', '-ephemeral'])
     t.match(await asOperator(server, 'join-token create', '-server', flag), { code: 1, err: /a server/ }, flag)
   t.match(await asOperator(server, 'join-token create', '-node-prefix='), { code: 1, err: '-node-prefix is empty' })
-  await createJoinToken(server, '-server')
-  const [listed] = await read<{ Uses: number; CreateTime: string; ExpirationTime: string }[]>(
-    server,
-    '/v1/acl/join-tokens',
-  )
+  t.match(JSON.parse(await createJoinToken(server, '-server', '-format=json')), { Token: /^muster1_server_/ })
+  const { out } = await asOperator(server, 'join-token list', '-format=json')
+  const [listed] = JSON.parse(out) as { Uses: number; CreateTime: string; ExpirationTime: string }[]
   t.strictSame(
     [listed?.Uses, Date.parse(listed?.ExpirationTime ?? '') - Date.parse(listed?.CreateTime ?? '')],
     [1, 3_600_000],
