@@ -1,6 +1,5 @@
 import fs from 'node:fs'
 import t from 'tap'
-import { readEncryptionKey } from '../../src/lib/tls/index.js'
 import { until } from '../support/until.js'
 import { allAddresses, bootFleet, key, lookup, management } from './ansible-fleet.js'
 import { packageFile } from './packages.js'
@@ -9,7 +8,7 @@ t.test('the Ansible playbook in the documentation installs a whole cluster in on
   const { s1, client } = await bootFleet(t, packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`))
   const [, playbook = ''] =
     /^```yaml\n(.*?)^```/ms.exec(fs.readFileSync('docs/kubernetes-and-ansible.md', 'utf8')) ?? []
-  const vault = { vault_key: key, vault_join_key: readEncryptionKey(key).joinKey, vault_management_token: management }
+  const vault = { vault_key: key, vault_management_token: management }
   s1.write('/root/play.yml', playbook.replace('muster_VERSION_amd64.deb', 'current.deb'))
   s1.write('/root/group_vars/all.json', JSON.stringify(vault))
   s1.write('/root/hosts', '[servers]\n10.0.0.[1:3]\n[clients]\n10.0.0.4\n')

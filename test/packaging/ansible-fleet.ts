@@ -6,13 +6,14 @@ export const [management, key, password] = [randomUUID(), randomBytes(32).toStri
 const common = {
   retry_join: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
   retry_interval: '1s',
-  encrypt: key,
   // A template that is muster's, not Ansible's.
   bind_addr: { __ansible_unsafe: '{{ GetPrivateIP }}' },
 }
-const serverSettings = { ...common, server: true, bootstrap_expect: 3 }
+const serverSettings = { ...common, encrypt: key, server: true, bootstrap_expect: 3 }
 export const web = { service: { name: 'web', port: 80 } }
 export const db = { service: { name: 'db', port: 5432, meta: { password } } }
+/** The settings of client agents before there were join tokens. */
+export const withKey = { encrypt: key }
 export const withAcls = { muster_acl: true, muster_management_token: management }
 
 interface Play {
@@ -73,5 +74,13 @@ export async function bootFleet(t: Test, debianPackage: string) {
 
 export const lookup = (machine: FleetMachine, service: string): Promise<string> =>
   machine.get(`dig +short @127.0.0.1 -p 8600 ${service}.service.consul | sort`)
+
+/** The secrets of an agent's own tokens. */
+export async function tokensOf(machine: FleetMachine): Promise<readonly string[]> {
+  const { out } = await machine.sh(`cat ${tokensFile} /var/lib/muster/enrollment.json`)
+  return out.match(/[0-9a-f]{8}-[0-9a-f-]{27}/g) ?? []
+}
+
+export const tokensFile = '/etc/muster/00-acl-tokens-ansible.json'
 
 export const allAddresses = '10.0.0.1\n10.0.0.2\n10.0.0.3\n10.0.0.4'

@@ -1,20 +1,34 @@
 import t, { type Test } from 'tap'
 import { until } from '../support/until.js'
-import { allAddresses, bootFleet, db, key, lookup, management, password, web, withAcls } from './ansible-fleet.js'
+import {
+  allAddresses,
+  bootFleet,
+  db,
+  key,
+  lookup,
+  management,
+  password,
+  tokensFile,
+  tokensOf,
+  web,
+  withAcls,
+} from './ansible-fleet.js'
 import { packageFile } from './packages.js'
 
 const debianPackage = packageFile(`_${process.arch === 'x64' ? 'amd64' : 'arm64'}.deb`)
 
+const joinToken = 'muster1_client_[A-Za-z0-9_-]{40}'
+
 t.test('the Ansible role installs and maintains a cluster with ACLs', async t => {
   const { machines, s1, s2, s3, client, play, mustPlay, processIds, restartOrder } = await bootFleet(t, debianPackage)
   const assertNoSecret = async (t: Test, output: string): Promise<void> => {
-    const files = await Promise.all(machines.map(one => one.get('cat /etc/muster/00-acl-tokens-ansible.json')))
-    const tokens = files.join().match(/[0-9a-f-]{36}/g) ?? []
+    const tokens = (await Promise.all(machines.map(tokensOf))).flat()
     t.equal(new Set(tokens).size, 12, 'every agent has three tokens of its own')
     t.strictSame(
       [management, key, password, ...tokens].filter(secret => output.includes(secret)),
       [],
     )
+    t.notOk(new RegExp(joinToken).test(output), 'no join token')
   }
   let vars: object = { ...withAcls, muster_files: { web, db } }
 
@@ -23,7 +37,9 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
     for (const machine of machines)
       await until(`${machine.name} resolves all instances`, async () => (await lookup(machine, 'web')) === allAddresses)
     t.match((await client.sh('muster kv put color red')).err, /Permission denied/)
-    t.equal((await client.sh(`grep -rlF ${management} /etc /root /run /tmp /var/lib /var/log /var/tmp`)).out, '')
+    const secrets = `-e ${management} -e '${key.replaceAll('+', '[+]')}' -e '${joinToken}'`
+    t.equal((await client.sh(`grep -rlE ${secrets} /etc /root /run /tmp /var/lib /var/log /var/tmp`)).out, '')
+    t.equal((await client.sh(`test -e ${tokensFile}`)).code, 1)
     t.equal(await s2.get('ls /var/lib/muster/node-id'), '/var/lib/muster/node-id')
   })
 
@@ -31,9 +47,17 @@ t.test('the Ansible role installs and maintains a cluster with ACLs', async t =>
     for (const flags of ['', '--check --limit s2']) t.notMatch(await mustPlay({ vars, flags }), /changed=[1-9]/)
   })
 
-  await t.test("the Ansible role restores a client agent's tokens even if no server is in the play", async t => {
-    await client.get('rm /etc/muster/00-acl-tokens-ansible.json')
-    await assertNoSecret(t, await mustPlay({ vars, flags: '--limit Client.example' }))
+  await t.test('the Ansible role enrolls a removed client agent again, even if no server is in the play', async t => {
+    await s1.get('. /var/lib/muster-ansible/env && muster remove Client.example')
+    await until('the agent has noticed', async () => (await client.sh('muster ready')).err.includes('not enrolled'))
+    const poll = 'while [ ! -e /root/stop ]; do ps -eww -o args | grep -e muster1_ -e " join "; sleep 0.05; done'
+    const commandLines = client.sh(poll)
+    await assertNoSecret(t, await mustPlay({ vars, flags: '-vvv --limit Client.example' }))
+    client.write('/root/stop', '')
+    const { out } = await commandLines
+    t.ok(/muster\S* join -wait=180s -$/m.test(out), 'the process list was read in time')
+    await assertNoSecret(t, out)
+    await until('the client resolves all instances', async () => (await lookup(client, 'web')) === allAddresses)
   })
 
   await t.test('the Ansible role reports errors without printing secrets', async t => {

@@ -12,13 +12,14 @@ muster_install_etcd: >-
 # The role removes a file that it has written once its name is no longer here.
 muster_files: {}
 
-# Whether to enable ACLs with the default policy deny, and give every agent its own tokens.
+# Whether to enable ACLs with the default policy deny, and give every agent its own tokens. A client agent without
+# `encrypt` in its settings enrolls with a join token.
 muster_acl: false
 # The management token, a UUID. Only servers receive it. The role also uses it to read the health of the servers.
 muster_management_token: >-
   {{ muster_settings.acl.tokens.initial_management | default(muster_settings.acl.tokens.master) | default('') }}
-# The inventory name of the server that creates a client agent's tokens. By default, the first server that has the same
-# datacenter and shares an entry of retry_join.
+# The inventory name of the server that creates a client agent's join token or tokens. By default, the first server
+# that has the same datacenter and shares an entry of retry_join.
 muster_acl_server: ''
 
 # How many seconds to wait for healthy servers before and after the restart of one. 0 turns these checks off.

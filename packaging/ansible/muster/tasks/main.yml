@@ -30,13 +30,28 @@
     - inventory_hostname in muster_queue and muster_host.join | length > 0
     - muster_expects_leader and muster_health_timeout | int > 0
 
+# The servers forget an agent after `muster remove` or a restore, and its tokens are for one node name.
+- name: Find out whether the agent is enrolled
+  ansible.builtin.shell: |
+    test -e {{ (muster_data_dir ~ '/enrollment.json') | quote }} || exit 0
+    {{ muster_cli }} ready 2>&1 | grep -q 'it is not enrolled' || echo enrolled
+  register: muster_enrollment
+  changed_when: false
+  check_mode: false
+  when: muster_acl | bool
+
+- name: Record that an enrolled agent has its tokens
+  ansible.builtin.set_fact:
+    muster_has_tokens: true
+  when: muster_is_enrolled
+
 # With `serial`, earlier batches may have had no leader. The first host of the last batch catches up on them.
 - name: Give the agents their tokens
   ansible.builtin.include_tasks: tokens.yml
   when: muster_needing_tokens | length > 0
   vars:
     muster_needing_tokens: >-
-      {{ ([inventory_hostname] if muster_acl | bool else [])
+      {{ ([inventory_hostname] if muster_acl | bool and not muster_is_enrolled else [])
          + (muster_hosts | selectattr('acl') | map(attribute='name') | intersect(ansible_play_hosts)
             | difference(ansible_play_batch) | difference(muster_with_tokens) | list
             if muster_is_last_batch and inventory_hostname == ansible_play_batch[0] else []) }}
@@ -46,6 +61,6 @@
 
 - name: Remove the agent's tokens
   ansible.builtin.file:
-    path: /etc/muster/00-acl-tokens-ansible.json
+    path: '{{ muster_tokens_file }}'
     state: absent
   when: not muster_acl | bool

@@ -80,8 +80,7 @@
   vars:
     muster_is_clustered: >-
       {{ 'test 1' if muster_declared.store.etcd.endpoints is defined
-         else 'test -d ' ~ ['/var/lib/muster', muster_declared.data_dir | default(muster_settings_file.data_dir), 'etcd']
-                           | path_join | quote }}
+         else 'test -d ' ~ (muster_data_dir ~ '/etcd') | quote }}
   register: muster_state
   changed_when: false
   check_mode: false
@@ -120,6 +119,10 @@
     muster_findings:
       node: '{{ muster_declared.node_name | default(muster_host_name.stdout, true) }}'
       datacenter: "{{ muster_declared.datacenter | default('dc1') }}"
+      # A client agent that the inventory gives a key or a token has no use for a join token.
+      enrolls: >-
+        {{ not muster_host.server and not muster_declared.encrypt | default('')
+           and not muster_declared.acl.tokens.agent | default('') }}
       # Digests, because a cloud auto-join string can contain a secret.
       join: "{{ [muster_declared.retry_join | default([])] | flatten | map('hash', 'sha256') | list }}"
       working: "{{ muster_state.stdout in ['member', 'unreachable'] }}"

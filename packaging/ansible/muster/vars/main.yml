@@ -16,6 +16,14 @@ muster_settings_file: >-
   {{ {'data_dir': muster_previous_data_dir.stdout}
      | combine(muster_acl_settings if muster_acl | bool else {}, muster_settings, recursive=true) }}
 
+muster_data_dir: "{{ ['/var/lib/muster', muster_declared.data_dir | default(muster_settings_file.data_dir)] | path_join }}"
+# The name sorts before 00-agent.json5, so the tokens in muster_settings take precedence.
+muster_tokens_file: /etc/muster/00-acl-tokens-ansible.json
+
+muster_is_enrolled: "{{ muster_enrollment.stdout | default('') == 'enrolled' }}"
+# The results of the commands that have returned tokens.
+muster_received: "{{ muster_tokens.results | reject('skipped') | reject('failed') | list }}"
+
 muster_http_host: >-
   {{ (muster_declared.addresses.http | default(muster_declared.client_addr) | default('', true)).split()
      | select('match', 'unix://|[0-9a-fA-F.:]+$') | reject('in', ['0.0.0.0', '::']) | first | default('127.0.0.1') }}
