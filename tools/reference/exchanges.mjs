@@ -17,6 +17,7 @@ const placeholders = [
   ['<any>', '...'],
   ['${dir}/conf', '/etc/muster'],
   ['<dir>/conf', '/etc/muster'],
+  ['<dir>/data', '/var/lib/muster'],
 ]
 
 /** Preferred length of an example response, in characters. */

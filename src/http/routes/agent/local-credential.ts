@@ -13,7 +13,7 @@ export const localCredentialRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Locate the local credential',
       details:
-        'For the CLI. `File` is the path of the credential, and `Proofs` show that the agent knows its content, for this connection only. Both are empty without ACLs, without a data directory, and for a caller on another machine.',
+        'For the CLI. `File` is the path of the credential, and `Proofs` is a list of strings which show that the agent knows its content, for this connection only. Both are empty without ACLs, without a data directory, and for a caller on another machine.',
       parameters: { nonce: 'A random string that the proofs cover.' },
       requires: 'nothing',
       filtersBy: 'nothing',
