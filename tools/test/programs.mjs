@@ -59,7 +59,6 @@ export const packages = {
   'tar': 'tar',
   'tcpdump': 'tcpdump',
   'unshare': 'util-linux',
-  'setpriv': 'util-linux',
   'wine': 'wine',
   'wrk': 'wrk',
   'zip': 'zip',

@@ -136,3 +136,12 @@ export function assertHasBind({ bindAddr }: Settings, bind: string): void {
       'change it there, or omit -bind',
     )
 }
+
+/** The command would otherwise report a protection that the operator has removed since. */
+export function assertStillDenies({ acl }: Settings): void {
+  if (acl.defaultPolicy !== 'deny')
+    throw cannotInit(
+      '"muster init" has set up this agent, but its acl.default_policy is now "allow"',
+      'set it to "deny" and restart the agent, or add machines with "muster join-token create"',
+    )
+}

@@ -16,6 +16,7 @@ import {
   assertIsUnsecuredAndAlone,
   assertNoConflict,
   assertNoPendingRestart,
+  assertStillDenies,
   cannotInit,
   validSettings,
 } from './checks.js'
@@ -54,6 +55,7 @@ export class ClusterInit {
     const { settings } = config
     const activeFile = settings.acl.enabled ? ownFileIn(config.initial.load) : undefined
     if (activeFile !== undefined) {
+      assertStillDenies(settings)
       assertHasBind(settings, bind)
       return { ...(await this.#describe(activeFile, settings)), State: 'active', Bind: '', SetsUi: false }
     }

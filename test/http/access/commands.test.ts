@@ -30,7 +30,7 @@ const free = [
   'completion',
   // Compares versions only if it may read the agent's version.
   'doctor',
-  // Takes no token. test/e2e/init.long.test.ts covers who may repeat it.
+  // Takes no token. test/packaging/production.long.test.ts covers who may repeat it.
   'init',
   'join-token generate',
   'keygen',
