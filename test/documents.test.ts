@@ -44,9 +44,9 @@ t.test('every console example in the docs outside the tutorials prints the outpu
     Object.values(tutorials).flatMap(tutorial => tutorialBlocks(tutorial).map(({ where }) => where)),
   )
   const blocks = documents
-    // It needs several machines, and has a test of its own.
-    .filter(({ name }) => name !== 'docs/production.md')
     .flatMap(({ name }) => blocksOf(name, 'console'))
+    // The production tests run the blocks that name their machines.
+    .filter(({ text }) => !text.startsWith('# On '))
     .filter(({ where }) => !inTutorials.has(where))
   return runBlocks(t, { blocks, before: example })
 })

@@ -1,25 +1,59 @@
-// The four machines of docs/production.md.
+// The machines of docs/production.md.
 import assert from 'node:assert'
+import fs from 'node:fs'
 import type { Test } from 'tap'
 import { tutorialBlocks, type LocatedBlock } from '../support/shell-document.js'
 import { until } from '../support/until.js'
+import { runOnMachines } from './chapter.js'
 import { bootMachines, type FleetMachine } from './machine.js'
 
 export const section = (...headings: string[]): readonly LocatedBlock[] =>
   headings.flatMap(heading => tutorialBlocks(['docs/production.md', heading]))
 
+/** The blocks of a subsection of "Set up a cluster by hand". */
+export function byHand(heading: string): readonly LocatedBlock[] {
+  const file = 'docs/security.md'
+  const lines = fs.readFileSync(file, 'utf8').split('\n')
+  const blocks = tutorialBlocks([file, 'Set up a cluster by hand']).filter(
+    ({ line }) => lines.slice(0, line).findLast(text => text.startsWith('### ')) === `### ${heading}`,
+  )
+  return blocks.length > 0 ? blocks : assert.fail(`${file} has no commands under "${heading}"`)
+}
+
 /** Sets up what the chapter assumes of a machine. Only server2 gets systemd-resolved. */
-export async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {
+async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {
   machine.copy(deb, '/root/muster_0_any.deb')
   machine.write('/etc/resolv.conf', 'nameserver 10.0.0.99\n')
   if (machine.name === 'server2') await machine.get('apt-get install -y systemd-resolved')
   return machine
 }
 
-export async function bootFleet(t: Test, deb: string): Promise<FleetMachine[]> {
-  const machines = await bootMachines(t, ['server1', 'server2', 'server3', 'client1'])
+/** @param more the names of further machines */
+export async function bootFleet(t: Test, deb: string, ...more: string[]): Promise<FleetMachine[]> {
+  const machines = await bootMachines(t, ['server1', 'server2', 'server3', 'client1', ...more])
   return Promise.all(machines.map(machine => prepare(machine, deb)))
 }
+
+/** Replaces machines of the fleet by new ones that have only the package. */
+export async function reinstall(t: Test, fleet: FleetMachine[], deb: string, indexes: number[]): Promise<void> {
+  const at = (i: number) => fleet[i] ?? assert.fail()
+  await Promise.all(indexes.map(i => at(i).powerOff()))
+  for (const i of indexes) fleet[i] = await prepare(await at(i).reinstall(), deb)
+  await runOnMachines(t, section('Install'), indexes.map(at))
+}
+
+/** Loses all servers, and gives the new `server1` the latest backup. */
+export async function loseServers(t: Test, fleet: FleetMachine[], deb: string): Promise<void> {
+  const first = () => fleet[0] ?? assert.fail()
+  const backup = await first().get('base64 -w0 $(ls /var/backups/muster/*.tar.gz | tail -1)')
+  await reinstall(t, fleet, deb, [0, 1, 2])
+  first().write('/root/backup', backup)
+  await first().get('base64 -d /root/backup > /root/backup.tar.gz')
+}
+
+/** Returns what the probe has logged since the previous call. */
+export const takeFailures = (client: FleetMachine): Promise<string> =>
+  client.get('cat /root/failures && : > /root/failures')
 
 const probe = `while sleep 0.2; do
   answer=$(dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 shop.service.consul)
@@ -34,12 +68,11 @@ export async function startProbe(client: FleetMachine): Promise<void> {
 }
 
 /** Waits until every agent is a member and has no problems. */
-export async function untilHealthy(fleet: readonly FleetMachine[], after: string): Promise<void> {
+export async function untilHealthy(fleet: readonly FleetMachine[], token: string, after: string): Promise<void> {
   const server = fleet[0] ?? assert.fail()
-  const token = await server.get('cat /root/muster/management.token')
-  for (const { name, address } of fleet)
-    await until(`${name} has no problems after ${after}`, async () => {
-      const { code, out } = await server.sh(`curl -fsS -H 'X-Consul-Token: ${token}' ${address}:8500/v1/agent/problems`)
+  for (const machine of fleet)
+    await until(`${machine.name} has no problems after ${after}`, async () => {
+      const { code, out } = await machine.sh(`curl -fsS -H 'X-Consul-Token: ${token}' 127.0.0.1:8500/v1/agent/problems`)
       if (code !== 0 || out.trim() !== '[]') throw new Error(out)
       return true
     })

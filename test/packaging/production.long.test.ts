@@ -1,33 +1,57 @@
 import assert from 'node:assert'
 import t from 'tap'
 import { until } from '../support/until.js'
-import { runOnMachines } from './chapter.js'
+import { runOnMachines, typedLines } from './chapter.js'
 import { packageFile } from './packages.js'
-import { bootFleet, prepare, section, startProbe, untilHealthy } from './production-fleet.js'
+import {
+  bootFleet,
+  loseServers,
+  reinstall,
+  section,
+  startProbe,
+  takeFailures,
+  untilHealthy,
+} from './production-fleet.js'
 
 const deb = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
+const initFile = '/etc/muster/10-init.json5'
 
 t.test('the commands in docs/production.md install and restore a cluster on fresh machines', async t => {
-  const fleet = await bootFleet(t, deb)
+  const fleet = await bootFleet(t, deb, 'client2')
+  const later = fleet.pop() ?? assert.fail()
   const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)
-  const admin = (command: string) => at(0).get(`MUSTER_HTTP_TOKEN_FILE=/root/muster/management.token ${command}`)
-  const reinstall = async (...indexes: number[]): Promise<void> => {
-    await Promise.all(indexes.map(i => at(i).powerOff()))
-    for (const i of indexes) fleet[i] = await prepare(await at(i).reinstall(), deb)
-    await runOnMachines(t, section('Install'), indexes.map(at))
-  }
+  const admin = (command: string) => at(0).get(command)
+  const onAll = (script: string) => Promise.all(fleet.map(machine => machine.get(script)))
+
+  const typed = await typedLines(section('Install', 'Start the cluster'), fleet)
+  t.ok(typed.length <= 10, `the cluster takes at most ten lines:\n${typed.join('\n')}`)
+  await onAll('systemctl stop ssh')
+  t.not((await at(0).sh('ssh 10.0.0.2 true')).code, 0, 'there is no SSH')
+  await runOnMachines(t, section('Install'), fleet)
+  const unprivilegedInit = () => at(0).sh('cd / && runuser -u nobody muster init')
+  t.match(await unprivilegedInit(), { code: 1, err: /cannot create .*\n.*as root/ })
+  await runOnMachines(t, section('Start the cluster'), fleet)
+  t.match(await unprivilegedInit(), { code: 1, out: /^$/, err: /denied the request.*\n.*as root/ })
+  await until(
+    'three servers vote',
+    async () => (await admin('muster operator raft list-peers')).match(/ true /g)?.length === 3,
+  )
+  await onAll('systemctl start ssh')
+
+  const secretOf = (key: string) => admin(`sed -n 's/^ *${key}: "\\(.*\\)",/\\1/p' ${initFile}`)
+  const [token, key] = [await secretOf('initial_management'), await secretOf('encrypt')]
   const isHealthy = async (after: string): Promise<void> => {
-    await untilHealthy(fleet, after)
-    const failures = await client.get('cat /root/failures && : > /root/failures')
-    t.equal(failures, '', `no lookup or request failed during ${after}`)
+    await untilHealthy(fleet, token, after)
+    t.equal(await takeFailures(client), '', `no lookup or request failed during ${after}`)
   }
 
-  const setup = ['Install', 'Start the cluster', 'Forward DNS', 'Add a service', 'Run HAProxy from a template']
+  const setup = ['Open the web UI', 'Forward DNS', 'Add a service', 'Run HAProxy from a template']
   await runOnMachines(t, section(...setup, 'Monitor the fleet'), fleet)
   await startProbe(client)
   await admin('muster kv put greeting hello')
   await runOnMachines(t, section('Back up'), fleet)
+  t.match(await admin('env -i PATH=/usr/bin:/bin /etc/cron.daily/muster-backup'), /^Saved/, 'the job needs no login')
   await isHealthy('the installation')
 
   t.match(await admin('muster doctor'), /\bok\b/)
@@ -36,40 +60,48 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   t.equal((await admin('muster info')).match(/encrypted = true/g)?.length, 3)
   t.equal(await client.get('command -v etcd || true'), '', 'a client machine has no etcd')
   t.equal(await at(1).get('pgrep --count etcd'), '1', 'a server runs exactly one etcd')
-  for (const secret of ['management.token', 'encryption.key']) {
-    const search = `grep -rlF -e '${await admin(`cat /root/muster/${secret}`)}' /etc /root /var/lib/muster /var/log`
-    t.equal((await client.sh(search)).out, '', `${secret} never reaches a client machine`)
+  t.equal(await admin(`stat -c %U:%G:%a ${initFile}`), 'root:muster:640')
+  for (const secret of [token, key]) {
+    const search = `grep -rlF -e '${secret}' /etc /root /var/lib/muster /var/log`
+    t.equal((await client.sh(search)).out, '', 'a secret of the servers never reaches a client machine')
   }
-  const secrets = () => admin('cat /root/muster/encryption.key /root/muster/management.token')
-  const original = await secrets()
-  await runOnMachines(t, section('Start the cluster').slice(0, 1), fleet)
-  t.equal(await secrets(), original, 'repeating the first step retains the secrets')
-  const alerts = () => client.get('curl -s 127.0.0.1:9090/api/v1/rules')
-  t.match(await alerts(), '"type":"alerting"', 'Prometheus has the rules')
+  const original = await admin(`cat ${initFile}`)
+  t.notMatch(await admin('muster init'), /muster1_server_/, 'a repeated init adds no fourth server')
+  t.equal(await admin(`cat ${initFile}`), original, 'it retains the secrets')
+  t.match(await at(1).sh('muster init'), { code: 1, err: /already a server of a cluster/ })
+  t.match(await client.get('curl -s 127.0.0.1:9090/api/v1/rules'), '"type":"alerting"', 'Prometheus has the rules')
 
-  await reinstall(2)
+  await t.test("the operator's token serves the web UI, and grants nothing on ACLs", async t => {
+    const header = `X-Consul-Token: ${await admin('cat /root/alice.token')}`
+    const request = (path: string, options = '') =>
+      client.get(`curl -sL -H '${header}' ${options} '10.0.0.1:8500${path}'`)
+    t.match(await request('/'), /<!doctype html>/i)
+    t.match(await request('/v1/internal/ui/services'), '"shop"')
+    t.equal(await request('/v1/kv/note', '-X PUT -d hello'), 'true')
+    t.match(await request('/v1/acl/tokens'), 'Permission denied')
+  })
+
+  await runOnMachines(t, section('Install'), [later])
+  await runOnMachines(t, section('Add a machine'), [...fleet, later])
+  t.equal(await later.get('dig +short @127.0.0.1 -p 8600 shop.service.consul'), '10.0.0.4')
+  t.match(await admin('muster remove client2'), 'deleted 3 of its tokens')
+  await later.powerOff()
+
+  await reinstall(t, fleet, deb, [2])
   await runOnMachines(t, section('Replace a server'), fleet)
   await isHealthy('the replacement')
 
-  const backup = await at(0).get('base64 -w0 /var/backups/muster/$(ls /var/backups/muster | tail -1)')
-  await reinstall(0, 1, 2)
-  at(0).write('/root/backup', backup)
-  await at(0).get('base64 -d /root/backup > /root/backup.tar.gz')
+  await loseServers(t, fleet, deb)
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
 
-  await t.test("muster ready and doctor report a client agent that uses another node's ACL tokens", async t => {
-    const tokens = await client.get('cat /etc/muster/tokens.json')
-    client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
-    await until('readiness fails', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))
-    t.match(await client.sh('muster ready -level=serving'), { code: 0 })
-    await until('doctor reports no-servers', async () =>
-      /muster.service reports .*no-servers/.test((await client.sh('muster doctor')).out),
-    )
-    client.write('/etc/muster/tokens.json', tokens)
-    t.match(await client.sh('muster ready -wait=2m'), { code: 0 })
-  })
+  await reinstall(t, fleet, deb, [0])
+  const joinToken = await at(1).get(
+    `export MUSTER_HTTP_TOKEN=${token}; muster remove server1 > /dev/null && muster join-token create -server`,
+  )
+  await at(0).get(`muster join ${joinToken}`)
+  await isHealthy('the replacement of the first server')
 
   client.write('/etc/muster/blog.json5', '{ service: { name: "blog", port: 8080, tags: ["lb"] } }')
   await until('HAProxy routes to a service of the restored cluster', async () =>
