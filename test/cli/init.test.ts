@@ -39,7 +39,7 @@ t.test('muster init removes its new file if the agent rejects it, but no earlier
   t.strictSame(fs.readdirSync(directory), ['10-init.json5'])
 })
 
-t.test('muster init does not replace a file that has appeared since the agent looked', async t => {
+t.test('muster init does not replace a file that has appeared since the plan', async t => {
   const directory = temporaryDirectory(t)
   const file = path.join(directory, '10-init.json5')
   fs.writeFileSync(file, 'mine')
@@ -52,6 +52,6 @@ t.test('muster init rejects a response that names another file', async t => {
   t.match(await initWith(t, path.join(temporaryDirectory(t), 'other')), { code: 1, err: /Unexpected response/ })
 })
 
-t.test('muster init tells the user to restart an agent of an earlier release', async t => {
+t.test('muster init reports that it cannot use an agent of an earlier release', async t => {
   t.match(await initWith(t, '', {}, { status: 404 }), { code: 1, err: /does not support.*\n.*restart it/ })
 })

@@ -55,7 +55,7 @@ for (const [previous, commit, setUp] of [
     at(1).write('/root/muster_0_any.deb', 'damaged')
     t.not((await admin('bash /opt/upgrade')).code, 0, 'a damaged package fails the commands')
     t.strictSame(await versions(), [version, previous, previous, previous], 'they stop at that machine')
-    t.match(await admin('muster join-token create'), { code: 1, out: '' }, 'join tokens wait for all servers')
+    t.match(await admin('muster join-token create'), { code: 1, out: /^$/ }, 'join tokens wait for all servers')
 
     at(1).copy(current, '/root/muster_0_any.deb')
     const { code, out, err } = await admin('bash /opt/upgrade')
