@@ -58,9 +58,10 @@ t.test('the commands in docs/security.md set up and restore a cluster by hand', 
     client.write('/etc/muster/tokens.json', await admin('muster acl agent-tokens -node=clinet1'))
     await until('readiness fails', async () => (await client.sh('muster ready')).err.includes('agent-tokens -node='))
     t.match(await client.sh('muster ready -level=serving'), { code: 0 })
-    await until('doctor reports no-servers', async () =>
-      /muster.service reports .*no-servers/.test((await client.sh('muster doctor')).out),
+    await until('doctor reports no-servers without any credential', async () =>
+      /muster.service reports .*no-servers/.test((await client.sh('muster doctor -token=')).out),
     )
+    t.match((await client.sh('muster doctor')).out, /no-servers[^]*agent-tokens -node=/, 'root also gets the remedy')
     client.write('/etc/muster/tokens.json', tokens)
     t.match(await client.sh('muster ready -wait=2m'), { code: 0 })
   })
