@@ -1,5 +1,7 @@
 import { localCaller, unrestrictedCaller, recoveryAuthorizer, type DenialTracker } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { sameSecret } from '../../lib/text/same-secret.js'
 import { tokenFromHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { aclDisabled } from './acl-disabled.js'
@@ -42,6 +44,8 @@ interface LocalCredential {
   write(): Promise<void>
 }
 
+const defaultTokenWaitMs = 500
+
 const namedResources = ['agent', 'event', 'key', 'node', 'query', 'service', 'session'] as const
 
 export class Callers {
@@ -82,12 +86,13 @@ export class Callers {
   }
 
   /**
-   * Resolves a request that has the local credential and no token. Never rejects, so that it works without servers.
-   * @param canResolve false skips the default token, whose lookup would wait for a leader
+   * Resolves a request that has the local credential and no token. Never rejects, and waits only briefly for the
+   * permissions of the default token, so that it works without servers.
    */
-  async ofLocalCredential(canResolve: boolean): Promise<Caller> {
+  async ofLocalCredential(clock: Clock): Promise<Caller> {
     const resolve = async (): Promise<Caller> => this.of('', false)
-    return localCaller(this.#deps?.nodeName ?? '', canResolve ? await resolve().catch(() => undefined) : undefined)
+    const tokenless = await waitAtMost(clock, defaultTokenWaitMs, resolve()).catch(() => undefined)
+    return localCaller(this.#deps?.nodeName ?? '', tokenless)
   }
 
   /**

@@ -324,7 +324,7 @@ export class Endpoints {
       && this.#callers.isLocalCredential(header(localCredentialHeader))
       && acceptsLocalCredential(path)
     const found = isLocal
-      ? this.#callers.ofLocalCredential(this.#deps.catalog.loaded)
+      ? this.#callers.ofLocalCredential(this.#deps.clock)
       : this.#callers.of(secret, clusterPort !== undefined)
     const checked = (caller: Caller): Caller => {
       checkAccessRequirements(caller, requires, { rest, query })
