@@ -71,7 +71,7 @@ t.test("one client agent's tokens change no other node through the cluster ports
     Policies: [{ Name: 'global-management' }],
     BoundNode: 'c1',
   })
-  const tokens = [...Object.values(own.tokens), (JSON.parse(all.text) as { SecretID: string }).SecretID] as string[]
+  const tokens = [...(Object.values(own.tokens) as string[]), (JSON.parse(all.text) as { SecretID: string }).SecretID]
   const [ownInfo, info] = [await infoOf(own.agent), await infoOf(other.agent)]
   const state = async () => [await entriesOf(server, 'c2'), await entriesOf(server, 'nas')]
   // Otherwise its live member would hold the name against a heartbeat with another ID.

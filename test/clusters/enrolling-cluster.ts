@@ -7,7 +7,7 @@ import { testKeys } from '../support/identity.js'
 import type { RunResult } from '../support/run.js'
 import { until } from '../support/until.js'
 
-export const managementToken = '11111111-2222-4333-8444-555555555555'
+const managementToken = '11111111-2222-4333-8444-555555555555'
 const headers = { 'x-consul-token': managementToken }
 
 export const quick = { retry_interval: '1s', performance: { leave_drain_time: '0s' } }

@@ -194,7 +194,12 @@ export class ApiClient {
     const hint = response.headers['x-muster-hint']
     if (saved !== undefined && response.statusCode === 403 && typeof hint === 'string')
       response.headers['x-muster-hint'] = `${hint} (the token is from ${saved.file})`
-    if (local === 'unreadable' && isLocalPath && typeof hint === 'string' && /^a request without a token/.test(hint))
+    if (
+      local === 'unreadable'
+      && isLocalPath
+      && typeof hint === 'string'
+      && hint.startsWith('a request without a token')
+    )
       response.headers['x-muster-hint'] = `${hint}, or run this command as root or as the agent's user`
     return response
   }
@@ -207,7 +212,8 @@ export class ApiClient {
     const { auth } = this.#settings
     const { token } = saved ?? this.#settings
     const { target } = local ?? saved ?? this.#settings
-    const tls = { ...this.#settings.tls, serverName: this.#settings.tls.serverName || this.host }
+    const { serverName = '' } = this.#settings.tls
+    const tls = { ...this.#settings.tls, serverName: serverName || this.host }
     const secure = target.kind === 'tcp' && target.tls
     const options = {
       agent: secure ? this.#secureAgent : plainAgent,

@@ -15,7 +15,7 @@ export interface JoinScope {
   readonly expirationTime?: number
 }
 
-export const maxJoinServices = 64
+const maxJoinServices = 64
 
 /** Whether an enrollment may name this node or service. It becomes part of ACL rules, so it must not end a string. */
 export const isEnrolledName = (name: string): boolean => /^[a-z0-9][\w.-]{0,252}$/i.test(name)

@@ -6,7 +6,7 @@ import { memberAlive, type Catalog } from '../../../src/catalog/index.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { now, run } from './requests.js'
 
-export const ca = 'the CA'
+const ca = 'the CA'
 
 export const joinTokenRequest = (overrides: Partial<JoinTokenRequest> = {}): JoinTokenRequest => {
   const hash = overrides.hash ?? randomUUID()

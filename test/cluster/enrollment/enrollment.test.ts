@@ -172,7 +172,9 @@ void t.test('a malformed request gets a client error, changes nothing and reveal
     badName.map(([text, bad]) => ({ ...valid, node: `n${bad}${text}` })),
     fc.string().map(nodeId => ({ ...valid, nodeId })),
     fc.string().map(secret => ({ ...valid, secret })),
-    fc.tuple(kind, fc.oneof(fc.string(), notText)).map(([name, value]) => ({ ...valid, secrets: { ...valid.secrets, [name]: value } })),
+    fc
+      .tuple(kind, fc.oneof(fc.string(), notText))
+      .map(([name, value]) => ({ ...valid, secrets: { ...valid.secrets, [name]: value } })),
     fc.constant({ ...valid, secrets: { ...valid.secrets, dns: valid.secrets.agent } }),
   )
   const text = JSON.stringify(valid)

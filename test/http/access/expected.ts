@@ -1,27 +1,10 @@
 import { startCoordinate } from '../../../src/model/catalog/coordinate.js'
 import { ids } from './world.js'
+import { ofAccessControl } from './expected-acl.js'
+import { filteredTo, may, mayWrite, replyWith, shows, without } from './expected-replies.js'
 import type { Expected, ExpectedAccess, ExpectedReply } from './expected-types.js'
 
 export type { Expected, ExpectedReply }
-
-const denied: ExpectedReply = { status: 403, body: 'Permission denied' }
-/** The name is omitted if the caller neither sent it nor may read it. */
-const missing = (access: string, name: string): ExpectedReply => ({
-  status: 403,
-  body: new RegExp(`^Permission denied: Missing ${access}(?: on ${name})?$`),
-})
-const filteredTo = (body: string): ExpectedReply => ({ status: 200, body })
-const without = (hides: RegExp): ExpectedReply => ({ status: 200, hides })
-const shows = (body: RegExp): ExpectedReply => ({ status: 200, body })
-const replyWith = (status: number, body?: RegExp): ExpectedReply => ({ status, ...(body && { body }) })
-
-/** Permissions whose absence causes Consul's plain `Permission denied`. */
-const may = (...permissions: readonly string[]): Readonly<Record<string, ExpectedReply>> =>
-  Object.fromEntries(permissions.map(permission => [permission, denied]))
-const mayWrite = (...permissions: readonly string[]): Readonly<Record<string, ExpectedReply>> =>
-  Object.fromEntries(
-    permissions.map(permission => [permission, missing(...(permission.split(' ') as [string, string]))]),
-  )
 
 const noOperation: ExpectedReply = {
   status: 409,
@@ -46,7 +29,6 @@ const reading = (kind: string, input: object, permission: string, body: RegExp):
 const nodeMeta = { Node: 'box', ID: ids.node, Address: '192.0.2.1' }
 const secondNode = 'd00d0000-0000-4000-8000-000000000001'
 const service = (name: string, id = name): object => ({ Service: name, ID: id })
-const rules = { Name: 'new', Rules: '' }
 const autopilot = (access: string): ExpectedAccess => ({
   [`operator:${access}`]: { status: 403, body: `Permission denied: Missing operator:${access} permissions` },
 })
@@ -58,7 +40,6 @@ const keyringWrite: Expected = {
   whenAllowed: noKeyring,
 }
 const instance: ExpectedAccess = { 'node:read box': filteredTo('[]'), 'service:read web': filteredTo('[]') }
-const aclRead: Expected = { requires: may('acl:read') }
 const noProfile: Expected = { requires: may('operator:read'), whenAllowed: replyWith(404) }
 
 const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
@@ -428,93 +409,6 @@ const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   'HEAD /debug/pprof/heap': [noProfile],
   'HEAD /debug/pprof/trace': [noProfile],
   'HEAD /debug/pprof/goroutine': [noProfile],
-}
-
-const onAcl = (target: string, body?: unknown, permission = 'acl:write'): readonly Expected[] => [
-  { target: `/v1/acl/${target}`, ...(body !== undefined && { body }), requires: may(permission) },
-]
-const seen = (target: string): readonly Expected[] => onAcl(target, undefined, 'acl:read')
-
-const ofAccessControl: Readonly<Record<string, readonly Expected[]>> = {
-  'PUT /v1/acl/bootstrap': [{ requires: 'nothing', whenAllowed: replyWith(403, /ACL bootstrap no longer allowed/) }],
-  'GET /v1/acl/replication': [{ requires: 'nothing' }],
-  'GET /v1/internal/acl/rights': [{ requires: 'anybody' }],
-  'GET /v1/internal/acl/copies/policies': [aclRead],
-  'GET /v1/internal/acl/copies/roles': [aclRead],
-  'GET /v1/internal/acl/copies/tokens': [{ requires: may('acl:write') }],
-  'POST /v1/acl/login': [
-    { body: { AuthMethod: 'x' }, requires: 'nothing', whenAllowed: replyWith(403, /auth method "x" not found/) },
-  ],
-  // Only a token from a login can log out.
-  'POST /v1/acl/logout': [{ requires: 'a token', whenAllowed: denied }],
-  'GET /v1/acl/token/self': [{ requires: 'a token' }],
-  'POST /v1/internal/acl/authorize': [{ body: [], requires: 'anybody' }],
-  'GET /v1/acl/explain': [
-    { target: '/v1/acl/explain?resource=key&segment=a&access=read', requires: 'anybody' },
-    {
-      target: `/v1/acl/explain?resource=key&segment=a&access=read&accessor=${ids.token}`,
-      requires: may('acl:read'),
-    },
-  ],
-  'GET /v1/acl/join-tokens': [aclRead],
-  'PUT /v1/acl/join-token': [{ body: {}, requires: may('acl:write'), whenAllowed: replyWith(400, /only a server/) }],
-  'DELETE /v1/acl/join-token/*': [
-    { target: '/v1/acl/join-token/gone', requires: may('acl:write'), whenAllowed: replyWith(404) },
-  ],
-  'GET /v1/acl/tokens': [aclRead],
-  'PUT /v1/acl/token': onAcl('token', {}),
-  'GET /v1/acl/token/*': seen(`token/${ids.token}`),
-  'PUT /v1/acl/token/*': onAcl(`token/${ids.token}`, {}),
-  'DELETE /v1/acl/token/*': onAcl(`token/${ids.token}`),
-  'PUT /v1/acl/token/*/clone': onAcl(`token/${ids.token}/clone`, {}),
-  'GET /v1/acl/policies': [aclRead],
-  'PUT /v1/acl/policy': onAcl('policy', rules),
-  'GET /v1/acl/policy/*': seen(`policy/${ids.policy}`),
-  'PUT /v1/acl/policy/*': onAcl(`policy/${ids.policy}`, rules),
-  'DELETE /v1/acl/policy/*': onAcl(`policy/${ids.policy}`),
-  'GET /v1/acl/policy/name/*': seen('policy/name/ops'),
-  'GET /v1/acl/roles': [aclRead],
-  'PUT /v1/acl/role': onAcl('role', { Name: 'new' }),
-  'GET /v1/acl/role/*': seen(`role/${ids.role}`),
-  'PUT /v1/acl/role/*': onAcl(`role/${ids.role}`, { Name: 'new' }),
-  'DELETE /v1/acl/role/*': onAcl(`role/${ids.role}`),
-  'GET /v1/acl/role/name/*': seen('role/name/crew'),
-  'GET /v1/acl/auth-methods': [aclRead],
-  'PUT /v1/acl/auth-method': [
-    { body: { Name: 'new', Type: 'x' }, requires: may('acl:write'), whenAllowed: replyWith(500) },
-  ],
-  'GET /v1/acl/auth-method/*': seen('auth-method/door'),
-  'PUT /v1/acl/auth-method/*': [
-    {
-      target: '/v1/acl/auth-method/door',
-      body: { Name: 'door', Type: 'x' },
-      requires: may('acl:write'),
-      whenAllowed: replyWith(500),
-    },
-  ],
-  'DELETE /v1/acl/auth-method/*': onAcl('auth-method/door'),
-  'GET /v1/acl/binding-rules': [aclRead],
-  'PUT /v1/acl/binding-rule': onAcl('binding-rule', { AuthMethod: 'door', BindType: 'service', BindName: 'web' }),
-  'GET /v1/acl/binding-rule/*': seen(`binding-rule/${ids.bindingRule}`),
-  'PUT /v1/acl/binding-rule/*': onAcl(`binding-rule/${ids.bindingRule}`, { BindType: 'service', BindName: 'api' }),
-  'DELETE /v1/acl/binding-rule/*': onAcl(`binding-rule/${ids.bindingRule}`),
-  'GET /v1/acl/templated-policies': [aclRead],
-  'GET /v1/acl/templated-policy/name/*': seen('templated-policy/name/builtin/service'),
-  'POST /v1/acl/templated-policy/preview/*': onAcl(
-    'templated-policy/preview/builtin/node',
-    { Name: 'box' },
-    'acl:read',
-  ),
-  'PUT /v1/acl/create': onAcl('create', { Name: 'new' }),
-  'PUT /v1/acl/update': onAcl('update', { ID: 'old', Name: 'new' }),
-  'PUT /v1/acl/clone/*': onAcl('clone/old'),
-  'PUT /v1/acl/destroy/*': onAcl('destroy/old'),
-  // The ID in the path is the secret.
-  'GET /v1/acl/info/*': [{ target: '/v1/acl/info/old', requires: 'nothing', whenAllowed: shows(/"old"/) }],
-  'GET /v1/acl/list': onAcl('list'),
-  'GET /v1/acl/missing': seen('missing'),
-  'POST /v1/acl/rules/translate': onAcl('rules/translate', 'key "a" { policy = "read" }', 'acl:read'),
-  'GET /v1/acl/rules/translate/*': seen(`rules/translate/${ids.legacy}`),
 }
 
 /** The required permissions of every operation, based on Consul's. */

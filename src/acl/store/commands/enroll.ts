@@ -24,7 +24,7 @@ import { policyWrites } from './policy.js'
 import { deleteTokensOfNode } from './remove-machine.js'
 import { assertFreeId, putToken } from './token-writes.js'
 
-export const maxEnrollments = 100_000
+const maxEnrollments = 100_000
 
 export interface EnrollRequest extends EnrollingMachine {
   /** The hash of the join token's secret. */

@@ -16,7 +16,7 @@ export interface NodeInDatacenter {
 }
 
 /** The removed machines that are remembered. The oldest is forgotten first. */
-export const maxRemovedMachines = 10_000
+const maxRemovedMachines = 10_000
 /** Each takes three keys, and an external etcd allows 128 operations. */
 const maxTokensAtOnce = 30
 
