@@ -46,6 +46,18 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
     t.equal(await takeFailures(client), '', `no lookup or request failed during ${after}`)
   }
 
+  const routesToNewService = async (name: string): Promise<void> => {
+    client.write(`/etc/muster/${name}.json5`, `{ service: { name: "${name}", port: 8080, tags: ["lb"] } }`)
+    const request = () => client.get(`curl -s -H "Host: ${name}" http://10.0.0.4/`)
+    await until(`HAProxy routes to ${name}`, async () => (await request()).includes('hello from shop')).catch(
+      async (error: unknown) => {
+        const state = `muster explain ${name}; muster doctor; grep ${name} /etc/haproxy/haproxy.cfg`
+        t.comment((await client.sh(`${state}; journalctl -n 80 -u muster -u 'muster-*' -u haproxy`)).out)
+        throw error
+      },
+    )
+  }
+
   const setup = ['Open the web UI', 'Forward DNS', 'Add a service', 'Run HAProxy from a template']
   await runOnMachines(t, section(...setup, 'Monitor the fleet'), fleet)
   await startProbe(client)
@@ -95,6 +107,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')
+  await routesToNewService('blog')
 
   await reinstall(t, fleet, deb, [0])
   const joinToken = await at(1).get(
@@ -102,9 +115,5 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   )
   await at(0).get(`muster join ${joinToken}`)
   await isHealthy('the replacement of the first server')
-
-  client.write('/etc/muster/blog.json5', '{ service: { name: "blog", port: 8080, tags: ["lb"] } }')
-  await until('HAProxy routes to a service of the restored cluster', async () =>
-    (await client.get('curl -s -H "Host: blog" http://10.0.0.4/')).includes('hello from shop'),
-  )
+  await routesToNewService('wiki')
 })
