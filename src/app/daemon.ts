@@ -171,6 +171,7 @@ function propagateSettings(
     views.update(next)
     dns.update(next)
     http.update(next)
+    role.mirror?.update(next)
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })

@@ -25,6 +25,7 @@ export { upsertNode } from './commands/upsert-node.js'
 export type { KvData, KvEntry } from './kv/types.js'
 export { kvAcquire, kvCas, kvCopy, kvDelete, kvDeleteCas, kvDeleteTree, kvPut, kvRelease } from './commands/kv/kv.js'
 export {
+  setMirrorExclusions,
   startMirror,
   stopMirror,
   isLocalNode,

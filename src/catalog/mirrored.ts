@@ -13,7 +13,7 @@ export function assertKeyNotMirrored({ mirror }: Pick<DraftReads, 'mirror'>, key
   throw mirroredFrom(
     mirror.get()?.address ?? '',
     `key ${JSON.stringify(key)}`,
-    'or remove its prefix from mirror.kv_prefixes',
+    'or add its prefix to mirror.kv_exclude',
   )
 }
 

@@ -214,6 +214,11 @@ const backup: readonly CommandEntry[] = [
     summary: 'Import data from a Consul or muster cluster',
     load: () => import('./import/command.js'),
   },
+  {
+    name: 'mirror remove-copies',
+    summary: 'Delete the nodes that muster has exported to Consul',
+    load: () => import('./mirror/remove-copies.js'),
+  },
 ]
 
 const encryption: readonly CommandEntry[] = [

@@ -276,6 +276,8 @@ export interface Settings {
     readonly caFile: string
     /** Prefixes of the keys to mirror; '' matches all. */
     readonly kvPrefixes: readonly string[]
+    readonly kvExclude: readonly string[]
+    readonly export: boolean
     readonly allowUnprotected: boolean
   }
   /** Settings for the agent's own etcd or an external one. File settings are paths. */

@@ -54,6 +54,12 @@ export const problemSeverities = {
   'mirror-incomplete': 'warning',
   'mirror-refused': 'error',
   'mirror-unprotected': 'error',
+  'mirror-exclusion': 'error',
+  'export-failing': 'error',
+  'export-conflict': 'error',
+  'export-held': 'error',
+  'export-unprotected': 'error',
+  'export-stopped': 'error',
 } as const
 
 export type ProblemCode = keyof typeof problemSeverities

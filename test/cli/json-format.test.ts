@@ -23,7 +23,7 @@ const without: Readonly<Record<string, readonly string[]>> = {
   'it writes files': ['debug', 'login', 'snapshot save', 'tls ca create', 'tls cert create'],
   'it performs an action and prints only a confirmation': [
     ...['join', 'leave', 'force-leave', 'logout', 'services register', 'services deregister', 'snapshot restore'],
-    ...['stop', 'template reload', 'template stop', 'kv put', 'kv delete', 'kv import'],
+    ...['stop', 'template reload', 'template stop', 'kv put', 'kv delete', 'kv import', 'mirror remove-copies'],
     ...['operator raft remove-peer', 'operator raft transfer-leader', 'operator autopilot set-config'],
     ...['acl agent-tokens', 'acl set-agent-token', 'acl token delete', 'acl policy delete', 'acl role delete'],
     ...['acl auth-method delete', 'acl binding-rule delete', 'join-token revoke', 'remove'],

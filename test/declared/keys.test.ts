@@ -324,7 +324,7 @@ t.test('a key of the API is taken over with a warning, but not while it is locke
   const session = await openSession(dc)
   await dc.catalog.execute(kvPut(data('plain')))
   await dc.catalog.execute(kvAcquire(data('locked'), session))
-  await dc.catalog.execute(startMirror({ address: 'http://consul:8500', prefixes: ['consul/'] }))
+  await dc.catalog.execute(startMirror({ address: 'http://consul:8500', prefixes: ['consul/'], excluded: [] }))
   server.write(kv({ 'plain': 'hunter2', 'locked': 'hunter2', 'consul/a': 'hunter2' }))
   await dc.run()
   t.strictSame(dc.keys, { locked: 'api', plain: 'hunter2' })

@@ -22,6 +22,7 @@ const sections = {
   'HTTP': ['http'],
   'Templates': ['template'],
   'Containers': ['sources'],
+  'Migration from Consul': ['mirror'],
   'Runtime': ['runtime'],
 }
 
@@ -29,6 +30,7 @@ const onServers = 'Only on servers.'
 const sameOnServers = 'Only on servers, which all report the same values, so use `max by (status)`.'
 const withOwnEtcd = 'Only on servers that run etcd.'
 const asExporter = "Name and labels are those of Prometheus' Consul exporter."
+const whileExporting = 'Only on the leader, with `mirror.export`.'
 const withSource = 'Only with `sources.docker`.'
 
 /** Notes that supplement a metric's help text. */
@@ -49,6 +51,8 @@ const notes = {
   'cluster.silent_members': `See [failure detection](../clusters.md#failure-detection). ${onServers}`,
   'views.age_seconds':
     'This is the [age](../clusters.md#old-data) of the data for DNS and blocking queries; 0 while it is current.',
+  'mirror.export_lag_seconds': whileExporting,
+  'mirror.exported_nodes': whileExporting,
   'raft.is_leader': withOwnEtcd,
   'etcd.compactions': withOwnEtcd,
   'etcd.quota_bytes': withOwnEtcd,

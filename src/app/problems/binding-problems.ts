@@ -5,9 +5,8 @@ import type { Problem } from '../../lib/problem.js'
 import type { Caller } from '../../model/acl/access.js'
 import { nodeOfAgentToken } from '../../model/acl/agent-token-names.js'
 import { buildOf } from '../../version.js'
+import { countWithNames } from './count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
-
-const maxNames = 3
 
 /**
  * Why one machine's tokens can still change other nodes: they are not bound, or an agent ignores that they are.
@@ -33,7 +32,7 @@ function summarize(tokens: readonly Token[]) {
 
 function unboundProblems(nodes: readonly string[], { authorizer }: Caller): readonly Problem[] {
   if (nodes.length === 0) return []
-  const which = describe(nodes, 'node', () => authorizer.allows('acl', 'read'))
+  const which = countWithNames(nodes, 'node', () => authorizer.allows('acl', 'read'))
   return [
     {
       code: 'acl-unbound-tokens',
@@ -49,7 +48,7 @@ function olderAgents(members: readonly Member[], { authorizer }: Caller): readon
     .filter(({ status, tags }) => status !== 'left' && predatesBoundTokens(buildOf(tags.build ?? '')))
     .map(({ name }) => name)
   if (names.length === 0) return []
-  const which = describe(names, 'agent', name => authorizer.allows('node', 'read', name))
+  const which = countWithNames(names, 'agent', name => authorizer.allows('node', 'read', name))
   return [
     {
       code: 'acl-binding-ignored',
@@ -58,11 +57,4 @@ function olderAgents(members: readonly Member[], { authorizer }: Caller): readon
       remedy: 'upgrade the agents that "muster members" and "muster members -wan" list with such a version',
     },
   ]
-}
-
-/** Returns a count with the first names that the caller may see, such as `2 nodes (n1, n2)`. */
-function describe(names: readonly string[], noun: string, isVisible: (name: string) => boolean): string {
-  const shown = names.filter(isVisible).sort().slice(0, maxNames)
-  const examples = shown.length === 0 ? '' : ` (${shown.join(', ')}${shown.length < names.length ? ', ...' : ''})`
-  return `${names.length} ${noun}${names.length === 1 ? '' : 's'}${examples}`
 }

@@ -86,6 +86,8 @@ export interface AgentRole {
   /** Absent on a client agent. */
   readonly externalChecks?: ExternalChecks
   /** Absent on a client agent. */
+  readonly mirror?: { update(settings: Settings): void }
+  /** Absent on a client agent. */
   readonly joinTokens?: JoinTokenIssuer
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed

@@ -20,7 +20,7 @@ import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
 import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enrollment.js'
-import { mirrorTask } from '../mirror-consul.js'
+import { MirrorTask } from '../mirror/mirror-task.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
 import { openProbeKey } from '../cluster/probe-key.js'
@@ -62,11 +62,11 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const wan: Wan = openWan(deps, catalog, () => membership)
   const permissions = tokenPermissionsOf(deps, catalog)
   const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
-  const mirror = mirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
+  const mirror = new MirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
   const readiness = afterDeclarations(backend, declarations)
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
-  const tasks = [mirror, () => externalChecks.start(), enrollmentReaperTask(deps, catalog)]
+  const tasks = [mirror.start, () => externalChecks.start(), enrollmentReaperTask(deps, catalog)]
   const membership: ClusterMembership = openClusterMembership(deps, backend, { wan, tasks, declarations })
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
@@ -85,6 +85,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     readiness: unlessRejected(readiness, () => membership.rejection),
     declarations,
     externalChecks,
+    mirror,
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',

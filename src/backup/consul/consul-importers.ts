@@ -28,6 +28,7 @@ import {
   sessionOf,
   tokenOf,
 } from './consul-objects.js'
+import { exportedCopyReason, isExportedCopy } from './export/mark.js'
 
 export interface ImportContext {
   /** Wall-clock milliseconds, for token expiry. */
@@ -58,8 +59,10 @@ const registration: RecordImporter = {
   typeName: 'registration',
   nameOf: ({ Node, Service, Check }) =>
     [Node, fieldsOf(Service).ID, fieldsOf(Check).CheckID].map(text).filter(Boolean).join('/'),
-  toCommand: fields =>
-    isMesh(text(fieldsOf(fields.Service).Kind)) ? meshUnsupported : register(registrationOf(fields)),
+  toCommand: fields => {
+    if (isExportedCopy({ ID: fields.ID, Meta: fields.NodeMeta })) return exportedCopyReason
+    return isMesh(text(fieldsOf(fields.Service).Kind)) ? meshUnsupported : register(registrationOf(fields))
+  },
 }
 
 const key: RecordImporter = {

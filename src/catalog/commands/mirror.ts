@@ -10,15 +10,31 @@ import { drafted } from './draft.js'
 import { sameContent } from './kv/kv-write.js'
 import { syncNode, type SyncProgress, type SyncRequest } from './sync-node.js'
 
-/** Sets what is mirrored. A concurrent lock acquisition on any server either commits first or is rejected. */
+/**
+ * Sets what is mirrored, and retains the exclusions of a running mirror. A concurrent lock acquisition on any server
+ * either commits first or is rejected.
+ */
 export const startMirror =
-  ({ address, prefixes }: MirrorData): CatalogCommand<true> =>
+  ({ address, prefixes, excluded }: MirrorData): CatalogCommand<true> =>
   state =>
     drafted(draft => {
       const existing = state.mirror.get()
       if (existing?.address === address && sameData(existing.prefixes, prefixes)) return true as const
       draft.requireUnchanged(mirrorKey, existing?.modified)
-      draft.put(mirrorKey, bytes({ address, prefixes }))
+      draft.put(mirrorKey, bytes({ address, prefixes, excluded: existing?.excluded ?? excluded }))
+      return true as const
+    })(state)
+
+/** Changes the excluded prefixes of a running mirror. */
+export const setMirrorExclusions =
+  (change: (excluded: readonly string[]) => readonly string[]): CatalogCommand<true> =>
+  state =>
+    drafted(draft => {
+      const existing = state.mirror.get()
+      if (existing === undefined) return true as const
+      const { modified, ...data } = existing
+      draft.requireUnchanged(mirrorKey, modified)
+      draft.put(mirrorKey, bytes({ ...data, excluded: change(data.excluded) }))
       return true as const
     })(state)
 
@@ -42,12 +58,14 @@ export const mirrorKeys =
   ({ put, remove }: { readonly put: readonly KvData[]; readonly remove: readonly string[] }): CatalogCommand<number> =>
   state =>
     drafted(draft => {
-      for (const data of put) {
+      // A prefix may be excluded concurrently.
+      draft.requireUnchanged(mirrorKey, state.mirror.get()?.modified)
+      for (const data of put.filter(({ key }) => state.mirror.covers(key))) {
         const existing = state.kv.get(data.key)
         if (existing !== undefined && sameContent(existing, data) && state.kv.isMirrored(data.key)) continue
         draft.put(kvKey(data.key), encodeKv(data, true))
       }
-      for (const key of remove) if (state.kv.isMirrored(key)) draft.delete(kvKey(key))
+      for (const key of remove) if (state.kv.isMirrored(key) && state.mirror.covers(key)) draft.delete(kvKey(key))
       return draft.size
     })(state)
 

@@ -11,6 +11,8 @@ export interface MirrorData {
   readonly address: string
   /** Mirrored KV prefixes; '' matches all keys. */
   readonly prefixes: readonly string[]
+  /** Prefixes whose keys this cluster has taken over. */
+  readonly excluded: readonly string[]
 }
 
 export interface MirrorRecord extends MirrorData {
@@ -44,7 +46,12 @@ export class MirrorTable implements Table<MirrorReads>, MirrorReads {
   }
 
   covers(key: string, below = false): boolean {
-    return this.get()?.prefixes.some(prefix => key.startsWith(prefix) || (below && prefix.startsWith(key))) ?? false
+    const record = this.get()
+    if (record === undefined) return false
+    const isIncluded = (start: string): boolean => !record.excluded.some(prefix => start.startsWith(prefix))
+    return record.prefixes.some(prefix =>
+      key.startsWith(prefix) ? isIncluded(key) : below && prefix.startsWith(key) && isIncluded(prefix),
+    )
   }
 
   apply(change: StoreChange, touched: TouchedTopics): void {
@@ -56,5 +63,10 @@ export class MirrorTable implements Table<MirrorReads>, MirrorReads {
 
 function decodeMirror(entry: StoreEntry): MirrorRecord {
   const fields = parse(entry)
-  return { address: text(fields.address), prefixes: list(fields.prefixes), modified: entry.modified }
+  return {
+    address: text(fields.address),
+    prefixes: list(fields.prefixes),
+    excluded: list(fields.excluded),
+    modified: entry.modified,
+  }
 }

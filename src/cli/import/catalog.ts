@@ -1,4 +1,4 @@
-import { queryProblem, tokenSecrets } from '../../backup/consul/index.js'
+import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../../backup/consul/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
@@ -21,8 +21,12 @@ const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(te
 async function readNodes({ client, skipped }: ImportReadContext): Promise<readonly ImportItem[]> {
   const checks = grouped(await client.get<readonly Fields[]>('/v1/health/state/any'), ({ Node }) => text(Node))
   const items: ImportItem[] = []
-  for (const { Node } of await client.get<readonly Fields[]>('/v1/catalog/nodes')) {
-    const name = text(Node)
+  for (const node of await client.get<readonly Fields[]>('/v1/catalog/nodes')) {
+    const name = text(node.Node)
+    if (isExportedCopy(node)) {
+      skipped.add('node', exportedCopyReason, name)
+      continue
+    }
     const nodeChecks = checks.get(name) ?? []
     if (nodeChecks.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
       skipped.add('node', 'managed by an agent, which registers it and its services: run muster there', name)

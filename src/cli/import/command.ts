@@ -1,11 +1,11 @@
-import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet } from '../../lib/process/flags.js'
 import { formatSkipped } from '../../backup/consul/index.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { importAll, type ImportOutcome, type ImportReport } from './import.js'
+import { flagsOfSource } from './source-flags.js'
 import type { Io } from '../output/io.js'
 
 export const command: CliCommand = {
@@ -49,22 +49,6 @@ export const command: CliCommand = {
     printProblems(report, io)
     return report.failures.length === 0 ? 0 : 1
   },
-}
-
-/**
- * Returns the flags for connecting to the source cluster.
- * @throws MusterError USAGE
- */
-function flagsOfSource(flags: ParsedFlags): ParsedFlags {
-  const [from, token] = [flagValue(flags, 'from'), flagValue(flags, 'from-token')]
-  if (from === undefined || from === '')
-    throw new MusterError('USAGE', 'Missing -from', { hint: 'write -from=http://consul:8500' })
-  const values = new Map(flags.values).set('http-addr', [from])
-  if (token !== undefined) {
-    values.set('token', [token])
-    values.delete('token-file')
-  }
-  return { ...flags, values }
 }
 
 /** Maximum number of names listed for each kind. */

@@ -2,6 +2,8 @@ import { errorMessage, MusterError } from '../../lib/errors.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { SkippedRecordList, type CopiedObject } from '../../backup/consul/index.js'
 import type { ApiClient } from '../api/client.js'
+import type { KvPair } from '../kv/keys.js'
+import { readMirrorState } from '../mirror/state.js'
 import { accessKinds, canReadAll } from './acl.js'
 import { nodes, queries, reportMesh } from './catalog.js'
 import { ImportProtection } from './protection.js'
@@ -158,7 +160,14 @@ async function importKeys(
 ): Promise<ImportOutcome> {
   const [added, changed]: [string[], string[]] = [[], []]
   let same = 0
-  for await (const difference of compareKeys(from, to)) {
+  const excluded = (await readMirrorState(to))?.Excluded ?? []
+  const isCopied = ({ key }: KvPair): boolean => {
+    const isExcluded = excluded.some(prefix => key.startsWith(prefix))
+    if (isExcluded) skipped.add('key', 'under mirror.kv_exclude, where the destination has the newer data', key)
+    return !isExcluded
+  }
+  for await (const all of compareKeys(from, to)) {
+    const difference = { ...all, added: all.added.filter(isCopied), changed: all.changed.filter(isCopied) }
     const desired = [...difference.added, ...difference.changed]
     for (const { key, session } of desired)
       if (session !== '')

@@ -16,17 +16,20 @@ export function resolveMirror(reader: SettingsReader, { server }: Pick<Settings,
       code: 'ignored-key',
       message: '"mirror" is ignored: this is a client agent, and only servers mirror Consul',
     })
-  if (address === '' && reader.written('mirror.token') !== undefined)
-    reader.report('mirror.token', {
-      severity: 'warning',
-      code: 'ignored-key',
-      message: '"mirror.token" is ignored: "mirror.address" is not set',
-    })
+  for (const key of ['mirror.token', 'mirror.export', 'mirror.kv_exclude'])
+    if (address === '' && reader.written(key) !== undefined)
+      reader.report(key, {
+        severity: 'warning',
+        code: 'ignored-key',
+        message: `"${key}" is ignored: "mirror.address" is not set`,
+      })
   return {
     address: address.replace(/\/$/, ''),
     token: reader.text('mirror.token'),
     caFile: reader.text('mirror.ca_file'),
     kvPrefixes: reader.list('mirror.kv_prefixes'),
+    kvExclude: reader.list('mirror.kv_exclude'),
+    export: reader.flag('mirror.export'),
     allowUnprotected: reader.flag('mirror.allow_unprotected'),
   }
 }

@@ -30,6 +30,7 @@ import { kvRoutes } from './kv.js'
 import { operatorAutopilotRoutes } from './operator/autopilot.js'
 import { operatorKeyringRoutes } from './operator/keyring.js'
 import { operatorMachineRoutes } from './operator/machines.js'
+import { operatorMirrorRoutes } from './operator/mirror.js'
 import { operatorRaftRoutes } from './operator/raft.js'
 import { profileRoutes } from './profile.js'
 import { operatorUsageRoutes } from './operator/usage.js'
@@ -76,6 +77,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   operatorAutopilotRoutes,
   operatorKeyringRoutes,
   operatorMachineRoutes,
+  operatorMirrorRoutes,
   operatorUsageRoutes,
   internalUiRoutes,
   aclRoutes,

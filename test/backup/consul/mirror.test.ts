@@ -15,7 +15,9 @@ function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly
       catalog,
       source: { address: `http://127.0.0.1:${source.port}`, token, caCert: '' },
       prefixes,
+      excluded: [],
       clock: systemClock,
+      onOwnCopies: () => undefined,
       onCopied: part => {
         events.push(`copied ${part}`)
       },

@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { anonymousAccessor } from '../../../src/model/acl/access.js'
 import { initializeAcls, TokenPermissions } from '../../../src/acl/store/index.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
-import { mirrorTask } from '../../../src/app/mirror-consul.js'
+import { MirrorTask } from '../../../src/app/mirror/mirror-task.js'
 import { ProblemList } from '../../../src/app/problems/problem-list.js'
 import type { Settings } from '../../../src/config/index.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
@@ -56,8 +56,9 @@ function mirror(t: Test, source: Served, target: Served, more: Partial<Settings[
     ? new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy, now: Date.now })
     : undefined
   const deps = { settings, catalog, clock: fastClock, log: new RecordingLog() }
-  const problems = new ProblemList(new RecordingMetrics())
-  const task = mirrorTask({ ...deps, callers, problems, tokens: { default: defaultToken } })()
+  const metrics = new RecordingMetrics()
+  const problems = new ProblemList(metrics)
+  const task = new MirrorTask({ ...deps, callers, problems, metrics, tokens: { default: defaultToken } }).start()
   const problem = () => problems.of(unrestrictedCaller).find(({ code }) => /refused|unprotected/.test(code))
   const stop = (): void => {
     task.close()

@@ -36,6 +36,8 @@ const free = [
   'keygen',
   'login',
   'man',
+  // Its writes go to Consul. test/backup/consul/export.test.ts covers them.
+  'mirror remove-copies',
   'ready',
   'snapshot decode',
   'snapshot inspect',

@@ -191,6 +191,14 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
     quotaBytes: 4 * 1024 ** 3,
   },
   sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
-  mirror: { address: '', token: '', caFile: '', kvPrefixes: [''], allowUnprotected: false },
+  mirror: {
+    address: '',
+    token: '',
+    caFile: '',
+    kvPrefixes: [''],
+    kvExclude: [],
+    export: false,
+    allowUnprotected: false,
+  },
   ...overrides,
 })

@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { number, text } from '../../../lib/data/field-values.js'
 import { withTimeout } from '../../../lib/async/with-timeout.js'
-import type { Fields } from '../../../lib/data/plain-data.js'
+import { objectsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { requestUrl } from '../../../lib/http/request-url.js'
 import { tokenForHeader, tokenHeader } from '../../../model/acl/token-header.js'
 
@@ -71,24 +71,39 @@ export async function queryConsul(
   return { index: newest, body: status === 200 ? body : undefined }
 }
 
+/** Maximum operations per transaction that all Consul versions accept. */
+export const maxOperations = 64
+
 /**
- * Runs the reads in one transaction and returns the indexes of those whose objects do not exist.
+ * Returns the operations that failed, in which case the transaction has changed nothing.
  * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
  */
-export async function findMissingObjects(
+export async function runTransaction(
   api: ConsulApi,
   operations: readonly Fields[],
   signal: AbortSignal,
-): Promise<ReadonlySet<number>> {
+): Promise<readonly { readonly index: number; readonly reason: string }[]> {
   const path = '/v1/txn'
   const request = { method: 'PUT', path, body: JSON.stringify(operations), timeoutMs: responseTimeoutMs } as const
   const { status, body } = await send(api, request, signal)
-  if (status === 200) return new Set()
-  if (status !== 409) throw statusError(api.address, path, status, body)
-  const { Errors: errors } = JSON.parse(body) as { readonly Errors: readonly Fields[] }
-  return new Set(
-    errors.filter(({ What }) => text(What).endsWith("doesn't exist")).map(({ OpIndex }) => number(OpIndex, -1)),
-  )
+  if (status === 200) return []
+  const errors = objectsOf(status === 409 ? tryParseObject(body)?.Errors : [])
+    .map(({ OpIndex, What }) => ({ index: number(OpIndex, -1), reason: text(What) }))
+    .filter(({ index }) => operations[index] !== undefined)
+  if (errors.length === 0) throw statusError(api.address, path, status, body)
+  return errors
+}
+
+/** @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE */
+export async function putToConsul(
+  api: ConsulApi,
+  path: string,
+  sent: Fields | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  const request = { method: 'PUT', path, body: JSON.stringify(sent ?? {}), timeoutMs: responseTimeoutMs } as const
+  const { status, body } = await send(api, request, signal)
+  if (status !== 200) throw statusError(api.address, path, status, body)
 }
 
 async function send(

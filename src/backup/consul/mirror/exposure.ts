@@ -3,6 +3,7 @@ import type { CatalogReads } from '../../../catalog/index.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf } from '../../../lib/data/plain-data.js'
 import { errorCode } from '../../../lib/errors.js'
+import { isExportedCopy } from '../export/mark.js'
 import { findExposed, publicAt, publicBy, type CopiedObject } from '../protection.js'
 import { keysPath, nodesPath, noNodesError, postWithoutToken, queryConsul, type ConsulApi } from './consul-client.js'
 
@@ -50,7 +51,9 @@ const readsSomething = (permissions: AclAuthorizer): boolean =>
 
 /** Whether the catalog has copies from the same source, made with the same or wider prefixes. */
 function hasMirrored({ catalog: { mirror, nodes, kv }, source, prefixes }: ExposureDeps): boolean {
-  if (mirror.get()?.address !== source.address || !prefixes.every(prefix => mirror.covers(prefix))) return false
+  const { address, prefixes: previous = [] } = mirror.get() ?? {}
+  if (address !== source.address || !prefixes.every(prefix => previous.some(one => prefix.startsWith(one))))
+    return false
   return [...nodes.all()].some(isMirroredNode) || [...kv.keysBelow('')].some(key => kv.isMirrored(key))
 }
 
@@ -76,7 +79,7 @@ async function listSource(
       throw error
     }
   }
-  const nodes = objectsOf(await list(nodesPath))
+  const nodes = objectsOf(await list(nodesPath)).filter(node => !isExportedCopy(node))
   const keys = (await Promise.all(prefixes.map(prefix => list(`${keysPath(prefix)}?keys`)))).flat()
   if (!hasRun && nodes.length + keys.length === 0) throw noNodesError(source)
   const named = (resource: CopiedObject['resource'], name: unknown): CopiedObject => ({ resource, name: text(name) })

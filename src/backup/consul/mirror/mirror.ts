@@ -1,124 +1,26 @@
-import {
-  startMirror,
-  stopMirror,
-  isLocalNode,
-  mirrorKeys,
-  mirrorNode,
-  adoptKeys,
-  releaseNode,
-  completeCheck,
-  completeService,
-  type Catalog,
-  type KvData,
-  type KvEntry,
-  type SyncRequest,
-  type CatalogReads,
-} from '../../../catalog/index.js'
-import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
+import { adoptKeys, releaseNode, startMirror, stopMirror, type Catalog } from '../../../catalog/index.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import { text } from '../../../lib/data/field-values.js'
-import { nextTurn } from '../../../lib/async/next-turn.js'
+import { firstOf } from '../../../lib/async/first-of.js'
 import { pause } from '../../../lib/async/pause.js'
-import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
-import { queryConsul, findMissingObjects, keysPath, nodesPath, noNodesError, type ConsulApi } from './consul-client.js'
-import { checkOf, serviceOf } from '../consul-objects.js'
-import { nodeFields } from '../../../model/catalog/node-fields.js'
-
-/**
- * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
- * node ID, so a muster agent can take over the name at any time.
- */
-function mirrorRequest(remote: Fields, origin: string, state: CatalogReads): SyncRequest {
-  const node = text(remote.Node)
-  // Skip service mesh services, which have a kind.
-  const services = objectsOf(remote.Services)
-    .filter(({ Kind }) => ['', 'typical'].includes(text(Kind)))
-    .map(service => ({ ...completeService(serviceOf(service)), node }))
-  const ids = new Set(['', ...services.map(({ id }) => id)])
-  const checks = objectsOf(remote.Checks)
-    .filter(({ ServiceID }) => ids.has(text(ServiceID)))
-    .map(check => completeCheck(checkOf(check), node))
-  const present = new Set([...services.map(({ id }) => `service ${id}`), ...checks.map(({ id }) => `check ${id}`)])
-  const gone = (kind: string, rows: readonly { readonly id: string }[]): readonly string[] =>
-    rows.map(({ id }) => id).filter(id => !present.has(`${kind} ${id}`))
-  return {
-    node: { ...nodeFields.fromApi(remote), id: '', origin },
-    put: { services, checks },
-    remove: {
-      services: gone('service', state.services.ofNode(node)),
-      checks: gone('check', state.checks.ofNode(node)),
-    },
-  }
-}
-
-/** Returns the request without the removal of the `retained` services and their checks. */
-const withoutRemovals = (
-  request: SyncRequest,
-  retained: ReadonlySet<string>,
-  { checks }: Pick<CatalogReads, 'checks'>,
-): SyncRequest => ({
-  ...request,
-  remove: {
-    services: request.remove.services.filter(id => !retained.has(id)),
-    checks: request.remove.checks.filter(id => !retained.has(checks.get(request.node.node, id)?.serviceId ?? '')),
-  },
-})
-
-/** A mirrored object that is missing from Consul's listing. */
-interface Unlisted {
-  /** For the log. */
-  readonly name: string
-  /** The transaction operation that reads it. */
-  readonly operation: Fields
-}
-
-const unlistedKey = (key: string): Unlisted => ({ name: key, operation: { KV: { Verb: 'get', Key: key } } })
-
-const unlistedNode = (node: string): Unlisted => ({
-  name: node,
-  operation: { Node: { Verb: 'get', Node: { Node: node } } },
-})
-
-const unlistedService = (node: string, id: string): Unlisted => ({
-  name: `${id} on ${node}`,
-  operation: { Service: { Verb: 'get', Node: node, Service: { ID: id } } },
-})
-
-/** Maximum operations per transaction that all Consul versions accept. */
-const maxOperations = 64
-
-/**
- * Returns the objects that still exist in Consul. Listings silently omit what the token cannot read, but a transaction
- * reports "doesn't exist" only for objects that are really gone.
- * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
- */
-async function filterExisting<Row extends Unlisted>(
-  api: ConsulApi,
-  unlisted: readonly Row[],
-  closing: AbortSignal,
-): Promise<readonly Row[]> {
-  const present: Row[] = []
-  for (let start = 0; start < unlisted.length; start += maxOperations) {
-    const batch = unlisted.slice(start, start + maxOperations)
-    const operations = batch.map(({ operation }) => operation)
-    const absent = await findMissingObjects(api, operations, closing)
-    present.push(...batch.filter((_, index) => !absent.has(index)))
-  }
-  return present
-}
+import { queryConsul, keysPath, nodesPath, type ConsulApi, type ConsulResponse } from './consul-client.js'
+import { copiesBelow, copyKeys, inBatches } from './keys.js'
+import { copyNodes } from './nodes.js'
+import type { RoundResult } from './unlisted.js'
 
 export interface MirrorDeps {
   readonly catalog: Catalog
   readonly source: ConsulApi
   /** Key prefixes to mirror; '' for all keys. */
   readonly prefixes: readonly string[]
+  /** The prefixes that a new mirror omits. A mirror that has run retains its own. */
+  readonly excluded: readonly string[]
   readonly clock: Clock
   /**
    * Called after a part is first copied, and again after recovery from an error. `left` counts objects skipped because
    * they are managed locally.
    */
-  readonly onCopied: (part: string, counts: { readonly objects: number; readonly left: number }) => void
+  readonly onCopied: (part: string, counts: RoundResult['counts']) => void
   /** Called when copying a part fails. The copy is retried. */
   readonly onError: (part: string, error: unknown) => void
   /**
@@ -128,6 +30,8 @@ export interface MirrorDeps {
   readonly onHidden: (part: string, names: readonly string[]) => void
   /** Called with newly mirrored keys that are locked locally. The source may have a second holder for those locks. */
   readonly onLocked: (keys: readonly string[]) => void
+  /** Called after each round with the number of nodes in the source that this cluster has exported. */
+  readonly onOwnCopies: (count: number) => void
 }
 
 /**
@@ -138,8 +42,6 @@ const minPause = 250
 const pauseFactor = 4
 /** Retry delay after a failed round, in milliseconds. */
 const retries = { min: 1000, max: 30_000 }
-/** Batch limits that every store accepts: the number of keys, and the value bytes at which a batch is closed. */
-const [maxKeys, enoughBytes] = [40, 512 * 1024]
 
 /** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
 export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promise<void> {
@@ -148,10 +50,10 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
   if (catalog.mirror.get() === undefined)
     for (const copies of inBatches(copiesBelow(catalog, '')))
       await catalog.execute(adoptKeys(copies.map(({ key }) => key)))
-  await catalog.execute(startMirror({ address: source.address, prefixes }))
-  const locked = prefixes.flatMap(prefix =>
-    [...catalog.kv.keysBelow(prefix)].filter(key => (catalog.locks.get(key)?.session ?? '') !== ''),
-  )
+  await catalog.execute(startMirror({ address: source.address, prefixes, excluded: deps.excluded }))
+  const locked = prefixes
+    .flatMap(prefix => [...catalog.kv.keysBelow(prefix)])
+    .filter(key => (catalog.locks.get(key)?.session ?? '') !== '' && catalog.mirror.covers(key))
   if (locked.length > 0) onLocked(locked)
   await Promise.all([
     replicate(deps, 'nodes', nodesPath, body => copyNodes(deps, closed, body), closed),
@@ -174,13 +76,6 @@ export async function stopMirroring(catalog: Catalog): Promise<void> {
   if (catalog.mirror.get() !== undefined) await catalog.execute(stopMirror)
 }
 
-type MirrorCounts = Parameters<MirrorDeps['onCopied']>[1]
-
-interface RoundResult {
-  readonly counts: MirrorCounts
-  readonly hidden: readonly Unlisted[]
-}
-
 async function replicate(
   { source, clock, onCopied, onError, onHidden }: MirrorDeps,
   part: string,
@@ -192,12 +87,15 @@ async function replicate(
   let failures = 0
   let isReported = false
   let isConfirming = false
+  let untilOutdated: RoundResult['untilOutdated']
   while (!closed.aborted) {
     let delayMs: number
     try {
-      const response = await queryConsul(source, path, index, closed)
+      const response = await nextResponse(source, path, index, untilOutdated, closed)
       const startedAt = clock.monotonic()
-      const { counts, hidden } = await copy(response.body)
+      const result = await copy(response.body)
+      const { counts, hidden } = result
+      untilOutdated = result.untilOutdated
       delayMs = Math.max(minPause, pauseFactor * (clock.monotonic() - startedAt))
       // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
       isConfirming = hidden.length > 0 && !isConfirming
@@ -222,78 +120,18 @@ async function replicate(
   }
 }
 
-async function copyNodes({ catalog, source }: MirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
-  const remote = JSON.parse(body) as readonly Fields[]
-  if (remote.length === 0) throw noNodesError(source)
-  const hidden: Unlisted[] = []
-  let left = 0
-  for (const node of remote) {
-    if (isLocalNode(catalog, text(node.Node))) left++
-    else {
-      const request = mirrorRequest(node, source.address, catalog)
-      const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
-      const retained = await filterExisting(source, gone, closed)
-      hidden.push(...retained)
-      await push(catalog, withoutRemovals(request, new Set(retained.map(({ id }) => id)), catalog))
-    }
-    await nextTurn()
-  }
-  const present = new Set(remote.map(({ Node }) => text(Node).toLowerCase()))
-  const gone = [...catalog.nodes.all()]
-    .filter(({ node, origin }) => origin !== undefined && !present.has(node.toLowerCase()))
-    .map(({ node }) => unlistedNode(node))
-  const retained = new Set(await filterExisting(source, gone, closed))
-  for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true))
-  return { counts: { objects: remote.length - left, left }, hidden: [...hidden, ...retained] }
-}
-
-async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
-  while (!(await catalog.execute(mirrorNode(request))).result.complete) await nextTurn()
-}
-
-async function copyKeys(
-  { catalog, source }: MirrorDeps,
-  prefix: string,
+/** Waits for a change in the source, or for one here that calls for another round. */
+function nextResponse(
+  source: ConsulApi,
+  path: string,
+  index: number,
+  untilOutdated: RoundResult['untilOutdated'],
   closed: AbortSignal,
-  body = '[]',
-): Promise<RoundResult> {
-  const pairs = (parseExactly(body) as readonly Fields[]).map((remote): KvData => ({
-    key: text(remote.Key),
-    flags: readUint64(remote.Flags) ?? 0n,
-    value: Buffer.from(text(remote.Value), 'base64'),
-  }))
-  const differs = ({ key, flags, value }: KvData): boolean => {
-    const existing = catalog.kv.get(key)
-    return existing?.flags !== flags || !existing.value.equals(value) || !catalog.kv.isMirrored(key)
-  }
-  for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
-  const present = new Set(pairs.map(({ key }) => key))
-  const missing = copiesBelow(catalog, prefix).filter(({ key }) => !present.has(key))
-  const hidden = await filterExisting(
-    source,
-    missing.map(({ key }) => unlistedKey(key)),
+): Promise<ConsulResponse> {
+  if (index === 0 || untilOutdated === undefined) return queryConsul(source, path, index, closed)
+  return firstOf(
     closed,
+    signal => queryConsul(source, path, index, signal),
+    signal => untilOutdated(signal).then(() => queryConsul(source, path, 0, signal)),
   )
-  const retained = new Set(hidden.map(({ name }) => name))
-  for (const copies of inBatches(missing.filter(({ key }) => !retained.has(key))))
-    await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }))
-  return { counts: { objects: pairs.length, left: 0 }, hidden }
-}
-
-/** Returns the mirrored entries under a prefix. */
-const copiesBelow = ({ kv }: Catalog, prefix: string): readonly KvEntry[] =>
-  [...kv.keysBelow(prefix)].filter(key => kv.isMirrored(key)).flatMap(key => kv.get(key) ?? [])
-
-function* inBatches<Row extends KvData>(rows: readonly Row[]): Iterable<readonly Row[]> {
-  let batch: Row[] = []
-  let bytes = 0
-  for (const row of rows) {
-    batch.push(row)
-    bytes += row.value.length
-    if (batch.length < maxKeys && bytes < enoughBytes) continue
-    yield batch
-    batch = []
-    bytes = 0
-  }
-  if (batch.length > 0) yield batch
 }

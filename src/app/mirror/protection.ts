@@ -1,5 +1,5 @@
-import type { AclAuthorizer } from '../model/acl/access.js'
-import { unrestrictedCaller } from '../policy/index.js'
+import type { AclAuthorizer } from '../../model/acl/access.js'
+import { unrestrictedCaller } from '../../policy/index.js'
 import {
   exposedKinds,
   exposedNames,
@@ -7,16 +7,17 @@ import {
   protectionAdvice,
   type ConsulApi,
   type Exposure,
-} from '../backup/consul/index.js'
-import type { Catalog } from '../catalog/index.js'
-import type { RpcTokenResolver } from '../cluster/index.js'
-import { isSecondary, type Settings } from '../config/index.js'
-import type { Clock } from '../lib/async/clock.js'
-import { errorCode } from '../lib/errors.js'
-import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
+} from '../../backup/consul/index.js'
+import type { Catalog } from '../../catalog/index.js'
+import type { RpcTokenResolver } from '../../cluster/index.js'
+import { isSecondary, type Settings } from '../../config/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { errorCode } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 
 /** Data that requires a token in Consul but not here. Names no key, node or service. */
-export interface MirrorCondition {
+interface MirrorCondition {
   /** `refused`: nothing is copied. `unprotected`: the mirror was running already, and continues. */
   readonly state: 'refused' | 'unprotected'
   readonly address: string
@@ -51,8 +52,10 @@ export class MirrorProtection {
   }
 
   /** The result of the last check. Only the leader has one. */
-  get condition(): MirrorCondition | undefined {
-    return this.#condition
+  problems(): readonly Problem[] {
+    if (this.#condition === undefined) return []
+    const { state, address: subject, cause, remedy } = this.#condition
+    return [{ code: `mirror-${state}`, subject, cause, remedy }]
   }
 
   /**
@@ -64,7 +67,7 @@ export class MirrorProtection {
     const { allowUnprotected, kvPrefixes: prefixes } = settings.mirror
     if (allowUnprotected) return true
     const exposure = await findExposure(
-      { catalog, source, prefixes, anyone: await this.#anonymousPermissions() },
+      { catalog, source, prefixes, anyone: await this.anonymousPermissions() },
       closed,
     )
     if (closed.aborted) return false
@@ -98,7 +101,7 @@ export class MirrorProtection {
   }
 
   /** Returns the permissions of a request without a token, on agents with and without this server's default token. */
-  async #anonymousPermissions(): Promise<readonly AclAuthorizer[]> {
+  async anonymousPermissions(): Promise<readonly AclAuthorizer[]> {
     const { callers, tokens } = this.#deps
     if (callers === undefined || this.#unrestrictedReason() !== undefined) return [unrestrictedCaller.authorizer]
     const permissions: AclAuthorizer[] = []

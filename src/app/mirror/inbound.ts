@@ -1,21 +1,22 @@
-import type { Catalog } from '../catalog/index.js'
-import type { Clock } from '../lib/async/clock.js'
-import { MusterError, errorMessage } from '../lib/errors.js'
-import { pause } from '../lib/async/pause.js'
-import { untilClosed } from '../lib/async/until-closed.js'
-import type { Settings } from '../config/index.js'
-import { stopMirroring, mirrorConsul, type ConsulApi } from '../backup/consul/index.js'
-import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
-import { readTlsFiles } from '../lib/tls/index.js'
-import { MirrorProtection, type MirrorProtectionDeps } from './mirror-protection.js'
-import { MirrorFailures } from './problems/mirror-problems.js'
-import type { ProblemList } from './problems/problem-list.js'
+import type { Catalog } from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
+import type { Settings } from '../../config/index.js'
+import { stopMirroring, mirrorConsul, type ConsulApi } from '../../backup/consul/index.js'
+import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import type { MirrorFailures } from '../problems/mirror-problems.js'
+import { consulApiOf } from './consul-api.js'
+import type { MirrorProtection } from './protection.js'
 
 interface MirroringDeps {
   readonly settings: Settings
   readonly catalog: Catalog
   readonly protection: MirrorProtection
   readonly failures: MirrorFailures
+  readonly beforeCopying: () => Promise<void>
+  readonly onOwnCopies: (count: number) => void
   readonly clock: Clock
   readonly log: Logger
 }
@@ -26,23 +27,8 @@ const checkPauseFactor = 50
 /** Maximum number of keys, nodes or services listed in a log line. */
 const maxListed = 5
 
-/** Returns the leader task of the mirror, and adds its problems to the list. */
-export function mirrorTask(
-  deps: MirrorProtectionDeps & { readonly problems: Pick<ProblemList, 'add'> },
-): () => { close(): void } {
-  const [protection, failures] = [new MirrorProtection(deps), new MirrorFailures(deps.settings.mirror.address)]
-  deps.problems.add(() => {
-    const { state, address: subject = '', cause = '', remedy = '' } = protection.condition ?? {}
-    return [
-      ...(state === undefined ? [] : [{ code: `mirror-${state}` as const, subject, cause, remedy }]),
-      ...failures.problems(),
-    ]
-  })
-  return () => startMirroring({ ...deps, protection, failures })
-}
-
 /** Mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
-const startMirroring = (deps: MirroringDeps): { close(): void } =>
+export const startMirroring = (deps: MirroringDeps): { close(): void } =>
   untilClosed(async closed => {
     const { catalog, clock, log, settings, protection, failures } = deps
     closed.addEventListener('abort', () => {
@@ -66,12 +52,11 @@ const startMirroring = (deps: MirroringDeps): { close(): void } =>
   })
 
 async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Promise<void> {
-  const { address, token, caFile } = deps.settings.mirror
-  const caCert = readTlsFiles({ caFile, caPath: '', certFile: '', keyFile: '' }).ca?.join('') ?? ''
-  const source = { address, token, caCert }
+  const source = consulApiOf(deps.settings.mirror)
   const mayCopy = await deps.protection.check(source, false, closed)
   deps.failures.clear()
   if (!mayCopy) return
+  await deps.beforeCopying()
   const monitor = monitorProtection(deps, source)
   closed.addEventListener('abort', monitor.close)
   try {
@@ -105,11 +90,11 @@ const monitorProtection = (
   })
 
 function mirror(
-  { settings, catalog, failures, clock, log }: MirroringDeps,
+  { settings, catalog, failures, onOwnCopies, clock, log }: MirroringDeps,
   source: ConsulApi,
   closed: AbortSignal,
 ): Promise<void> {
-  const { address, kvPrefixes } = settings.mirror
+  const { address, kvPrefixes, kvExclude } = settings.mirror
   const logs = new Map<string, DeduplicatingLog>()
   const logFor = (part: string): DeduplicatingLog => {
     const partLog = logs.get(part) ?? new DeduplicatingLog(log, clock)
@@ -121,7 +106,11 @@ function mirror(
       catalog,
       source,
       prefixes: kvPrefixes,
+      excluded: kvExclude,
       clock,
+      onOwnCopies: count => {
+        if (!closed.aborted) onOwnCopies(count)
+      },
       onCopied: (part, { objects, left }) => {
         logFor(part).reset()
         failures.succeeded(part)

@@ -1,0 +1,93 @@
+// Decides who owns each node name. A node belongs to the cluster in which its agent runs.
+
+import type { Fields } from '../../../lib/data/plain-data.js'
+import { serfHealthCheckId } from '../../../model/catalog/health.js'
+import type { Machine, Machines } from './machines.js'
+import { exporterOf } from './mark.js'
+import { livenessCheckId, statusOf, type NodeCopy } from './node-copy.js'
+
+export interface ConsulNode {
+  /** Its entry in `/v1/catalog/nodes`. */
+  readonly entry: Fields
+  readonly content: NodeCopy
+}
+
+export interface ConsulMember {
+  readonly name: string
+  /** False once it has left or failed. */
+  readonly isRunning: boolean
+}
+
+/** The maps are by node name in lower case. */
+export interface ExportInput {
+  readonly clusterId: string
+  readonly machines: Machines
+  readonly nodes: ReadonlyMap<string, ConsulNode>
+  readonly members: ReadonlyMap<string, ConsulMember>
+  /** Whether a copy without a member is known to be obsolete, given its name in lower case. */
+  readonly isObsolete: (key: string) => boolean
+}
+
+/** Who has the name in Consul: a running agent, another muster cluster, or whoever registered the node. */
+export type ConflictReason = 'agent' | 'cluster' | 'registered'
+
+export interface ExportPlan {
+  /** The copies that are to exist, with what Consul has of them. Most are equal. */
+  readonly copies: readonly { readonly wanted: NodeCopy; readonly existing: ConsulNode | undefined }[]
+  /** Members that have left Consul or failed, whose nodes its leader would delete or mark every minute. */
+  readonly prunes: readonly string[]
+  readonly conflicts: readonly { readonly name: string; readonly reason: ConflictReason }[]
+  /** Machines whose muster agent has failed, and whose Consul agent runs. */
+  readonly returned: readonly Machine[]
+  readonly removals: readonly ConsulNode[]
+  /** Passing copies without a member that are not deleted, because this cluster may have lost its data. */
+  readonly held: readonly string[]
+}
+
+export function planExport(input: ExportInput): ExportPlan {
+  const { clusterId, machines, nodes, members } = input
+  const [copies, prunes]: [ExportPlan['copies'][number][], string[]] = [[], []]
+  const [conflicts, returned]: [ExportPlan['conflicts'][number][], Machine[]] = [[], []]
+  for (const [key, machine] of machines) {
+    if (machine.state === 'left') continue
+    const [member, existing] = [members.get(key), nodes.get(key)]
+    const reason = member?.isRunning === true ? 'agent' : otherOwnerOf(existing, clusterId)
+    const isFailed = machine.state === 'failed'
+    if (member?.isRunning === false && !isFailed) prunes.push(member.name)
+    if (reason === undefined) {
+      if (machine.copy !== undefined) copies.push({ wanted: machine.copy, existing })
+    } else if (!isFailed) conflicts.push({ name: machine.name, reason })
+    else if (member?.isRunning === true && statusOf(existing?.content, serfHealthCheckId) === 'passing') {
+      // A server must also leave Raft, which is the operator's decision.
+      if (machine.isServer) conflicts.push({ name: machine.name, reason })
+      else returned.push(machine)
+    }
+  }
+  return { copies, prunes, conflicts, returned, ...planRemovals(input) }
+}
+
+function otherOwnerOf(node: ConsulNode | undefined, clusterId: string): ConflictReason | undefined {
+  if (node === undefined || exporterOf(node.entry) === clusterId) return undefined
+  if (exporterOf(node.entry) !== '') return 'cluster'
+  return statusOf(node.content, serfHealthCheckId) === undefined ? 'registered' : 'agent'
+}
+
+function planRemovals(input: ExportInput): Pick<ExportPlan, 'removals' | 'held'> {
+  const { clusterId, machines, nodes, members, isObsolete } = input
+  const own = [...nodes].filter(([key, { entry }]) => exporterOf(entry) === clusterId && !members.get(key)?.isRunning)
+  const removals: ConsulNode[] = []
+  const unknown = new Map<string, ConsulNode>()
+  for (const [key, node] of own) {
+    const machine = machines.get(key)
+    if (machine !== undefined && machine.state !== 'left') continue
+    if (machine !== undefined || statusOf(node.content, livenessCheckId) === 'critical') removals.push(node)
+    else unknown.set(key, node)
+  }
+  const isMassDeletion = unknown.size > 1 && unknown.size * 2 >= own.length
+  const held: string[] = []
+  for (const [key, node] of unknown) {
+    if (!isMassDeletion && isObsolete(key)) removals.push(node)
+    else held.push(node.content.node.Node)
+  }
+  return { removals, held }
+}

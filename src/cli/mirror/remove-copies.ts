@@ -1,0 +1,87 @@
+import { deleteNodeOperation, exporterOf } from '../../backup/consul/index.js'
+import { text } from '../../lib/data/field-values.js'
+import type { Fields } from '../../lib/data/plain-data.js'
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { count } from '../../lib/text/count.js'
+import { printable } from '../../lib/text/printable.js'
+import { clientFlags } from '../api/client-settings.js'
+import { ApiClient } from '../api/client.js'
+import type { CliCommand } from '../command.js'
+import { flagsOfSource } from '../import/source-flags.js'
+import type { Io } from '../output/io.js'
+import { readMirrorState } from './state.js'
+
+export const command: CliCommand = {
+  usage: 'mirror remove-copies -from=ADDRESS [options]',
+  description:
+    "Deletes the nodes that this cluster has exported from Consul's catalog, and nothing else. Turn mirror.export off first.",
+  examples: [
+    ['muster mirror remove-copies -from=http://consul:8500', 'after the export has stopped'],
+    ['muster mirror remove-copies -from=http://consul:8500 -cluster-id=ID', 'for a muster cluster that is gone'],
+  ],
+  flags: [
+    { name: 'from', type: 'string', placeholder: 'ADDRESS', help: 'address of a Consul agent' },
+    {
+      name: 'from-token',
+      type: 'string',
+      placeholder: 'TOKEN',
+      help: 'ACL token for Consul (default: the value of -token)',
+    },
+    {
+      name: 'cluster-id',
+      type: 'string',
+      placeholder: 'ID',
+      help: "the copies' node metadata muster-cluster-id; no muster agent is contacted",
+    },
+    {
+      name: 'stale',
+      type: 'bool',
+      help: 'only the copies of nodes that this cluster does not have; the export may run',
+    },
+    ...clientFlags,
+  ],
+  rejectsArguments: true,
+  async run(flags, io) {
+    const consul = await ApiClient.connect(flagsOfSource(flags), io)
+    const isSelected = await selection(flags, io)
+    const nodes = await consul.get<readonly Fields[]>('/v1/catalog/nodes')
+    if (nodes.length === 0)
+      throw new MusterError('CLI_ANSWER', 'Consul shows no nodes', {
+        hint: 'set -from-token to a token with node:write',
+      })
+    const copies = nodes.filter(isSelected)
+    for (const node of copies) {
+      await consul.put('/v1/txn', {}, [deleteNodeOperation(node)])
+      io.out(`Removed ${printable(text(node.Node))}\n`)
+    }
+    io.out(`Removed the copies of ${count(copies.length, 'node')}.\n`)
+    return 0
+  },
+}
+
+async function selection(flags: ParsedFlags, io: Io): Promise<(node: Fields) => boolean> {
+  const [id, isStaleOnly] = [flagValue(flags, 'cluster-id'), flagIsSet(flags, 'stale')]
+  if (id === '' || (id !== undefined && isStaleOnly))
+    throw new MusterError('USAGE', '-cluster-id needs an ID, and cannot be combined with -stale')
+  if (id !== undefined) return node => exporterOf(node) === id
+  const muster = await ApiClient.connect(flags, io)
+  const { ClusterID = '', Export = false } = (await readMirrorState(muster)) ?? {}
+  if (ClusterID === '')
+    throw new MusterError('CLI_ANSWER', 'this agent is in no muster cluster that could have exported anything', {
+      hint: 'specify a muster agent with -http-addr, or the cluster with -cluster-id',
+    })
+  if (!isStaleOnly) {
+    if (!Export) return node => exporterOf(node) === ClusterID
+    throw new MusterError('CLI_ANSWER', 'the export is running, and would write the copies again', {
+      hint: 'set mirror.export = false on all servers first',
+    })
+  }
+  // The export restores the copy of a node that this token cannot read.
+  const known = new Set(
+    (await muster.get<readonly Fields[]>('/v1/agent/members')).map(one => text(one.Name).toLowerCase()),
+  )
+  if (known.size === 0)
+    throw new MusterError('CLI_ANSWER', 'muster shows no members', { hint: 'set -token to a token with node:read' })
+  return node => exporterOf(node) === ClusterID && !known.has(text(node.Node).toLowerCase())
+}

@@ -1,0 +1,16 @@
+import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
+import { unexpected, type ApiClient } from '../api/client.js'
+
+export interface MirrorState {
+  readonly ClusterID: string
+  readonly Export: boolean
+  readonly Excluded: readonly string[]
+}
+
+/** Resolves with undefined for Consul and earlier releases. */
+export async function readMirrorState(client: ApiClient): Promise<MirrorState | undefined> {
+  const response = await client.request('GET', '/v1/operator/mirror')
+  if (response.status === 404 || isUnknownToOlderServer(response)) return undefined
+  if (response.status !== 200) throw unexpected(response)
+  return JSON.parse(response.body) as MirrorState
+}
