@@ -45,3 +45,20 @@ void t.test('an unknown consul_version is an error, and an unknown request_limit
   t.match(load.diagnostics, [{ severity: 'warning' }], findings(load).join())
   t.match(load.settings, { consulVersion: '1.10', limits: { requestLimits: { mode: 'disabled' } } })
 })
+
+void t.test('keys of Consul 2 have no effect, but one that restricts the key exchange is rejected', async t => {
+  const found = (content: object) => openConf(t, { 'agent.json': content }).source.load().diagnostics
+  const errors = found({
+    token_dirs: '/run/tokens',
+    federation_state_anti_entropy_sync_interval: '5s',
+    feature_gates: { bootstrap: { a: true } },
+    limits: { grpc_max_conns_per_client: 5, rpc_max_header_bytes: 256, http_max_request_body_size: 1024 },
+    tls: { grpc: { tls_ecdh_curves: 'X25519' } },
+    service: { name: 'web', ai: { role: 'agent' } },
+  }).filter(({ severity }) => severity === 'error')
+  t.strictSame(errors, [])
+  for (const block of ['defaults', 'https', 'internal_rpc'])
+    t.match(found({ tls: { [block]: { tls_ecdh_curves: 'X25519' } } }), [
+      { severity: 'error', message: /not supported/ },
+    ])
+})

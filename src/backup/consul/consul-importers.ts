@@ -182,7 +182,7 @@ export const skippedTypes: ReadonlyMap<string, string> = new Map([
   ...['PeeringWrite', 'PeeringTrustBundleWrite', 'PeeringSecretsWrite'].map(type => [type, meshUnsupported] as const),
   ['Area', 'a Consul Enterprise feature'],
   ['CoordinateBatchUpdate', 'measured again by the agents'],
-  ...['Tombstone', 'Index', 'ChunkingState', 'SystemMetadata', 'ACLBootstrap'].map(
+  ...['Tombstone', 'Index', 'ChunkingState', 'SystemMetadata', 'ACLBootstrap', 'Census', 'FeatureGate'].map(
     type => [type, 'internal Consul bookkeeping'] as const,
   ),
 ])

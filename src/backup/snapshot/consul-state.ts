@@ -86,6 +86,7 @@ const types: readonly string[] = [
   ...['ChunkingState', 'FederationState', 'SystemMetadata', 'ServiceVirtualIP', 'FreeVirtualIP', 'KindServiceNames'],
   ...['PeeringWrite', 'PeeringDelete', 'PeeringTerminateByID', 'PeeringTrustBundleWrite', 'PeeringTrustBundleDelete'],
   ...['PeeringSecretsWrite', 'RaftLogVerifierCheckpoint', 'ResourceOperation', 'UpdateVirtualIP'],
+  ...['Census', 'FeatureGate'],
 ]
 
 /** Returns a type's name, or `Unknown(57)` for one added by a newer Consul. */

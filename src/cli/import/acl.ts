@@ -5,7 +5,7 @@ import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, isObject, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import type { ApiClient } from '../api/client.js'
-import { contentOf } from './content.js'
+import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /*
@@ -91,12 +91,12 @@ const roles: ImportKind = {
 
 const authMethods: ImportKind = {
   title: 'auth methods',
-  read: async ({ client }) => {
+  read: async ({ client, skipped }) => {
     const items: ImportItem[] = []
     for (const { Name } of await rows(client, '/v1/acl/auth-methods')) {
       const name = text(Name)
       const method = await client.get<Fields>(`/v1/acl/auth-method/${encodeURIComponent(name)}`)
-      items.push({ name, id: name, content: contentOf(method) })
+      items.push({ name, id: name, content: contentOf(withoutUnsupported(method, 'TokenNameFormat', skipped, name)) })
     }
     return items
   },
@@ -137,7 +137,7 @@ async function readTokens({ client, skipped, now }: ImportReadContext): Promise<
   const items: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
-    const token = await client.get<Fields>(`/v1/acl/token/${accessor}`)
+    const token = withoutUnsupported(await client.get<Fields>(`/v1/acl/token/${accessor}`), 'Name', skipped, accessor)
     const reason = skipReason(token, now)
     if (reason !== undefined) {
       skipped.add('token', reason, accessor)

@@ -5,7 +5,7 @@ import { grouped } from '../../lib/data/grouped.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { fieldsOf, without, type Fields } from '../../lib/data/plain-data.js'
 import { unexpected, type ApiClient } from '../api/client.js'
-import { contentOf } from './content.js'
+import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
 /** An external node (one without an agent) with its services and checks. */
@@ -33,7 +33,9 @@ async function readNodes({ client, skipped }: ImportReadContext): Promise<readon
       continue
     }
     const found = fieldsOf(await client.get(`/v1/catalog/node/${encodeURIComponent(name)}`))
-    const services = Object.values(fieldsOf(found.Services)).map(fieldsOf)
+    const services = Object.values(fieldsOf(found.Services))
+      .map(fieldsOf)
+      .map(service => withoutUnsupported(service, 'AI', skipped, text(service.ID)))
     for (const service of services.filter(isMesh))
       skipped.add('service', 'service mesh data, which muster does not support', text(service.ID))
     items.push(
@@ -140,6 +142,7 @@ async function post(client: ApiClient, path: string, body: Fields): Promise<void
 const configKinds = [
   ...['service-defaults', 'proxy-defaults', 'service-router', 'service-splitter', 'service-resolver', 'mesh'],
   ...['ingress-gateway', 'terminating-gateway', 'api-gateway', 'http-route', 'tcp-route', 'exported-services'],
+  ...['rate-limit', 'inference-gateway'],
 ]
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */

@@ -1,4 +1,5 @@
-import { isObject, type Fields } from '../../lib/data/plain-data.js'
+import type { SkippedRecordList } from '../../backup/consul/index.js'
+import { isObject, without, type Fields } from '../../lib/data/plain-data.js'
 
 const clusterSpecificFields: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
 
@@ -21,4 +22,10 @@ function withoutEmpty(value: unknown): unknown {
   if (!isObject(value)) return value
   const content = contentOf(value)
   return Object.keys(content).length === 0 ? undefined : content
+}
+
+/** Removes a field of a newer Consul that muster's API would reject, and reports it if it has a value. */
+export function withoutUnsupported(fields: Fields, field: string, skipped: SkippedRecordList, owner: string): Fields {
+  if (field in contentOf(fields)) skipped.add(`${field} field`, 'muster does not have it', owner)
+  return without(fields, field)
 }

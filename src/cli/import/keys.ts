@@ -1,3 +1,4 @@
+import { errorMessage } from '../../lib/errors.js'
 import { kvPairs, kvWrite, type KvPair } from '../kv/keys.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 
@@ -24,15 +25,27 @@ export async function keyNames(client: ApiClient, query: ApiQuery): Promise<read
 export async function* compareKeys(from: ApiClient, to: ApiClient): AsyncGenerator<KeyDifference> {
   const names = await keyNames(from, { separator: '/' })
   const folders = names.filter(name => name.endsWith('/'))
-  for (const folder of folders)
-    yield difference(await kvPairs(from, folder, { recurse: '' }), await kvPairs(to, folder, { recurse: '' }))
+  for (const folder of folders) yield difference(await pairsAt(from, folder), await pairsAt(to, folder))
   const single = names.filter(name => !name.endsWith('/'))
   for (let at = 0; at < single.length; at += concurrency) {
     const batch = single.slice(at, at + concurrency)
     const both = await Promise.all(
-      [from, to].map(async side => (await Promise.all(batch.map(name => kvPairs(side, name, {})))).flat()),
+      [from, to].map(async side => (await Promise.all(batch.map(name => pairsAt(side, name)))).flat()),
     )
     yield difference(both[0] ?? [], both[1] ?? [])
+  }
+}
+
+/** Reads a key or a folder. Since 1.22, Consul rejects a path with a name such as `a%20b`, but lists such a key. */
+async function pairsAt(client: ApiClient, name: string): Promise<readonly KvPair[]> {
+  const isFolder = name.endsWith('/')
+  try {
+    return await kvPairs(client, name, isFolder ? { recurse: '' } : {})
+  } catch (error) {
+    if (!/invalid key name/i.test(errorMessage(error))) throw error
+    return (await kvPairs(client, '', { recurse: '' })).filter(({ key }) =>
+      isFolder ? key.startsWith(name) : key === name,
+    )
   }
 }
 

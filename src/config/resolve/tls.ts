@@ -25,6 +25,7 @@ export function resolveTls(reader: SettingsReader, nodeName: string): Settings['
   }
   const { https } = settings
   checkVerification(reader, settings)
+  rejectCurves(reader)
   if (reader.number('ports.https') >= 0 && (https.certFile === '' || https.keyFile === '')) {
     reader.report('ports.https', {
       severity: 'warning',
@@ -95,6 +96,17 @@ function resolveSuites(reader: SettingsReader, key: string): readonly string[] {
     })
   }
   return names.flatMap(name => cipherSuites[name] ?? [])
+}
+
+/** Ignoring the setting would allow key exchanges that the operator has ruled out. */
+function rejectCurves(reader: SettingsReader): void {
+  for (const key of ['defaults', 'https', 'internal_rpc'].map(block => `tls.${block}.tls_ecdh_curves`))
+    if (reader.text(key) !== '')
+      reader.report(key, {
+        code: 'bad-value',
+        message: `"${key}" is not supported: muster offers the key exchanges of its Node.js`,
+        hint: 'remove it if those are acceptable',
+      })
 }
 
 /** Verifying peers requires a CA, and verifying incoming connections also requires the agent's own certificate. */

@@ -11,6 +11,7 @@ import {
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
+import { errorCode, type MusterError } from '../../../lib/errors.js'
 import { hours } from '../../../lib/time/duration.js'
 import { nodeFields } from '../../../model/catalog/node-fields.js'
 import { checkOf, serviceOf } from '../consul-objects.js'
@@ -37,15 +38,18 @@ export async function copyNodes(deps: NodeMirrorDeps, closed: AbortSignal, body 
   const remote = listed.filter(node => !isExportedCopy(node))
   const hidden: Unlisted[] = []
   const local: string[] = []
+  let invalid: MusterError | undefined
   for (const node of remote) {
     if (isLocalNode(catalog, text(node.Node))) local.push(text(node.Node))
-    else {
-      const request = mirrorRequest(node, source.address, catalog)
-      const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
-      const retained = await filterExisting(source, gone, closed)
-      hidden.push(...retained)
-      await push(catalog, withoutRemovals(request, new Set(retained.map(({ id }) => id)), catalog))
-    }
+    else
+      hidden.push(
+        ...(await copyNode(deps, node, closed).catch((error: unknown) => {
+          // Consul accepts some services that muster rejects, and such a node must not hold up the others.
+          if (errorCode(error) !== 'REGISTER_INVALID') throw error
+          invalid ??= error as MusterError
+          return []
+        })),
+      )
     await nextTurn()
   }
   const present = new Set(remote.map(({ Node }) => text(Node).toLowerCase()))
@@ -54,11 +58,25 @@ export async function copyNodes(deps: NodeMirrorDeps, closed: AbortSignal, body 
     .map(({ node }) => unlistedNode(node))
   const retained = new Set(await filterExisting(source, gone, closed))
   for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true))
+  if (invalid !== undefined) throw invalid
   return {
     counts: { objects: remote.length - local.length, left: local.length },
     hidden: [...hidden, ...retained],
     untilOutdated: signal => untilOneIsReleased(catalog, local, signal),
   }
+}
+
+/** Returns the node's services that Consul has, but hides from the token. */
+async function copyNode(
+  { catalog, source }: NodeMirrorDeps,
+  node: Fields,
+  closed: AbortSignal,
+): Promise<readonly Unlisted[]> {
+  const request = mirrorRequest(node, source.address, catalog)
+  const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
+  const retained = await filterExisting(source, gone, closed)
+  await push(catalog, withoutRemovals(request, new Set(retained.map(({ id }) => id)), catalog))
+  return retained
 }
 
 /** A machine may start its Consul agent before its muster agent has left. */
