@@ -10,7 +10,7 @@ import type { AclAuthorizer } from '../../../model/acl/access.js'
 import { queryConsul, type ConsulApi } from '../mirror/consul-client.js'
 import { nodeListPath, pruneMember, readConsulState } from './consul-state.js'
 import { MachineReader, type Machine, type Machines } from './machines.js'
-import { nodeRemoval, nodeUpdate, type NodeUpdate } from './operations.js'
+import { livenessRemoval, nodeRemoval, nodeUpdate, type NodeUpdate } from './operations.js'
 import { planExport, type ExportPlan } from './plan.js'
 import { ExportProtection, type ProtectedCopies } from './protection.js'
 import { writeUpdates, type Rejection } from './write.js'
@@ -127,7 +127,7 @@ export class Exporter {
       { consul, anyone: await anyone(), now },
       closed,
     )
-    const updates = plan.removals.map(nodeRemoval)
+    const updates = [...plan.removals.map(nodeRemoval), ...plan.reclaimed.map(livenessRemoval)]
     await forEachInSlices(copies, ({ wanted, existing }) => {
       const update = nodeUpdate(wanted, existing)
       if (update !== undefined) updates.push(update)

@@ -4,7 +4,7 @@ import { number } from '../../../lib/data/field-values.js'
 import { grouped } from '../../../lib/data/grouped.js'
 import { sameData, type Fields } from '../../../lib/data/plain-data.js'
 import { deleteNodeOperation } from './mark.js'
-import type { CheckCopy, NodeCopy, ServiceCopy } from './node-copy.js'
+import { livenessCheckId, type CheckCopy, type NodeCopy, type ServiceCopy } from './node-copy.js'
 import type { ConsulNode } from './plan.js'
 
 /** Operations that belong in one transaction, so that no instance appears without its checks. */
@@ -21,6 +21,12 @@ export interface NodeUpdate {
 export const nodeRemoval = ({ entry, content }: ConsulNode): NodeUpdate => ({
   node: content.node.Node,
   changes: [[deleteNodeOperation(entry)]],
+  registrations: [],
+})
+
+export const livenessRemoval = ({ content: { node } }: ConsulNode): NodeUpdate => ({
+  node: node.Node,
+  changes: [[{ Check: { Verb: 'delete', Check: { Node: node.Node, CheckID: livenessCheckId } } }]],
   registrations: [],
 })
 

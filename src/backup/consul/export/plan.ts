@@ -39,6 +39,11 @@ export interface ExportPlan {
   readonly conflicts: readonly { readonly name: string; readonly reason: ConflictReason }[]
   /** Machines whose muster agent has failed, and whose Consul agent runs. */
   readonly returned: readonly Machine[]
+  /**
+   * Nodes that a Consul agent has taken back, and that still have the export's liveness check. The agent of 1.7 lacks
+   * the permission to delete it, and a critical one would hide the node's services for good.
+   */
+  readonly reclaimed: readonly ConsulNode[]
   readonly removals: readonly ConsulNode[]
   /** Passing copies without a member that are not deleted, because this cluster may have lost its data. */
   readonly held: readonly string[]
@@ -63,8 +68,12 @@ export function planExport(input: ExportInput): ExportPlan {
       else returned.push(machine)
     }
   }
-  return { copies, prunes, conflicts, returned, ...planRemovals(input) }
+  const reclaimed = [...nodes].flatMap(([key, node]) => (members.get(key)?.isRunning && isReclaimed(node) ? node : []))
+  return { copies, prunes, conflicts, returned, reclaimed, ...planRemovals(input) }
 }
+
+const isReclaimed = ({ entry, content }: ConsulNode): boolean =>
+  exporterOf(entry) === '' && statusOf(content, livenessCheckId) !== undefined
 
 function otherOwnerOf(node: ConsulNode | undefined, clusterId: string): ConflictReason | undefined {
   if (node === undefined || exporterOf(node.entry) === clusterId) return undefined
