@@ -214,7 +214,7 @@ void t.test('a copy that a Consul agent takes over between a read and a write is
     await lead(t, consul, muster)
     await waitFor(consul, 'here,n1')
     consul.reject = (_, body) => {
-      if (!body.includes('cas"') || consul.members.has('n1')) return undefined
+      if (!body.includes('"n1"') || consul.members.has('n1')) return undefined
       consul.members.set('n1', gossip.alive)
       void consul.catalog.execute(register({ node: 'n1', id: randomUUID(), address: '192.0.2.9' }))
       return undefined
