@@ -138,8 +138,8 @@ void t.test('copies follow their machines, do not come back through the mirror, 
   await waitFor(consul, '', 'shop')
   consul.reject = (_, body) => (body.includes('delete-cas') ? [500, 'later'] : undefined)
   await muster.catalog.execute(memberLeft(id, hours(1)))
-  await consul.put('/v1/catalog/register', { Node: 'ext', Address: '192.0.2.3', Service: { Service: 'ext' } })
-  await waitFor(muster, 'ext', 'ext')
+  await consul.put('/v1/catalog/register', { Node: 'zz', Address: '192.0.2.3', Service: { Service: 'last' } })
+  await waitFor(muster, 'zz', 'last')
   t.equal(muster.catalog.nodes.find('n1'), undefined, 'a copy that is still there is not mirrored')
   consul.reject = () => undefined
   await until('the copy is deleted', () => consul.catalog.nodes.find('n1') === undefined)

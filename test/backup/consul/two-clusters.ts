@@ -141,5 +141,6 @@ export const passing = ({ catalog }: { readonly catalog: Catalog }, service = 'w
     .sort()
     .join()
 
+/** It gives up before a blocking query would end, after which any round succeeds. */
 export const waitFor = (cluster: { readonly catalog: Catalog }, nodes: string, service = 'web'): Promise<boolean> =>
-  until(`${service} passes on "${nodes}"`, () => passing(cluster, service) === nodes, 30_000)
+  until(`${service} passes on "${nodes}"`, () => passing(cluster, service) === nodes, 50_000)
