@@ -21,7 +21,7 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   t.match(await run('reload'), { code: 1, err: named })
   t.match(await run('services', 'list'), { code: 0, out: /web .* denied /, err: named })
   t.match(await run('doctor'), { code: 1, out: named })
-  t.match((await muster(['doctor'], { agent })).out, 'sync: this token cannot see')
+  t.match((await muster(['doctor', '-token='], { agent })).out, 'sync: this token cannot see')
   t.match(await run('ready'), { code: 0, err: named })
   t.match(
     await api('/metrics'),

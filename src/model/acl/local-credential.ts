@@ -16,11 +16,11 @@ export const localCredentialRoute = '/v1/agent/local-credential'
 
 /** Endpoints under `/v1/agent/`. None of them reads or writes another node's entries, except as DNS shows them. */
 const exactPaths: ReadonlySet<string> = new Set([
-  ...['self', 'problems', 'sync', 'sources', 'templates', 'monitor', 'dns', 'dns/verdict'],
+  ...['self', 'problems', 'sync', 'sources', 'templates', 'dns', 'dns/verdict'],
   ...['services', 'checks', 'service/register', 'maintenance'],
-  ...['config', 'plan', 'reload', 'stop', 'leave', 'enroll', 'init'],
+  ...['config', 'plan', 'reload', 'enroll', 'init'],
 ])
-const pathPrefixes = ['service/deregister/', 'service/maintenance/', 'join/', 'token/']
+const pathPrefixes = ['service/deregister/', 'service/maintenance/']
 const agentPrefix = '/v1/agent/'
 
 /** Whether the credential applies to a path. The CLI sends it to no other, and the agent ignores it there. */
