@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto'
+import fs from 'node:fs'
 import path from 'node:path'
 import { readAgentSecrets, readEnrollmentGrant } from '../../cluster/index.js'
 import { MessageReader } from '../../cluster/rpc/index.js'
@@ -15,10 +16,10 @@ const pendingFile = (dataDir: string): string => path.join(dataDir, 'enrollment-
 /** @throws MusterError ENROLLMENT_FILE, since an agent that ignored the file would run without ACLs */
 export function readEnrollment(dataDir: string): AgentEnrollment | undefined {
   const file = enrollmentFile(dataDir)
+  // Also false for a data directory that is unusable, which the start then reports.
+  if (!fs.existsSync(file)) return undefined
   try {
-    const text = readSmallFile(file)
-    if (text === undefined) return undefined
-    const saved = new MessageReader(tryParseJson(text), 'its content')
+    const saved = new MessageReader(tryParseJson(readSmallFile(file) ?? ''), 'its content')
     return {
       ...readEnrollmentGrant(saved),
       node: saved.text('node'),

@@ -13,7 +13,7 @@ const slash = '(?:/|%2f)+'
 
 /** Routes whose last path segment is a token's secret, or an accessor that callers confuse with one. */
 const tokenPath = new RegExp(
-  `(v1${slash}acl${slash}(?:clone|destroy|info|update|token|rules${slash}translate)${slash})(?!self\\b|<hidden>)[^\\s"'?&]+`,
+  `(v1${slash}acl${slash}(?:clone|destroy|info|update|token|join-token|rules${slash}translate)${slash})(?!self\\b|<hidden>)[^\\s"'?&]+`,
   'gi',
 )
 /** An auto-join entry that was sent to the join route, which rejects it. */
