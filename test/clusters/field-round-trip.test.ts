@@ -28,7 +28,7 @@ const subset = (found: Json | undefined, expected: Json) => mapValues(expected, 
 
 t.test('every key in the service JSON schema is either a catalog service field or an agent-only setting', async t => {
   const schema = JSON.parse(fs.readFileSync('schemas/service.schema.json', 'utf8')) as { properties: Json }
-  const agentOnly = ['check', 'checks', 'tags_from_checks', 'token', 'connect', 'proxy', 'namespace', 'partition']
+  const agentOnly = ['check', 'checks', 'tags_from_checks', 'token', 'connect', 'proxy', 'ai', 'namespace', 'partition']
   t.strictSame(
     Object.keys(schema.properties).sort(),
     [...serviceFields.apiFields.map(({ configKey }) => configKey), ...agentOnly].sort(),

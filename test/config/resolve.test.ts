@@ -297,7 +297,8 @@ t.test('every config key that is not marked "no effect" maps to an agent setting
   const { service: _service, check: _check, ...settings } = configKeys.keys ?? {}
   for (const key of leaves({ ...configKeys, keys: settings }, '')) {
     const declares = declaringKeys.has(key) || key.startsWith('acl.declared.')
-    if (declares || indirect.has(key)) continue
+    const isRejected = key.endsWith('.tls_ecdh_curves')
+    if (declares || isRejected || indirect.has(key)) continue
     t.ok(isPart(key), key)
   }
   t.end()

@@ -1,6 +1,9 @@
 import t, { type Test } from 'tap'
+import { startMirror } from '../../../src/catalog/index.js'
+import { master, serveAcl } from '../../http/acl/served.js'
 import { serve, type Served } from '../../http/support/serve.js'
 import { commandLine } from '../../support/command-line.js'
+import { EmptyArray } from '../../support/empty.js'
 import { until } from '../../support/until.js'
 import { addMachine, lead, startFakeConsul } from './two-clusters.js'
 
@@ -89,4 +92,13 @@ void t.test('a key that Consul rejects in a transaction does not stop the deleti
   await consul.get('/v1/kv/pg/?recurse', { method: 'DELETE' })
   await until('the other key is deleted', () => valueOf(muster, 'pg/config') === undefined)
   t.equal(valueOf(muster, 'pg/old'), 'theirs')
+})
+
+void t.test('an excluded prefix is shown only to a token that can read it', async t => {
+  const { catalog, call } = await serveAcl(t)
+  await catalog.execute(startMirror({ address: 'http://192.0.2.1:8500', prefixes: [''], excluded: ['pg/'] }))
+  const shownTo = async (token: string) =>
+    JSON.parse((await call('GET', '/v1/operator/mirror', undefined, token)).body) as object
+  t.hasStrict(await shownTo(master), { Excluded: ['pg/'] })
+  t.match(await shownTo(''), { Excluded: EmptyArray })
 })

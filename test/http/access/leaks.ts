@@ -40,6 +40,9 @@ const dnsVerdict = '/v1/agent/dns/verdict'
 /** Empty here, since tenants write through the API; other tests check what they show to whom. */
 const declared = ['/v1/declared/*', '/v1/declared/problems']
 
+/** Empty without a mirror. */
+const mirror = '/v1/operator/mirror'
+
 /** Shows the rules of the caller's own token, which may name what they deny. */
 const ownRules = '/v1/internal/acl/rights'
 
@@ -126,7 +129,7 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
     // Counts hold no names to recognise.
     if (
       !isFiltered
-      || [deniedSyncs, dnsVerdict, ...declared].includes(path)
+      || [deniedSyncs, dnsVerdict, mirror, ...declared].includes(path)
       || ofOthers.includes(path)
       || path.endsWith('/counts')
     )
