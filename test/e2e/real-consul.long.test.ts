@@ -192,7 +192,9 @@ void t.test("muster's client library can watch services and use KV and locks on 
   await consul.start()
   await until('the watch is fresh again', () => events.join() === 'stale,fresh')
   await consul.api('PUT', '/v1/agent/service/register', { ID: 'web2', Name: 'web', Port: 81 })
-  t.equal(((await next).value as readonly unknown[]).length, 2)
+  // A restarted Consul may first report no instance.
+  t.equal((await next).done, false)
+  await until('the watch has both instances', () => web.instances.length === 2)
   t.match(await client.service('db', { tag: 'primary' })[Symbol.asyncIterator]().next(), {
     value: [{ address: '192.0.2.7', weight: 5 }],
   })
