@@ -1,7 +1,7 @@
 import { startEnrollmentReaper } from '../../acl/store/index.js'
 import type { Catalog } from '../../catalog/index.js'
 import { enrollmentHandler, lanAddress, type LeaderTask, type Membership } from '../../cluster/index.js'
-import { predatesJoinTokens } from '../../compat/join-token-releases.js'
+import { isBefore04 } from '../../compat/before-0-4.js'
 import { isSecondary } from '../../config/index.js'
 import type { JoinTokenIssuer } from '../../http/index.js'
 import { MusterError } from '../../lib/errors.js'
@@ -42,7 +42,7 @@ export function serveEnrollments(deps: RoleDeps, catalog: Catalog, membership: M
     ca: () => deps.identities.agent.keyring?.keys[0].servers.publicKey,
     prepare: () => {
       const ca = enrollmentKey(deps).servers.publicKey
-      const older = servers().find(({ build }) => predatesJoinTokens(build))
+      const older = servers().find(({ build }) => isBefore04(build))
       if (older !== undefined)
         throw unavailable(`muster 0.4.0 on all servers, but ${older.name} has ${older.build}`, 'finish the upgrade')
       return { ca, addresses: servers().slice(0, maxAddresses).map(lanAddress) }

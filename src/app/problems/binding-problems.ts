@@ -1,6 +1,6 @@
 import type { CatalogReads, Token } from '../../catalog/index.js'
 import type { Member } from '../../cluster/index.js'
-import { predatesBoundTokens } from '../../compat/unbound-releases.js'
+import { isBefore04 } from '../../compat/before-0-4.js'
 import type { Problem } from '../../lib/problem.js'
 import type { Caller } from '../../model/acl/access.js'
 import { nodeOfAgentToken } from '../../model/acl/agent-token-names.js'
@@ -45,7 +45,7 @@ function unboundProblems(nodes: readonly string[], { authorizer }: Caller): read
 
 function olderAgents(members: readonly Member[], { authorizer }: Caller): readonly Problem[] {
   const names = members
-    .filter(({ status, tags }) => status !== 'left' && predatesBoundTokens(buildOf(tags.build ?? '')))
+    .filter(({ status, tags }) => status !== 'left' && isBefore04(buildOf(tags.build ?? '')))
     .map(({ name }) => name)
   if (names.length === 0) return []
   const which = countWithNames(names, 'agent', name => authorizer.allows('node', 'read', name))

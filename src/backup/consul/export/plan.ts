@@ -3,7 +3,7 @@
 import type { Fields } from '../../../lib/data/plain-data.js'
 import { serfHealthCheckId } from '../../../model/catalog/health.js'
 import type { Machine, Machines } from './machines.js'
-import { exporterOf } from './mark.js'
+import { exporterOf, isExportedCopy } from './mark.js'
 import { livenessCheckId, statusOf, type NodeCopy } from './node-copy.js'
 
 export interface ConsulNode {
@@ -28,7 +28,7 @@ export interface ExportInput {
   readonly isObsolete: (key: string) => boolean
 }
 
-/** Who has the name in Consul: a running agent, another muster cluster, or whoever registered the node. */
+/** Who has the name in Consul: a running agent, another muster cluster, or a node registered without an agent. */
 export type ConflictReason = 'agent' | 'cluster' | 'registered'
 
 export interface ExportPlan {
@@ -51,8 +51,10 @@ export interface ExportPlan {
 
 export function planExport(input: ExportInput): ExportPlan {
   const { clusterId, machines, nodes, members } = input
-  const [copies, prunes]: [ExportPlan['copies'][number][], string[]] = [[], []]
-  const [conflicts, returned]: [ExportPlan['conflicts'][number][], Machine[]] = [[], []]
+  const copies: ExportPlan['copies'][number][] = []
+  const prunes: string[] = []
+  const conflicts: ExportPlan['conflicts'][number][] = []
+  const returned: Machine[] = []
   for (const [key, machine] of machines) {
     if (machine.state === 'left') continue
     const [member, existing] = [members.get(key), nodes.get(key)]
@@ -73,7 +75,7 @@ export function planExport(input: ExportInput): ExportPlan {
 }
 
 const isReclaimed = ({ entry, content }: ConsulNode): boolean =>
-  exporterOf(entry) === '' && statusOf(content, livenessCheckId) !== undefined
+  !isExportedCopy(entry) && statusOf(content, livenessCheckId) !== undefined
 
 function otherOwnerOf(node: ConsulNode | undefined, clusterId: string): ConflictReason | undefined {
   if (node === undefined || exporterOf(node.entry) === clusterId) return undefined
