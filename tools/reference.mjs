@@ -48,6 +48,7 @@ export const handWrittenPages = [
   'limits.md',
   'masking.md',
   'platforms.md',
+  'problems.md',
   'stream.md',
 ]
 

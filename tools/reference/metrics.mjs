@@ -35,7 +35,7 @@ const withSource = 'Only with `sources.docker`.'
 
 /** Notes that supplement a metric's help text. */
 const notes = {
-  'problems': 'A [code](../troubleshooting.md#problems) without problems has no series.',
+  'problems': 'A [code](problems.md) without problems has no series.',
   'agent.tls.cert.expiry': 'Only with a certificate for HTTPS or for the cluster ports.',
   'sync.denied': 'One series for each [denied entry](../security.md#denied-syncs).',
   'readers.serving': 'Only with `performance.readers`.',

@@ -20,8 +20,10 @@ import { RecordingLog } from '../../support/recording-log.js'
 
 const named = (problems: readonly Problem[]) => problems.map(({ code, subject }) => `${code} ${subject}`)
 
-void t.test('docs/troubleshooting.md lists every problem code with its severity', async t => {
-  const rows = fs.readFileSync('docs/troubleshooting.md', 'utf8').matchAll(/^\| `([a-z-]+)` \| (error|warning) \| \S/gm)
+void t.test('docs/reference/problems.md lists every problem code with its severity', async t => {
+  const rows = fs
+    .readFileSync('docs/reference/problems.md', 'utf8')
+    .matchAll(/^\| `([a-z-]+)` \| (error|warning) \| \S/gm)
   t.strictSame(Object.fromEntries([...rows].map(([, code, severity]) => [code, severity])), problemSeverities)
 })
 
