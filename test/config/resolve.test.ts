@@ -69,6 +69,26 @@ t.test('an empty config gives a single server on loopback, with the schema defau
   t.end()
 })
 
+/** Returns a configuration with the defaults that the reference shows, which omits empty ones. */
+const documentedDefaults = ({ keys = {} }: KeyNode): Record<string, unknown> =>
+  Object.fromEntries(
+    Object.entries(keys)
+      .filter(([, key]) => key.noEffect === undefined && key.aliasOf === undefined)
+      .map(([name, key]) => [name, key.default ?? documentedDefaults(key)] as const)
+      .filter(([, value]) => !['""', '[]', '{}'].includes(JSON.stringify(value))),
+  )
+
+t.test('writing the documented defaults changes no setting, in any role', t => {
+  const retry_join = ['192.168.1.6']
+  for (const role of [{}, { retry_join }, { retry_join, server: true, bootstrap_expect: 3 }]) {
+    // The presence of the block enables the source.
+    const unset = settingsOf({ sources: { docker: {} }, ...role }, server)
+    const written = settingsOf({ ...documentedDefaults(configKeys), ...role }, server)
+    t.strictSame(flattenSettings(written), flattenSettings(unset), JSON.stringify(role))
+  }
+  t.end()
+})
+
 t.test('HTTP server timeouts are configurable, with a warning if write_timeout cuts off blocking queries', t => {
   const defaults = { readHeaderTimeout: 10_000, readTimeout: 60_000, writeTimeout: 0, idleTimeout: 120_000 }
   t.match(settingsOf({}).http, defaults)

@@ -1,3 +1,4 @@
+import assert from 'node:assert'
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
@@ -214,6 +215,21 @@ t.test('script checks require enable_script_checks or enable_local_script_checks
   t.strictSame(findings(off), ['a.json:1:42 error scripts-disabled'])
   t.strictSame([...off.declared.services.keys()], ['web'], 'a reload does not remove the running service')
   t.notOk(conf.restart().load().mayStart, 'a restart fails')
+  t.end()
+})
+
+t.test('a reload that enables local script checks loads them, and requests no restart', t => {
+  const conf = openConf(t, { 'agent.json': {} })
+  const before = conf.source.load().settings ?? assert.fail()
+  const { settings = assert.fail(), declared } = conf.change({
+    'agent.json': { enable_local_script_checks: true },
+    'a.json': { check: { name: 'up', args: ['true'], interval: '5s' } },
+  })
+  t.strictSame([...declared.checks.keys()], ['up'])
+  t.strictSame(
+    settingsDifference(before, settings, () => undefined),
+    { live: ['enable_local_script_checks'], needsRestart: [] },
+  )
   t.end()
 })
 

@@ -16,6 +16,14 @@ const declarationsIntroduction = `# Services, checks and watches
 In addition to [agent settings](configuration.md), configuration files define the node's services and checks, and watches that run a handler when data
 changes. Changes to a file take effect immediately. ${durations} The HTTP API uses the same keys in CamelCase, such as \`EnableTagOverride\`.`
 
+/** The names that the manual uses for keys that the schema defines under their name in Consul 1.10. */
+const currentNames = {
+  'acl.tokens.master': 'acl.tokens.initial_management',
+  'acl.tokens.agent_master': 'acl.tokens.agent_recovery',
+}
+
+export const documentedName = key => currentNames[key] ?? key
+
 /** Returns the page of agent settings. @throws Error unless each key is in exactly one section */
 export function configurationPage(schema) {
   const parts = Object.entries(schema['x-parts'])
@@ -111,7 +119,7 @@ const keyRows = (properties, prefix) =>
       const separator = key.properties ? '.' : key.items ? '[].' : '.NAME.'
       const deprecated = key['x-deprecated'] === undefined ? '' : ` Deprecated: ${key['x-deprecated']}.`
       const row = [
-        code(full),
+        code(documentedName(full)),
         valueOf(key),
         key.default === undefined || isEmpty(key.default) ? '' : code(JSON.stringify(key.default)),
         key['x-reload'] ?? '',

@@ -1,4 +1,5 @@
 // Generates the page of differences from Consul, from the notes and the schemas' aliases and no-effect keys.
+import { documentedName } from './configuration.mjs'
 import { absentEndpoints, commandNotes, endpointNotes, ownCommands, ownEndpoints, keyNotes } from './consul-notes.mjs'
 import { anchor, blocks, code, plain, table } from './markdown.mjs'
 
@@ -60,12 +61,16 @@ export function consulPage({ endpoints, commands, schemas }) {
       Object.entries(keyNotes).map(([name, note]) => [code(name), note]),
     ),
     '### Aliases',
-    'Each key on the left is an alias of the key on the right. `initial_management` and `agent_recovery` are the current names in Consul; the others are older or alternative names.',
+    'Each key on the left is an older or alternative name of the key on the right.',
     table(
       ['key', 'alias of'],
       keys
         .filter(({ key }) => key['x-alias-of'] !== undefined)
-        .map(({ name, key }) => [code(name), code(key['x-alias-of'])]),
+        .map(({ name, key }) => [name, key['x-alias-of']])
+        .map(([alias, target]) =>
+          alias === documentedName(target) ? [target, alias] : [alias, documentedName(target)],
+        )
+        .map(names => names.map(code)),
     ),
     '### Keys without effect',
     'The agent accepts these keys and logs a warning that explains why they have no effect.',

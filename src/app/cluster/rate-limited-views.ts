@@ -18,7 +18,7 @@ export class RateLimitedViews {
     tokens.onSet(() => {
       this.#renew()
     })
-    metrics.gauges('views.age_seconds', 'Seconds since the cached views of a datacenter were known to be current', {
+    metrics.gauges('views.age_seconds', 'Seconds since the cached data of a datacenter was known to be current', {
       label: 'datacenter',
       read: () =>
         Object.fromEntries(
