@@ -1,5 +1,6 @@
 import { MusterError, errorCode } from '../lib/errors.js'
 import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../lib/process/flags.js'
+import { didYouMean } from '../lib/text/hint.js'
 import { nearest } from '../lib/text/nearest.js'
 import { checkArgumentEncoding } from './input/argument-encoding.js'
 import type { CliCommand, CommandEntry } from './command.js'
@@ -134,11 +135,11 @@ function reportUnknownCommand(argv: readonly string[], io: Io): number {
   return 127
 }
 
-/** Returns a "Did you mean" suggestion for the word after `prefix`, or '' if no command is similar. */
+/** Returns a suggestion for the word after `prefix`, or '' if no command is similar. */
 function suggestion(word: string, prefix: string): string {
   const words = commands
     .filter(({ name }) => name.startsWith(prefix))
     .map(({ name }) => name.slice(prefix.length).split(' ')[0] ?? '')
   const near = nearest(word, [...new Set(words)])
-  return near === undefined ? '' : ` Did you mean "muster ${prefix}${near}"?`
+  return near === undefined ? '' : ` ${didYouMean(`muster ${prefix}${near}`)}`
 }

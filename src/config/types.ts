@@ -24,7 +24,7 @@ export interface Diagnostic {
   readonly key?: string
   /** What was found and what is allowed, in one sentence. */
   readonly message: string
-  /** What to do, e.g. `did you mean "http"?` */
+  /** What to do, e.g. `Did you mean "http"?` */
   readonly hint?: string
   /** The other position, for duplicates and conflicts. */
   readonly other?: Origin

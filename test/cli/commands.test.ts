@@ -61,7 +61,7 @@ t.test('the CLI reads the agent address from -http-addr, then MUSTER_*, then CON
   const typo = await muster(['members'], { cwd })
   t.equal(typo.code, 1)
   t.match(typo.err, /unknown setting "adress"/)
-  t.match(typo.err, /did you mean "address"\?/)
+  t.match(typo.err, /Did you mean "address"\?/)
 })
 
 t.test("members, info, catalog, services, maint, checks, reload and leave print a real agent's results", async t => {

@@ -86,7 +86,7 @@ t.test('muster explain lists the same names and addresses as DNS, and why each o
   await put(agent, '/v1/agent/reload')
   t.match(await explain(agent, 'dbs'), {
     code: 2,
-    out: /not in DNS: neither[^]*did you mean "db"[^]*dbs\.json:\d+:\d+ error unknown-key/,
+    out: /not in DNS: neither[^]*Did you mean "db"[^]*dbs\.json:\d+:\d+ error unknown-key/,
   })
   for (const name of ['db.service.test', 'primary.db.service.dc1.test.', '_db._tcp.service.test'])
     t.match(await explain(agent, name), { code: 0, out: /^\S+\.test is in DNS: [13] of 6 instances/ })

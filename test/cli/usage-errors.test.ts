@@ -104,7 +104,7 @@ t.test(
 )
 
 t.test("acl policy create prints the agent's warning about the policy's rules", async t => {
-  const warning = '1:1: "kye" is not a rule keyword and has no effect; did you mean "key"?'
+  const warning = '1:1: "kye" is not a rule keyword and has no effect. Did you mean "key"?'
   const policy = { ID: 'p1', Name: 'colors', Description: '', Rules: 'kye "color" { policy = "write" }' }
   const { port } = await startApiStub(t, {
     'PUT /v1/acl/policy': { body: policy, headers: { 'X-Muster-Warning': warning } },

@@ -102,7 +102,7 @@ t.test('go-sockaddr address templates expand to the addresses of the matching in
 })
 
 const invalidTemplates: readonly (readonly [template: string, expectedError: RegExp])[] = [
-  ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; did you mean GetPrivateIPs?\?/],
+  ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; Did you mean "GetPrivateIPs?"\?/],
   ['{{ range . }}', /this range is not closed/],
   ['{{ }}', /expected a value/],
   ['{{ GetAllInterfaces }}', /prints interfaces instead of a string; add \| attr "address"/],

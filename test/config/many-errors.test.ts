@@ -87,7 +87,7 @@ t.test('thousands of config warnings do not hide an error, and are counted separ
   t.end()
 })
 
-t.test('"did you mean" suggestions for unknown services use a bounded number of name comparisons', t => {
+t.test('suggestions for unknown services use a bounded number of name comparisons', t => {
   let compared = 0
   class Counting extends Set<string> {
     override [Symbol.iterator](): SetIterator<string> {

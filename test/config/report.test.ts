@@ -14,7 +14,7 @@ const diagnostics: readonly Diagnostic[] = [
     at: at('conf/web3.json', 2, 7),
     key: 'service.check.htpp',
     message: '"htpp" is not a key of a check',
-    hint: 'did you mean "http"?',
+    hint: 'Did you mean "http"?',
   },
   {
     severity: 'warning',

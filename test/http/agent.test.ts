@@ -409,7 +409,7 @@ void t.test('/v1/agent/reload, /plan and /config report configuration changes, e
         at: { file: 'conf/a.json', line: 4, column: 7 },
         key: 'service.htpp',
         message: '"htpp" is not a key of a service',
-        hint: 'did you mean "http"?',
+        hint: 'Did you mean "http"?',
       },
       { severity: 'warning', code: 'duplicate-id', message: 'twice', other: { file: 'b', line: 1, column: 1 } },
     ],
@@ -430,7 +430,7 @@ void t.test('/v1/agent/reload, /plan and /config report configuration changes, e
   t.equal(plain.status, 500)
   t.equal(
     plain.body,
-    'conf/a.json:4:7 error unknown-key: "htpp" is not a key of a service (did you mean "http"?)\nwarning duplicate-id: twice [other place: b:1:1]\n',
+    'conf/a.json:4:7 error unknown-key: "htpp" is not a key of a service. Did you mean "http"?\nwarning duplicate-id: twice [other place: b:1:1]\n',
   )
   const asJson = await put('/v1/agent/reload?format=json')
   t.equal(asJson.status, 500)

@@ -279,7 +279,7 @@ void t.test('request bodies that are oversized, malformed or have unknown JSON f
   }
   t.equal(
     (await put('/v1/catalog/register', '{"Nodee":"x"}')).headers['x-muster-hint'],
-    'did you mean "Node"?',
+    'Did you mean "Node"?',
     'the hint is in a header, since clients compare the body',
   )
   t.equal((await put('/v1/catalog/register', { node: 'x', ADDRESS: '192.0.2.1' })).body, 'true', 'any letter case')

@@ -140,10 +140,10 @@ void t.test('an unknown keyword in ACL rules causes a warning that suggests the 
   const cases: Readonly<Record<string, readonly string[]>> = {
     'key "a" { policy = "read" } ACL = "read"': [],
     'acl = "read"\nkye "a" { policy = "read" }': [
-      '2:1: "kye" is not a rule keyword and has no effect; did you mean "key"?',
+      '2:1: "kye" is not a rule keyword and has no effect. Did you mean "key"?',
     ],
     '{"service_prefx": {"": {"policy": "read"}}}': [
-      '1:2: "service_prefx" is not a rule keyword and has no effect; did you mean "service_prefix"?',
+      '1:2: "service_prefx" is not a rule keyword and has no effect. Did you mean "service_prefix"?',
     ],
     'namespace "x" { policy = "read" }': ['1:1: "namespace" is not a rule keyword and has no effect'],
   }

@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import type { Io } from '../output/io.js'
 import { findSettings } from './find-settings.js'
@@ -48,7 +49,7 @@ export async function readSettingsFile(io: Io): Promise<FileSettings> {
     if (!fileKeys.includes(key as keyof FileSettings)) {
       const near = nearest(key, fileKeys)
       throw new MusterError('CLI_SETTINGS', `${file}: unknown setting "${key}"`, {
-        hint: near === undefined ? `known: ${fileKeys.join(', ')}` : `did you mean "${near}"?`,
+        hint: near === undefined ? `known: ${fileKeys.join(', ')}` : didYouMean(near),
       })
     }
     if (typeof value !== 'string') throw new MusterError('CLI_SETTINGS', `${file}: "${key}" must be a string`)

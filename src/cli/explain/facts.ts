@@ -3,6 +3,7 @@ import { serfHealthCheckId, silentAgentOutput } from '../../model/catalog/health
 import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage } from '../../lib/errors.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient } from '../api/client.js'
@@ -304,7 +305,7 @@ async function absenceNotes(client: ApiClient, name: string): Promise<readonly s
     .filter(({ Severity }) => Severity === 'error')
     .map(({ Origin, Text }) => `this error may be the cause: ${Origin === undefined ? '' : `${Origin} `}${Text}`)
   return [
-    ...(similar === undefined ? [] : [`did you mean "${similar}"?`]),
+    ...(similar === undefined ? [] : [didYouMean(similar)]),
     ...errors.slice(0, 10),
     ...(sources ?? []).flatMap(one =>
       one.Error === undefined ? [] : `the container engine is unreachable: ${one.Error}`,

@@ -12,6 +12,7 @@ import type { RetryPolicy } from '../../consumers/template/index.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue, parseFlags, type ParsedFlags } from '../../lib/process/flags.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import type { Io } from '../output/io.js'
 import { ineffectiveFlags, ineffectiveKeys, templateFlags } from './flags.js'
@@ -148,7 +149,7 @@ function settingProblem(setting: TemplateFileSetting): Diagnostic | undefined {
     severity: 'error',
     code: 'unknown-key',
     message: `"${key}" is not a key of muster template`,
-    ...(near !== undefined && { hint: `did you mean "${near}"?` }),
+    ...(near !== undefined && { hint: didYouMean(near) }),
   }
 }
 

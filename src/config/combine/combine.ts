@@ -1,3 +1,4 @@
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { omittedSummary, maxShown } from '../read/diagnostic-limit.js'
 import type { Claim, Contribution } from './contribution.js'
@@ -250,7 +251,7 @@ function duplicateTexts(kind: ClaimKind, id: string): readonly [what: string, hi
 
 function knownServices(id: string, known: readonly string[]): string {
   const near = nearest(id, known)
-  if (near !== undefined) return `did you mean ${quote(near)}?`
+  if (near !== undefined) return didYouMean(near)
   const some = known.slice(0, 10).map(quote).join(', ')
   return known.length === 0
     ? 'no service is declared'

@@ -1,4 +1,5 @@
 import { checkKinds } from '../../checks/schema/index.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { checkKeys, serviceKeys, type KeyNode } from '../../generated/keys.js'
 import { validateConfig, type SchemaError } from '../../generated/validators.js'
@@ -164,10 +165,7 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiag
     severity: 'error',
     code: 'unknown-key',
     message: `${quote(key)} is not a key of ${noun}`,
-    hint:
-      near === undefined
-        ? (otherBlockHint(key, path) ?? 'see the schemas folder for all keys')
-        : `did you mean ${quote(near)}?`,
+    hint: near === undefined ? (otherBlockHint(key, path) ?? 'see the schemas folder for all keys') : didYouMean(near),
   }
 }
 
@@ -258,7 +256,7 @@ function suggestion(value: unknown, values: readonly string[]): { hint?: string 
           values.filter(text => text !== ''),
         )
       : undefined
-  return near === undefined ? {} : { hint: `did you mean ${quote(near)}?` }
+  return near === undefined ? {} : { hint: didYouMean(near) }
 }
 
 function range(node: KeyNode | undefined): string {

@@ -22,6 +22,7 @@ import {
 } from '../../policy/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { formatDuration } from '../../lib/time/duration.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { joinScopeError } from '../../model/acl/join-scope.js'
@@ -293,7 +294,7 @@ class AclResolver {
       hint:
         near === undefined
           ? `declared objects can only refer to other declared objects: add it to "${base}"`
-          : `did you mean ${quote(near)}?`,
+          : didYouMean(near),
     })
   }
 

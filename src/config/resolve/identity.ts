@@ -1,5 +1,6 @@
 import { lengthError, maxNodeBytes, nodeNameError } from '../../model/catalog/name-limits.js'
 import { consulVersionName } from '../../consul-version.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isUuid } from '../../lib/text/uuid.js'
 import { quote } from '../read/key-diagnostic.js'
@@ -177,7 +178,7 @@ export function resolveLog(reader: SettingsReader): Settings['log'] {
     reader.report('log_level', {
       code: 'not-allowed',
       message: `"log_level" must be TRACE, DEBUG, INFO, WARN or ERR, found ${quote(reader.text('log_level'))}`,
-      ...(near === undefined ? {} : { hint: `did you mean "${near}"?` }),
+      ...(near === undefined ? {} : { hint: didYouMean(near) }),
     })
   }
   return {

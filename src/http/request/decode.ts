@@ -1,3 +1,4 @@
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { isObject, isZeroValue } from '../../lib/data/plain-data.js'
 import { valueReaders, type ValueReader } from '../../lib/json/value-readers.js'
@@ -88,6 +89,6 @@ function unknownField(rawKey: string, known: readonly string[]): Error {
   const near = nearest(rawKey, known)
   return decodeFailed(
     `json: unknown field ${JSON.stringify(rawKey.slice(0, maxEchoedLength))}`,
-    near === undefined ? undefined : `did you mean "${near}"?`,
+    near === undefined ? undefined : didYouMean(near),
   )
 }

@@ -11,18 +11,19 @@ import {
   type NeedsRestart,
   type Origin,
 } from '../../config/index.js'
+import { withHint } from '../../lib/text/hint.js'
 
 /** `conf/web.json:4:7` */
 export const formatOriginPosition = ({ file, line, column }: Origin): string => `${file}:${line}:${column}`
 
 /**
- * Formats a diagnostic as one line: `conf/web.json:4:7 error unknown-key: "htpp" is not a key of a check (did you mean
- * "http"?)`.
+ * Formats a diagnostic as one line: `conf/web.json:4:7 error unknown-key: "htpp" is not a key of a check. Did you mean
+ * "http"?`
  */
 export function diagnosticText({ at, severity, code, message, hint, other }: Diagnostic): string {
   const where = at === undefined ? '' : `${formatOriginPosition(at)} `
   const second = other === undefined ? '' : ` [other place: ${formatOriginPosition(other)}]`
-  return `${where}${severity} ${code}: ${message}${hint === undefined ? '' : ` (${hint})`}${second}`
+  return `${where}${severity} ${code}: ${withHint(message, hint)}${second}`
 }
 
 const diagnosticJson = (diagnostic: Diagnostic) => ({

@@ -1,4 +1,5 @@
 import { errorMessage } from '../errors.js'
+import { didYouMean } from '../text/hint.js'
 import { nearest } from '../text/nearest.js'
 import { filterInvalid } from './filter-errors.js'
 import type { Meter } from './meter.js'
@@ -153,7 +154,7 @@ function unknownSelector(path: readonly string[], known: readonly string[]): Err
       ? known.length === 0
         ? 'it has no fields'
         : `valid fields: ${known.join(', ')}`
-      : `did you mean ${near}?`
+      : didYouMean(near)
   return filterInvalid(`Selector "${path.join('.')}" is not valid`, hint)
 }
 

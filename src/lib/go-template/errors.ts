@@ -1,5 +1,6 @@
 import { MusterError } from '../errors.js'
 import { LineMap, type LineColumn } from '../syntax/line-map.js'
+import { didYouMean, withHint } from '../text/hint.js'
 import { nearest } from '../text/nearest.js'
 import { toText } from './bytes.js'
 
@@ -44,7 +45,7 @@ export class TemplateError extends MusterError {
   /** `web.ctmpl:3:9: message (hint)` */
   get text(): string {
     const where = this.at === undefined ? '' : `${this.at.file}:${this.at.line}:${this.at.column}: `
-    return `${where}${this.message}${this.hint === undefined ? '' : ` (${this.hint})`}`
+    return `${where}${withHint(this.message, this.hint)}`
   }
 }
 
@@ -56,7 +57,7 @@ export function fail(message: string, hint?: string): never {
 /** Returns a hint with the candidate that `name` probably misspells. */
 export function suggest(name: string, candidates: Iterable<string>): string | undefined {
   const near = name.length > 64 ? undefined : nearest(name, [...candidates].slice(0, 1000))
-  return near === undefined ? undefined : `did you mean ${toText(near)}?`
+  return near === undefined ? undefined : didYouMean(toText(near))
 }
 
 /** Quotes a piece of the template for a message. */

@@ -1,5 +1,6 @@
 import { MusterError } from '../errors.js'
 import { parseBool } from '../text/parse-bool.js'
+import { didYouMean } from '../text/hint.js'
 import { nearest } from '../text/nearest.js'
 
 /**
@@ -96,6 +97,6 @@ function unknownFlag(name: string, known: readonly string[]): MusterError {
   return new MusterError(
     'USAGE',
     `flag provided but not defined: -${name}`,
-    near === undefined ? {} : { hint: `did you mean -${near}?` },
+    near === undefined ? {} : { hint: didYouMean(`-${near}`) },
   )
 }

@@ -1,4 +1,5 @@
 import { parseHclItems } from '../../lib/hcl/parser.js'
+import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
 import { ruleKeywords } from './keywords.js'
@@ -16,7 +17,7 @@ export function unknownKeywordWarnings(text: string): readonly string[] {
   const unknown = parseHclItems(text, lines).filter(({ key }) => !known.includes(key.text.toLowerCase()))
   return unknown.slice(0, maxReported).map(({ key }) => {
     const near = nearest(key.text, known)
-    const suggestion = near === undefined ? '' : `; did you mean ${JSON.stringify(near)}?`
+    const suggestion = near === undefined ? '' : `. ${didYouMean(near)}`
     return `${lines.label(key.at)}: ${JSON.stringify(key.text)} is not a rule keyword and has no effect${suggestion}`
   })
 }

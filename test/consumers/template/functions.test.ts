@@ -178,13 +178,13 @@ const huge = '(printf "%999999s" "")'
 const inRanges = '{{range services "@odd"}}{{range service "web"}}{{parseInt .ServiceMeta.v}}{{end}}{{end}}'
 
 const errors: readonly (readonly [template: string, error: RegExp])[] = [
-  ['{{servcie "web"}}', /^contents:1:3: unknown function "servcie" \(did you mean service\?\)$/],
+  ['{{servcie "web"}}', /^contents:1:3: unknown function "servcie"\. Did you mean "service"\?$/],
   ['{{secret "a"}}', /does not have the function secret .*consul-template/],
   ['{{sprig_upper "a"}}', /does not have the function sprig_upper/],
   ['{{service "a/b"}}', /service: the query is not valid/],
   ['{{service "web|healthy"}}', /unknown state/],
   ['{{service "web?token=a"}}', /unknown option/],
-  ['{{range service "web"}}{{.Adress}}{{end}}', /did you mean Address/],
+  ['{{range service "web"}}{{.Adress}}{{end}}', /Did you mean "Address"/],
   ['{{(node "gone").Node.Address}}', /of nil/],
   ['{{mustEnv "EMPTY"}}', /empty or unset/],
   ['{{file "/dev/zero"}}', /cannot read file "\/dev\/zero": not a regular file/],

@@ -53,7 +53,7 @@ void t.test('a misspelled ACL rule is accepted with a warning, as in Consul', as
   const { call } = await serveAcl(t)
   const { status, headers } = await call('PUT', '/v1/acl/policy', { Name: 'a', Rules: 'kye "a" { policy = "read" }' })
   t.equal(status, 200)
-  t.match(headers['x-muster-warning'], /^1:1: "kye" .*did you mean "key"\?$/)
+  t.match(headers['x-muster-warning'], /^1:1: "kye" .*Did you mean "key"\?$/)
   const right = await call('PUT', '/v1/acl/policy', { Name: 'b', Rules: 'key "a" { policy = "read" }' })
   t.equal(right.headers['x-muster-warning'], undefined)
 })

@@ -188,7 +188,7 @@ void t.test('an invalid filter is rejected with FILTER_INVALID and the reason', 
   }
   t.throws(() => compileFilter('Service.Prot == 1', selectors.healthEntry, new Meter()), {
     message: /Service.Prot/,
-    hint: 'did you mean Port?',
+    hint: 'Did you mean "Port"?',
   })
   t.end()
 })

@@ -78,8 +78,8 @@ t.test("the template engine renders the same output as Go's text/template", asyn
 })
 
 const errors: readonly (readonly [template: string, error: RegExp])[] = [
-  ['é\n é{{ pritnf 1 }}', /t:2:6: unknown function "pritnf" \(did you mean printf\?\)/],
-  ['{{$name := 1}}{{$nmae}}', /t:1:17: undefined variable "\$nmae" \(did you mean \$name\?\)/],
+  ['é\n é{{ pritnf 1 }}', /t:2:6: unknown function "pritnf"\. Did you mean "printf"\?/],
+  ['{{$name := 1}}{{$nmae}}', /t:1:17: undefined variable "\$nmae"\. Did you mean "\$name"\?/],
   ['{{if 1}}{{$a := 1}}{{end}}{{$a}}', /undefined variable/],
   ['{{$a := 1}}{{define "x"}}{{$a}}{{end}}', /undefined variable/],
   ['\n{{range .Tags}}', /t:2:3: this range is not closed/],
@@ -102,8 +102,8 @@ const errors: readonly (readonly [template: string, error: RegExp])[] = [
   ['{{ $a, $b := 1 }}', /only range/],
   ['{{if 1}}{{define "a"}}{{end}}{{end}}', /top level/],
   ['{{define "a"}}1{{end}}{{define "a"}}2{{end}}', /defined twice/],
-  ['{{define "abc"}}1{{end}}{{template "abd"}}', /"abd" is not defined \(did you mean abc\?\)/],
-  ['{{ .Nmae }}', /t:1:4: \*main.Data has no field "Nmae" \(did you mean Name\?\)/],
+  ['{{define "abc"}}1{{end}}{{template "abd"}}', /"abd" is not defined\. Did you mean "abc"\?/],
+  ['{{ .Nmae }}', /t:1:4: \*main.Data has no field "Nmae"\. Did you mean "Name"\?/],
   ['{{ .constructor }}', /has no field/],
   ['{{ constructor }}', /unknown function/],
   ['{{ .Nobody.Name }}', /of nil/],

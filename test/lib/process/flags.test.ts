@@ -46,7 +46,7 @@ t.test('flags may follow positional arguments if the command allows it', async t
 
 t.test('an unknown flag or invalid flag value is a usage error that names the flag and has a hint', async t => {
   const cases: readonly (readonly [argv: string[], message: RegExp, hint: RegExp])[] = [
-    [['-nod=a'], /flag provided but not defined: -nod/, /did you mean -node\?/],
+    [['-nod=a'], /flag provided but not defined: -nod/, /Did you mean "-node"\?/],
     [['-node'], /flag needs an argument: -node/, /-node=VALUE/],
     [['-server=maybe'], /"maybe" for -server/, /true and false/],
     [['-http-port=x'], /"x" for flag -http-port/, /whole number/],

@@ -24,7 +24,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
 
   await page.getByRole('link', { name: 'Overview' }).click()
   writeConf(file, declaration('nmae'))
-  await page.getByRole('link', { name: /web3\.json:3.*did you mean "name"/ }).click()
+  await page.getByRole('link', { name: /web3\.json:3.*Did you mean "name"/ }).click()
   t.equal(await page.locator('.lines mark').first().textContent(), 'nmae', 'the misspelled key is marked')
   t.match(await page.locator('.source h2').textContent(), /its last good version is in effect/)
   writeConf(file, declaration('name'))

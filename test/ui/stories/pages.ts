@@ -21,7 +21,7 @@ const pages = [
   ['sessions', '#/sessions', 'locks/cron'],
   ['queries', '#/queries', 'near-shop'],
   ['events', '#/events', 'deploy'],
-  ['files', '#/files', 'did you mean'],
+  ['files', '#/files', 'Did you mean'],
   ['templates', '#/templates', 'key "shop/banner"'],
   ['reloads', '#/files/reloads', 'start'],
   ['plan', '#/files/plan', 'A reload would change nothing'],

@@ -375,7 +375,7 @@ t.test('an invalid container label is reported as an error and registers no serv
     [{ labels: { 'muster.service': '[]' } }, /^muster\.service must be one object.*muster\.name/],
     [{ labels: { 'muster.service': 'web' } }, /^muster\.service must be one object.*muster\.name/],
     [{ labels: { 'muster.service': '{}' } }, /name/],
-    [web({ 'muster.prot': '80' }), /"prot".*did you mean "port"/],
+    [web({ 'muster.prot': '80' }), /"prot".*Did you mean "port"/],
     [web({ 'muster.port': 'eighty' }), /port.*eighty/],
     [web({ 'muster.port': '70000' }), /70000/],
     [web({ 'muster.__proto__.port': '1' }), /__proto__/],
