@@ -1,17 +1,17 @@
 import { createHash } from 'node:crypto'
 import { pipeline } from 'node:stream/promises'
-import { promisify } from 'node:util'
-import { createGunzip, gzip } from 'node:zlib'
+import { createGunzip, createGzip } from 'node:zlib'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { ByteReader } from './byte-reader.js'
-import { packRecords, readRecords, type RecordReader } from './records.js'
-import { block, packTar, padding, readHeader, readTarEnd } from './tar.js'
+import { packedSize, packRecords, readRecords, type RecordReader } from './records.js'
+import { block, padding, readHeader, readTarEnd, tarEnd, tarEntry } from './tar.js'
 import type { ConsulRecord, SavedState, SnapshotMeta, SnapshotRecord } from './types.js'
-
-const compress = promisify(gzip)
 
 const names = { meta: 'meta.json', state: 'state.bin', sums: 'SHA256SUMS' } as const
 const formatVersion = 1
+
+/** Maximum decompressed state in bytes: the most that Node.js can write from one buffer. */
+export const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
 export interface SnapshotContents {
   readonly records: readonly SnapshotRecord[]
@@ -20,24 +20,36 @@ export interface SnapshotContents {
 
 /**
  * Writes a snapshot in Consul's archive layout: a gzipped tar with `meta.json`, `state.bin` and their checksums.
+ * Encodes only as fast as it compresses, so that a large state does not block the event loop.
  * @param at wall-clock milliseconds for the file timestamps
  */
 export async function writeArchive({ meta, records }: SnapshotContents, at: number): Promise<Buffer> {
-  const state = packRecords(records)
-  const metaBytes = Buffer.from(
-    JSON.stringify({ Version: formatVersion, ...meta, Size: state.length } satisfies SnapshotMeta),
+  const size = await packedSize(records)
+  const metaBytes = Buffer.from(JSON.stringify({ Version: formatVersion, ...meta, Size: size } satisfies SnapshotMeta))
+  const compressed: Buffer[] = []
+  await pipeline(
+    tarChunks(metaBytes, records, size, at / 1000),
+    createGzip(),
+    async (chunks: AsyncIterable<Buffer>) => {
+      for await (const chunk of chunks) compressed.push(chunk)
+    },
   )
-  const sums = Buffer.from(`${sumLine(names.meta, metaBytes)}\n${sumLine(names.state, state)}\n`)
-  return compress(
-    packTar(
-      [
-        { name: names.meta, data: metaBytes },
-        { name: names.state, data: state },
-        { name: names.sums, data: sums },
-      ],
-      at / 1000,
-    ),
-  )
+  return Buffer.concat(compressed)
+}
+
+function* tarChunks(meta: Buffer, records: readonly SnapshotRecord[], size: number, at: number): Generator<Buffer> {
+  const hash = createHash('sha256')
+  function* state(): Generator<Buffer> {
+    for (const chunk of packRecords(records)) {
+      hash.update(chunk)
+      yield chunk
+    }
+  }
+  yield* tarEntry(names.meta, meta.length, [meta], at)
+  yield* tarEntry(names.state, size, state(), at)
+  const sums = Buffer.from(`${sumLine(names.meta, meta)}\n${hash.digest('hex')}  ${names.state}\n`)
+  yield* tarEntry(names.sums, sums.length, [sums], at)
+  yield tarEnd
 }
 
 export type ArchiveSource = AsyncIterable<Uint8Array> | Uint8Array

@@ -1,5 +1,6 @@
 export * from './types.js'
-export { checkArchive, readArchive, writeArchive } from './archive.js'
+export { checkArchive, readArchive, stateLimit, writeArchive } from './archive.js'
+export { catalogArchive } from './catalog-archive.js'
 export { consulType, readConsulRecord, readConsulValue } from './consul-state.js'
 export { packTar, type TarFile } from './tar.js'
 export { countKv, countRecords, recordType } from './count-records.js'

@@ -1,3 +1,4 @@
+import { forEachInSlices } from '../../lib/async/in-slices.js'
 import type { ByteReader } from './byte-reader.js'
 import { readConsulState } from './consul-state.js'
 import type { ConsulRecord, SnapshotRecord } from './types.js'
@@ -7,22 +8,43 @@ const magic = Buffer.from('MUSTER\x00\x01')
 /** Key length, value length and the two revisions. */
 const headerBytes = 4 + 4 + 8 + 8
 
+/** Encoding and hashing this much takes a few milliseconds. */
+const chunkBytes = 256 * 1024
+
+const recordBytes = ({ key, value }: SnapshotRecord): number => headerBytes + Buffer.byteLength(key) + value.length
+
+/** Returns the total length of what {@link packRecords} yields. */
+export async function packedSize(records: readonly SnapshotRecord[]): Promise<number> {
+  let size = magic.length
+  await forEachInSlices(records, record => (size += recordBytes(record)))
+  return size
+}
+
 /** Encodes the magic bytes, then each record's lengths, revisions, key and value. Numbers are big-endian. */
-export function packRecords(records: readonly SnapshotRecord[]): Buffer {
-  const keys = records.map(({ key }) => Buffer.from(key))
-  const size = records.reduce(
-    (sum, { value }, i) => sum + headerBytes + (keys[i]?.length ?? 0) + value.length,
-    magic.length,
-  )
+export function* packRecords(records: readonly SnapshotRecord[]): Generator<Buffer> {
+  yield magic
+  let chunk: SnapshotRecord[] = []
+  let size = 0
+  for (const record of records) {
+    chunk.push(record)
+    size += recordBytes(record)
+    if (size < chunkBytes) continue
+    yield packChunk(chunk, size)
+    chunk = []
+    size = 0
+  }
+  yield packChunk(chunk, size)
+}
+
+function packChunk(records: readonly SnapshotRecord[], size: number): Buffer {
   const bytes = Buffer.allocUnsafe(size)
-  let at = magic.copy(bytes)
-  for (const [i, { value, created, modified }] of records.entries()) {
-    const key = keys[i] ?? Buffer.alloc(0)
-    at = bytes.writeUInt32BE(key.length, at)
+  let at = 0
+  for (const { key, value, created, modified } of records) {
+    at = bytes.writeUInt32BE(Buffer.byteLength(key), at)
     at = bytes.writeUInt32BE(value.length, at)
     at = bytes.writeBigUInt64BE(BigInt(created), at)
     at = bytes.writeBigUInt64BE(BigInt(modified), at)
-    at += key.copy(bytes, at)
+    at += bytes.write(key, at)
     bytes.set(value, at)
     at += value.length
   }

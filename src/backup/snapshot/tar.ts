@@ -13,12 +13,17 @@ const regular = 0x30
  * Builds a POSIX.1-1988 ustar archive with owner-only file modes. Names must be ASCII of at most 100 bytes.
  * @param at modification time in Unix seconds
  */
-export function packTar(files: readonly TarFile[], at: number): Buffer {
-  const parts: Buffer[] = []
-  for (const { name, data } of files)
-    parts.push(header(name, data.length, at), data, Buffer.alloc(padding(data.length)))
-  return Buffer.concat([...parts, Buffer.alloc(2 * block)])
+export const packTar = (files: readonly TarFile[], at: number): Buffer =>
+  Buffer.concat([...files.flatMap(({ name, data }) => [...tarEntry(name, data.length, [data], at)]), tarEnd])
+
+/** Yields one file of an archive. `chunks` must add up to `size`. */
+export function* tarEntry(name: string, size: number, chunks: Iterable<Buffer>, at: number): Generator<Buffer> {
+  yield header(name, size, at)
+  yield* chunks
+  yield Buffer.alloc(padding(size))
 }
+
+export const tarEnd = Buffer.alloc(2 * block)
 
 /**
  * Returns a regular file's name and size, or undefined for a directory, link or end marker.

@@ -2,11 +2,14 @@ import fs from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
-import { checkArchive, readArchive, type SavedState, type SnapshotMeta } from '../../backup/snapshot/index.js'
+import {
+  checkArchive,
+  readArchive,
+  stateLimit,
+  type SavedState,
+  type SnapshotMeta,
+} from '../../backup/snapshot/index.js'
 import type { Io } from '../output/io.js'
-
-/** Maximum state size in bytes: the most that an agent accepts and that Node.js can write from one buffer. */
-const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
 /**
  * Returns the FILE argument as an absolute path.

@@ -1,7 +1,6 @@
 import { completeBuiltinPolicies } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { version } from '../../version.js'
 import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
 import {
   consulEntries,
@@ -10,7 +9,13 @@ import {
   SkippedRecordList,
   restoreNotes,
 } from '../../backup/consul/index.js'
-import { checkArchive, readArchive, writeArchive, type ConsulRecord } from '../../backup/snapshot/index.js'
+import {
+  catalogArchive,
+  checkArchive,
+  readArchive,
+  stateLimit,
+  type ConsulRecord,
+} from '../../backup/snapshot/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
@@ -20,9 +25,8 @@ import type { ApiRequest, Route } from '../route.js'
 import { warningHeader } from '../middleware/registration-warnings.js'
 import { withUpload } from '../request/upload-file.js'
 
-/** Maximum archive size in bytes, compressed and decompressed. Both are far above any catalog that fits in memory. */
+/** Maximum archive size in bytes: far above any catalog that fits in memory. */
 const archiveLimit = 1024 * 1024 * 1024
-const stateLimit = 2 * 1024 * 1024 * 1024 - 1
 
 /** `/v1/snapshot`: saves the catalog to an archive and restores it. */
 export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -81,25 +85,12 @@ async function save(
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings())
   const stale = consistency === 'stale'
   const { raft } = await membership.stats()
-  const { revision, entries } = await catalog.save({ stale })
+  const saved = await catalog.save({ stale })
   const term = Number(raft?.term ?? 1)
-  const now = clock.now()
-  const bytes = await writeArchive(
-    {
-      meta: {
-        ID: `${term}-${revision}-${Math.floor(now)}`,
-        Index: revision,
-        Term: term,
-        Build: version,
-        Datacenter: settings().datacenter,
-      },
-      records: entries,
-    },
-    now,
-  )
+  const bytes = await catalogArchive(saved, { datacenter: settings().datacenter, term, now: clock.now() })
   const headers = [
     'X-Consul-Index',
-    String(revision),
+    String(saved.revision),
     'X-Consul-Knownleader',
     String(membership.leader() !== ''),
     'X-Consul-Lastcontact',

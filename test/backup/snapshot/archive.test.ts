@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import fc from 'fast-check'
 import t from 'tap'
@@ -46,6 +47,31 @@ void t.test('a snapshot archive round-trips any records', async t => {
       t.match(saved.meta, { ...meta, Version: 1 })
     }),
     { numRuns: 50 },
+  )
+})
+
+void t.test('a large state is encoded over many turns of the event loop, and round-trips', async t => {
+  let turn = 0
+  let next = setImmediate(function count() {
+    turn++
+    next = setImmediate(count)
+  })
+  const encodedIn = new Set<number>()
+  const records = Array.from({ length: 40 }, (_, i) => ({
+    ...record(`kv/${i}`, Buffer.alloc(100_000, i)),
+    get created() {
+      encodedIn.add(turn)
+      return 2
+    },
+  }))
+  const bytes = await writeArchive({ meta, records }, at)
+  clearImmediate(next)
+  t.ok(encodedIn.size >= 5, `${encodedIn.size} turns`)
+  t.ok(
+    isDeepStrictEqual(
+      (await readArchive(bytes, { limit: 8 * limit })).records,
+      records.map(one => ({ ...one })),
+    ),
   )
 })
 

@@ -1,0 +1,21 @@
+import type { Snapshot } from '../../store/index.js'
+import { version } from '../../version.js'
+import { writeArchive } from './archive.js'
+
+interface ArchiveOrigin {
+  readonly datacenter: string
+  /** The Raft term. */
+  readonly term: number
+  /** Unix milliseconds. */
+  readonly now: number
+}
+
+/** Returns the archive of a catalog that this server has saved. */
+export function catalogArchive(
+  { revision, entries }: Snapshot,
+  { datacenter, term, now }: ArchiveOrigin,
+): Promise<Buffer> {
+  const id = `${term}-${revision}-${Math.floor(now)}`
+  const meta = { ID: id, Index: revision, Term: term, Build: version, Datacenter: datacenter }
+  return writeArchive({ meta, records: entries }, now)
+}
