@@ -57,11 +57,11 @@ export function replaceFileSync(file: string, content: string): void {
 
 /** Asynchronous {@link replaceFileSync}. Calls for the same file must not overlap. Rejects with the system error. */
 export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
-  replace(file, content, nothing, nothing)
+  replace(file, content, openInDataDirectory, nothing)
 
 /** Like {@link replaceFile}, for a file outside the data directory, where it may inherit wider permissions. */
 export const replacePrivateFile = (file: string, content: string): Promise<void> =>
-  replace(file, content, makePrivate, nothing)
+  replace(file, content, createPrivate, nothing)
 
 /**
  * Like {@link replacePrivateFile}, but runs `verify` on the temporary file before the rename, and returns its result.
@@ -71,22 +71,36 @@ export const replaceVerified = <Verdict>(
   file: string,
   content: string | Uint8Array,
   verify: (temporary: string) => Promise<Verdict>,
-): Promise<Verdict> => replace(file, content, makePrivate, verify)
+): Promise<Verdict> => replace(file, content, createPrivate, verify)
 
 const nothing = (): Promise<void> => Promise.resolve()
+
+const openInDataDirectory = (file: string): Promise<FileHandle> => open(file, 'w', privateMode)
+
+/** Never writes into a file or through a link that someone else has put there. */
+async function createPrivate(file: string): Promise<FileHandle> {
+  await rm(file, { force: true })
+  const handle = await open(file, 'wx', privateMode)
+  try {
+    await makePrivate(file)
+  } catch (error) {
+    await handle.close()
+    throw error
+  }
+  return handle
+}
 
 async function replace<Verdict>(
   file: string,
   content: string | Uint8Array,
-  prepare: (temporary: string) => Promise<void>,
+  create: (temporary: string) => Promise<FileHandle>,
   verify: (temporary: string) => Promise<Verdict>,
 ): Promise<Verdict> {
   const temporary = `${file}${temporarySuffix}`
   let verdict: Verdict
   try {
-    const handle = await open(temporary, 'w', privateMode)
+    const handle = await create(temporary)
     try {
-      await prepare(temporary)
       await handle.writeFile(content)
       await handle.sync()
     } finally {
@@ -203,6 +217,10 @@ export async function flushFolder(folder: string): Promise<void> {
 }
 
 const isUnsupported = (error: unknown): boolean => folderFlush.unsupported.includes(errorCode(error) ?? '')
+
+/** Returns the name that a temporary file was to get, or any other name unchanged. */
+export const withoutTemporarySuffix = (name: string): string =>
+  name.endsWith(temporarySuffix) ? name.slice(0, -temporarySuffix.length) : name
 
 /** Whether the name is that of a temporary file, whose content may be incomplete. */
 export const isTemporary = (name: string): boolean => name.endsWith('tmp')

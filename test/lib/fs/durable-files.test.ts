@@ -60,6 +60,20 @@ t.test('replaceVerified replaces a file only if its callback accepts the new tem
   t.strictSame(fs.readdirSync(folder), ['file'])
 })
 
+t.test(
+  "replaceVerified does not write through a link that has the temporary file's name",
+  needs('POSIX links'),
+  async t => {
+    const folder = temporaryDirectory(t)
+    const [file, other] = [path.join(folder, 'file'), path.join(folder, 'other')]
+    fs.writeFileSync(other, 'public', { mode: 0o644 })
+    fs.symlinkSync(other, `${file}.tmp`)
+    await replaceVerified(file, 'secret', () => Promise.resolve())
+    t.equal(fs.readFileSync(other, 'utf8'), 'public')
+    assertPrivateMode(t, file)
+  },
+)
+
 t.test('openToAppend creates a missing file with mode 0600 and appends to an existing one', async t => {
   const file = path.join(temporaryDirectory(t), 'file')
   for (const text of ['one\n', 'two\n']) {
