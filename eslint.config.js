@@ -125,6 +125,7 @@ export default tseslint.config(
       'src/store/etcd/supervisor/peers/peer-credentials.ts',
       // Ages and deadlines from before a restart.
       'src/agent/{agent,checks/check-states,checks/retained-maintenance}.ts',
+      'src/app/snapshots/snapshot-schedule.ts',
       'src/checks/kinds/ttl/runner.ts',
       'src/cluster/client/views/persisted-views.ts',
       'src/consumers/template/source-writers.ts',

@@ -172,6 +172,7 @@ function propagateSettings(
     dns.update(next)
     http.update(next)
     role.mirror?.update(next)
+    role.snapshots?.update(next.snapshots)
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })

@@ -269,6 +269,8 @@ export interface Settings {
       readonly token: string
     }
   }
+  /** Scheduled snapshots; `directory` is '' for none. */
+  readonly snapshots: { readonly directory: string; readonly interval: Duration; readonly retain: number }
   /** The Consul cluster to mirror during a migration; `address` is '' for none. `caFile` is a path. */
   readonly mirror: {
     readonly address: string

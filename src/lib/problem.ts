@@ -36,6 +36,8 @@ export const problemSeverities = {
   'etcd-unreachable': 'error',
   'etcd-near-quota': 'warning',
   'etcd-full': 'error',
+  'snapshot-failed': 'error',
+  'snapshot-overdue': 'error',
   'declared-conflict': 'warning',
   'declared-rejected': 'error',
   'declared-unreadable': 'error',

@@ -17,6 +17,7 @@ const declarations = (directory = '../values'): Files => ({
     ],
   },
 })
+const snapshot = `backups/2026-03-01T031200Z_n1_${token.replace(/1$/, '2')}_1.snap`
 const values = { 'values/a': '1', 'ca.pem': 'PEM' }
 
 /** An agent's files. Only `agent.json` contains the token, so the others must be recognized as files. */
@@ -30,6 +31,7 @@ const agentFiles = (home: string): Files => ({
       declared: { tokens: [{ name: 'web', secret_file: path.join(home, 'keys/web') }] },
     },
   },
+  [snapshot]: 'compressed',
   'old-data/node-id': '',
   'old-data/format.json': '',
   'conf/web.json': { service: { name: 'web', token: 'private' } },
@@ -58,6 +60,7 @@ for (const [name, target, link, cause] of [
   ['values', 'data/serf', symlink, "values is part of the agent's data directory"],
   ['values', 'old-data', symlink, "values is part of the agent's data directory"],
   ['values', 'keys', symlink, 'is a secret file'],
+  ['values', 'backups', symlink, 'is a snapshot of the cluster'],
   ['values/a', 'conf/web.json', hardLink, 'values/a is a configuration file'],
   ['values/a', 'data/serf/local.keyring', hardLink, "values/a is part of the agent's data directory"],
   ['values/a', 'keys/web~', hardLink, 'values/a is a secret file'],

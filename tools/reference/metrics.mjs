@@ -17,7 +17,7 @@ Every agent exposes these metrics at \`/metrics\` in the Prometheus format. [Mon
 const sections = {
   'Agent': ['problems', 'build_info', 'agent', 'reload', 'sync', 'readers'],
   'Services and checks': ['catalog', 'state', 'health'],
-  'Cluster': ['cluster', 'views', 'raft', 'etcd', 'store'],
+  'Cluster': ['cluster', 'views', 'raft', 'etcd', 'store', 'snapshot'],
   'DNS': ['dns'],
   'HTTP': ['http'],
   'Templates': ['template'],
@@ -59,6 +59,8 @@ const notes = {
   'etcd.restarts': withOwnEtcd,
   'etcd.size_bytes': withOwnEtcd,
   'etcd.up': withOwnEtcd,
+  'snapshot.age_seconds':
+    'Only on servers that have a [scheduled snapshot](../backups.md#schedule-snapshots) of their cluster.',
   'store.full': 'Only on servers whose catalog is in etcd.',
   'template.last_error_timestamp_seconds': 'In Unix time.',
   'template.last_render_timestamp_seconds': 'In Unix time.',

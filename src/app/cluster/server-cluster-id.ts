@@ -52,6 +52,16 @@ export class ServerClusterId {
     void this.#run()
   }
 
+  /** The ID, or else the one that this server would store. */
+  get expected(): string {
+    return this.#current() ?? this.#candidate
+  }
+
+  /** Stores an ID unless the catalog has one, even on a server that is unconfigured and alone. */
+  async store(): Promise<void> {
+    await this.#catalog.execute(initializeClusterId(this.#candidate))
+  }
+
   #current(): string | undefined {
     if (!this.#catalog.loaded) return this.#persisted
     return this.#catalog.clusterId.get() ?? (this.#isUnconfigured ? this.#candidate : undefined)
@@ -78,8 +88,7 @@ export class ServerClusterId {
     const catalog = this.#catalog
     try {
       const isAlone = catalog.members.count <= 1 && catalog.wanServers.all().length === 0
-      if (catalog.clusterId.get() === undefined && !(this.#isUnconfigured && isAlone))
-        await catalog.execute(initializeClusterId(this.#candidate))
+      if (catalog.clusterId.get() === undefined && !(this.#isUnconfigured && isAlone)) await this.store()
       const id = catalog.clusterId.get()
       this.#candidate = id ?? this.#candidate
       if (id === undefined || id === this.#persisted) return

@@ -10,7 +10,10 @@ const lowBytes = 1024 ** 3
 const etcdSegmentBytes = 64_000_000
 const minFreeInodes = 100
 
-type DiskUsage = Pick<StatsFs, 'bsize' | 'blocks' | 'bavail' | 'files' | 'ffree'>
+export type DiskUsage = Pick<StatsFs, 'bsize' | 'blocks' | 'bavail' | 'files' | 'ffree'>
+
+/** The free space below which a disk is nearly full. */
+export const nearlyFullBytes = ({ blocks, bsize }: DiskUsage): number => Math.min(lowBytes, (blocks * bsize) / 10)
 
 /** Whether the disk of the data directory is nearly full. The store may be on a disk of its own. */
 export const diskProblems =
@@ -32,13 +35,13 @@ export const diskProblems =
 
 /** @param neededBytes the least free space with which the directory's owner can run */
 function diskProblem(subject: string, usage: DiskUsage, neededBytes: number): Problem | undefined {
-  const { bsize, blocks, bavail, files, ffree } = usage
+  const { bsize, bavail, files, ffree } = usage
   const remedy = 'free space on that disk, or enlarge it; without space, the agent cannot persist any change'
   // Some file systems report no inodes at all.
   if (files > 0 && ffree < minFreeInodes)
     return { code: 'disk-full', subject, cause: `its disk has space for only ${ffree} more files (inodes)`, remedy }
   const free = bavail * bsize
-  const low = Math.min(lowBytes, (blocks * bsize) / 10)
+  const low = nearlyFullBytes(usage)
   const cause = `its disk has only ${Math.floor(free / 1e6)} MB of free space`
   if (free < neededBytes)
     return { code: 'disk-full', subject, cause: `${cause}, and etcd needs 64 MB at a time`, remedy }

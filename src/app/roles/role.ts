@@ -88,6 +88,8 @@ export interface AgentRole {
   /** Absent on a client agent. */
   readonly mirror?: { update(settings: Settings): void }
   /** Absent on a client agent. */
+  readonly snapshots?: { update(settings: Settings['snapshots']): void }
+  /** Absent on a client agent. */
   readonly joinTokens?: JoinTokenIssuer
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed

@@ -36,6 +36,7 @@ import { overloadProblems, rejectionProblems, replicationProblems } from '../pro
 import { isSecondary } from '../../config/index.js'
 import { bindingProblems } from '../problems/binding-problems.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
+import { openSnapshots } from '../snapshots/server-snapshots.js'
 import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
@@ -68,6 +69,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
   const tasks = [mirror.start, () => externalChecks.start(), enrollmentReaperTask(deps, catalog)]
   const membership: ClusterMembership = openClusterMembership(deps, backend, { wan, tasks, declarations })
+  const snapshots = openSnapshots(deps, catalog, clusterId, membership)
   const batch = openCoordinateBatch(deps, catalog)
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
@@ -86,6 +88,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     declarations,
     externalChecks,
     mirror,
+    snapshots,
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',
@@ -113,6 +116,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       await startMember(deps, backend, clusterId, membership)
       wan.start()
       coordinates.start()
+      snapshots.start()
     },
   }
 }

@@ -8,6 +8,7 @@ import { canonicalPath, isInside } from '../../lib/fs/paths.js'
 import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { cliSettingsFiles } from '../../lib/process/cli-settings-files.js'
+import { parseSnapshotName } from '../../model/snapshot-name.js'
 import type { Settings } from '../settings.js'
 import type { Declared } from '../types.js'
 import { PrivateIndex, type PrivatePaths } from './private-index.js'
@@ -23,6 +24,7 @@ const descriptions = {
   config: 'a configuration file of the agent',
   secret: 'a secret file of the agent',
   data: "part of the agent's data directory",
+  snapshot: 'a snapshot of the cluster',
   process: 'the state of a process',
 } as const
 
@@ -62,6 +64,7 @@ export class PrivateFiles {
   describe(real: string, identity?: string): string | undefined {
     const found = this.#index.find(real, identity)
     if (found !== undefined) return descriptions[found.kind]
+    if (parseSnapshotName(path.basename(real)) !== undefined) return descriptions.snapshot
     return isProcessFile(real) ? descriptions.process : undefined
   }
 

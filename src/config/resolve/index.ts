@@ -15,6 +15,7 @@ import { resolveIdentity, resolveLog } from './identity.js'
 import { resolveMirror } from './mirror.js'
 import { resolveMode, type AgentHistory } from './mode.js'
 import { resolveShutdown } from './shutdown.js'
+import { resolveSnapshots } from './snapshots.js'
 import { resolveSources } from './sources.js'
 import { resolveTelemetry } from './telemetry.js'
 import { checkListeners } from './listeners.js'
@@ -91,6 +92,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     autoReloadConfig: reader.flag('auto_reload_config'),
     cluster: resolveCluster(reader, addresses, environment.interfaces),
     etcd: resolveEtcd(reader),
+    snapshots: resolveSnapshots(reader, { server: mode.server, dev: environment.dev }),
     mirror: resolveMirror(reader, mode),
     sources: resolveSources(reader),
   }

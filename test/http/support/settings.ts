@@ -191,6 +191,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
     quotaBytes: 4 * 1024 ** 3,
   },
   sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
+  snapshots: { directory: '', interval: milliseconds(3_600_000), retain: 48 },
   mirror: {
     address: '',
     token: '',

@@ -1,0 +1,35 @@
+import fs from 'node:fs/promises'
+import path from 'node:path'
+import { MusterError } from '../../lib/errors.js'
+import { storeFolder } from '../lifecycle/data-dir.js'
+import { nearlyFullBytes, type DiskUsage } from '../problems/disk-problems.js'
+
+const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
+
+/**
+ * Requires that a new file leaves room for the store to double, as it does while etcd defragments, without the disk
+ * becoming nearly full. This applies to every disk, because subvolumes and datasets share space with other devices.
+ * @throws MusterError SNAPSHOT_NO_SPACE
+ */
+export async function assertSpaceFor(bytes: number, usage: DiskUsage, dataDir: string): Promise<void> {
+  const storeBytes = (await bytesIn(path.join(dataDir, storeFolder))) + (await bytesIn(path.join(dataDir, 'etcd')))
+  const reserved = nearlyFullBytes(usage) + storeBytes
+  const free = usage.bavail * usage.bsize
+  if (free - bytes >= reserved) return
+  throw new MusterError(
+    'SNAPSHOT_NO_SPACE',
+    `the disk has ${megabytes(free)} free, but a snapshot needs ${megabytes(bytes)} and must leave ${megabytes(reserved)} for the store`,
+    { hint: 'free space on that disk, for example by deleting old snapshots and lowering snapshots.retain' },
+  )
+}
+
+/** A server has only one of the stores, and etcd deletes files at any time, so what cannot be read counts as empty. */
+async function bytesIn(directory: string): Promise<number> {
+  let bytes = 0
+  for (const name of await fs.readdir(directory).catch(() => [])) {
+    const file = path.join(directory, name)
+    const stats = await fs.lstat(file).catch(() => undefined)
+    bytes += stats?.isDirectory() === true ? await bytesIn(file) : (stats?.blocks ?? 0) * 512
+  }
+  return bytes
+}

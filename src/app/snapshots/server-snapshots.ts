@@ -1,0 +1,39 @@
+import fs from 'node:fs/promises'
+import { catalogArchive } from '../../backup/snapshot/index.js'
+import { clusterIdOf, type Catalog } from '../../catalog/index.js'
+import type { Membership } from '../../cluster/index.js'
+import type { ServerClusterId } from '../cluster/server-cluster-id.js'
+import type { RoleDeps } from '../roles/role.js'
+import { assertSpaceFor } from './disk-space.js'
+import { SnapshotSchedule } from './snapshot-schedule.js'
+
+export function openSnapshots(
+  { settings, clock, log, metrics, problems, closers }: RoleDeps,
+  catalog: Catalog,
+  clusterId: ServerClusterId,
+  membership: Membership,
+): SnapshotSchedule {
+  const { nodeName, datacenter, dataDir } = settings
+  const schedule = new SnapshotSchedule(
+    {
+      nodeName,
+      clusterId: () => clusterId.expected,
+      save: async () => {
+        await clusterId.store()
+        // Needs a quorum: a server that is cut off would replace its snapshots by copies of stale data.
+        const saved = await catalog.save()
+        const term = Number((await membership.stats()).raft?.term ?? 1)
+        const archive = await catalogArchive(saved, { datacenter, term, now: clock.now() })
+        return { archive, clusterId: clusterIdOf(saved.entries) }
+      },
+      assertSpace: async (directory, bytes) => assertSpaceFor(bytes, await fs.statfs(directory), dataDir),
+      clock,
+      log: log.child('snapshot'),
+    },
+    settings.snapshots,
+  )
+  metrics.gauge('snapshot.age_seconds', "Age of this server's last scheduled snapshot", () => schedule.ageSeconds)
+  problems.add(() => schedule.problems())
+  closers.add('snapshots', () => schedule.close())
+  return schedule
+}
