@@ -5,8 +5,10 @@ import { consulToMigrate } from './support/consul-to-migrate.js'
 import { documents, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
-for (const tutorial of [tutorials.firstService, tutorials.acls, tutorials.declaredData, tutorials.kvSync])
-  t.test(`the commands of the tutorial "${tutorial[1]}" print the output shown`, t => runTutorial(t, tutorial))
+for (const name of ['firstService', 'acls', 'declaredData', 'keys', 'election', 'queries'] as const)
+  t.test(`the commands of the tutorial "${tutorials[name][1]}" print the output shown`, t =>
+    runTutorial(t, tutorials[name]),
+  )
 
 /** A `consul` command that runs muster, except that `snapshot save` copies a snapshot of Consul 1.10. */
 const consul = `

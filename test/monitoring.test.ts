@@ -9,7 +9,7 @@ import { fencedBlocks } from './support/shell-document.js'
 import { temporaryDirectory } from './support/temporary-directory.js'
 import { until } from './support/until.js'
 
-const page = fs.readFileSync('docs/operations.md', 'utf8')
+const page = fs.readFileSync('docs/monitoring.md', 'utf8')
 const runbooks = fs.readFileSync('docs/troubleshooting.md', 'utf8')
 const rules = fs.readFileSync('monitoring/alerts.yml', 'utf8')
 const found = (text: string, pattern: RegExp): readonly string[] =>

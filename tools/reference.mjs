@@ -43,11 +43,17 @@ function recorded() {
 
 /** The pages of docs/reference that are not generated. */
 export const handWrittenPages = [
+  'access-control.md',
   'connections.md',
+  'data-directory.md',
+  'declared-data.md',
+  'failure-handling.md',
   'key-derivation.md',
   'limits.md',
   'masking.md',
+  'membership.md',
   'platforms.md',
+  'ports.md',
   'problems.md',
   'stream.md',
 ]

@@ -15,9 +15,11 @@ export const documents: readonly { readonly name: string; readonly text: string 
 export const tutorials = {
   firstService: ['docs/getting-started.md', 'Run your first service'],
   loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
-  cluster: ['docs/clusters.md', 'Try a cluster on one machine'],
+  cluster: ['docs/try-a-cluster.md', 'Start a cluster and break it'],
   declaredData: ['docs/declared-data.md', 'Try it'],
-  kvSync: ['docs/declared-data.md', 'Sync a directory through the API'],
+  keys: ['docs/kv.md', 'Work with keys'],
+  election: ['docs/locks.md', 'Elect a leader'],
+  queries: ['docs/prepared-queries.md', 'Create and run a query'],
   acls: ['docs/security.md', 'ACLs'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const

@@ -9,8 +9,8 @@ import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 
-t.test('nginx with the config from docs/operations.md proxies the web UI and its event stream', async t => {
-  const page = fs.readFileSync('docs/operations.md', 'utf8')
+t.test('nginx with the config from docs/web-ui.md proxies the web UI and its event stream', async t => {
+  const page = fs.readFileSync('docs/web-ui.md', 'utf8')
   const settings = fencedBlocks(page, 'json5').find(({ text }) => text.includes('allowed_hosts'))
   const agent = await startAgent(t, { dev: true, conf: { 'page.json5': settings?.text } })
   const [lines] = fencedBlocks(page, 'nginx')

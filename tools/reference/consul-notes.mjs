@@ -36,7 +36,7 @@ export const endpointNotes = {
   '/v1/agent/self':
     "has no gossip statistics; `Version` follows `consul_version`, since clients use it for feature detection, and muster's version is in `MusterVersion` and, under 1.21, in `Revision`; `BuildDate` is a placeholder; a member's `build` tag contains both, as in `1.10.0:0.4.0`; `DebugConfig` contains only settings that apply to muster; `Stats` and `Coord` may be up to a second old",
   '/v1/agent/members':
-    'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](../clusters.md#failure-detection)',
+    'adds `UnheardSince` to members whose status is unknown because there is no leader; statuses are based on leases, see [failure detection times](failure-handling.md#failure-detection)',
   '/v1/agent/version': "`SHA` is muster's version, and `BuildDate` is a placeholder",
   '/v1/agent/services': 'each entry also reports its source',
   '/v1/agent/service/*':
@@ -141,7 +141,7 @@ export const commandNotes = {
   'acl binding-rule update': 'keeps the type unless `-bind-type` is given',
   'acl set-agent-token': 'persists the token across restarts, unless `acl.enable_token_persistence` is false',
   'lock':
-    'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`, and [stops its program](../operations.md#run-a-program-under-a-lock) when the lock is unconfirmed for 9 s',
+    'requires `session:write` and `key:write`; unlike Consul, requires `agent:read` only with `-datacenter`, and [stops its program](../locks.md#run-a-program-under-a-lock) when the lock is unconfirmed for 9 s',
   'exec':
     'requires `session:write`, and `key:write` and `event:write` on `_rexec`; unlike Consul, requires `agent:read` only with `-datacenter`',
   'rtt': 'with `-wan`, estimates the round-trip time between servers of different datacenters',

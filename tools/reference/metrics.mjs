@@ -6,7 +6,7 @@ import { blocks, code, plain, table } from './markdown.mjs'
 
 const introduction = `# Metrics
 
-Every agent exposes these metrics at \`/metrics\` in the Prometheus format. [Monitoring](../operations.md#monitoring) shows how to scrape them, or to push them to StatsD.
+Every agent exposes these metrics at \`/metrics\` in the Prometheus format. [Monitoring](../monitoring.md) shows how to scrape them, or to push them to StatsD.
 
 - Names start with \`telemetry.metrics_prefix\`, which is \`consul\` by default. \`/v1/agent/metrics\` has them in Consul's JSON format, with dots: \`consul.dns.queries\`.
 - As in Consul, counters have no \`_total\` suffix.
@@ -48,9 +48,9 @@ const notes = {
   'health.service_status': asExporter,
   'health.omitted': 'Healthy ones are omitted first. See the [limits](limits.md).',
   'cluster.members': sameOnServers,
-  'cluster.silent_members': `See [failure detection](../clusters.md#failure-detection). ${onServers}`,
+  'cluster.silent_members': `See [failure detection](failure-handling.md#failure-detection). ${onServers}`,
   'views.age_seconds':
-    'This is the [age](../clusters.md#old-data) of the data for DNS and blocking queries; 0 while it is current.',
+    'This is the [age](failure-handling.md#old-data) of the data for DNS and blocking queries; 0 while it is current.',
   'mirror.export_lag_seconds': whileExporting,
   'mirror.exported_nodes': whileExporting,
   'raft.is_leader': withOwnEtcd,
