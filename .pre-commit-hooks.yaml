@@ -1,4 +1,4 @@
-# Hooks for pre-commit (https://pre-commit.com). See "Validate in CI" in docs/services-and-checks.md.
+# Hooks for pre-commit (https://pre-commit.com). See docs/validate.md.
 - id: muster-validate
   name: muster validate
   description: Validates muster configuration files.

@@ -1,4 +1,4 @@
-# `uses: OWNER/muster@v0` in a workflow: see "Validate in CI" in docs/services-and-checks.md.
+# `uses: OWNER/muster@v0` in a workflow: see docs/validate.md.
 name: Validate muster configuration
 description: Validates muster configuration files and annotates errors in pull requests.
 branding: { icon: check-circle, color: green }

@@ -44,18 +44,25 @@ function recorded() {
 /** The pages of docs/reference that are not generated. */
 export const handWrittenPages = [
   'access-control.md',
+  'checks.md',
   'connections.md',
+  'containers.md',
   'data-directory.md',
   'declared-data.md',
+  'dns.md',
   'failure-handling.md',
   'key-derivation.md',
   'limits.md',
   'masking.md',
   'membership.md',
+  'migration.md',
   'platforms.md',
   'ports.md',
   'problems.md',
+  'reloading.md',
   'stream.md',
+  'templates.md',
+  'windows-and-macos.md',
 ]
 
 /** Returns the generated pages by their path under docs/reference, given the result of `loadSources`. */

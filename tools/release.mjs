@@ -19,7 +19,7 @@ process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 const referringFiles = [
   'packaging/kubernetes/muster.yaml',
   'packaging/ansible/muster/defaults/main.yml',
-  'docs/services-and-checks.md',
+  'docs/validate.md',
 ].filter(file => fs.existsSync(file))
 /** The files that contain the version. A release changes only these. */
 const versionedFiles = [

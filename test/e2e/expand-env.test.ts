@@ -20,7 +20,7 @@ t.test('-config-expand-env expands variables and secret files, and never shows o
     response.writeHead(authorization === accepted ? 200 : 401).end(`you sent ${authorization}`)
   })
   const port = await listening(t, server)
-  const example = blocksOf('docs/services-and-checks.md', 'json5').find(({ text }) => text.includes(flag))?.text ?? ''
+  const example = blocksOf('docs/config-files.md', 'json5').find(({ text }) => text.includes(flag))?.text ?? ''
   const conf = {
     'orders.json5': example.replace('/run/secrets/orders', secret).replace('10s', '1s'),
     'agent.json': { telemetry: { dogstatsd_tags: [reference] }, log_level: 'debug' },

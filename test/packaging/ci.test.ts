@@ -190,8 +190,8 @@ t.test('the script of the hook downloads the release for macOS', async t => {
   })
 })
 
-t.test('the CI examples in docs/services-and-checks.md use existing action inputs and hook IDs', async t => {
-  const page = fs.readFileSync('docs/services-and-checks.md', 'utf8')
+t.test('the CI examples in docs/validate.md use existing action inputs and hook IDs', async t => {
+  const page = fs.readFileSync('docs/validate.md', 'utf8')
   const section = page.slice(page.indexOf('## Validate in CI'))
   const examples = fencedBlocks(section, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))
   t.equal(examples.length, 3)

@@ -14,7 +14,7 @@ export const documents: readonly { readonly name: string; readonly text: string 
 /** The sections of the manual that the tests run from top to bottom, as file and heading. */
 export const tutorials = {
   firstService: ['docs/getting-started.md', 'Run your first service'],
-  loadBalancer: ['docs/templates.md', 'A load balancer in five minutes'],
+  loadBalancer: ['docs/load-balancer.md', 'Run HAProxy from the catalog'],
   cluster: ['docs/try-a-cluster.md', 'Start a cluster and break it'],
   declaredData: ['docs/declared-data.md', 'Try it'],
   keys: ['docs/kv.md', 'Work with keys'],

@@ -5,7 +5,7 @@ const durations = 'Write durations as `300ms`, `5s`, `2m` or `1h30m`; days are n
 
 const agentIntroduction = `# Configuration keys
 
-This page lists all agent settings by topic. A configuration file is JSON, JSON5 or HCL and can contain any of these keys. [The guide](../services-and-checks.md) explains
+This page lists all agent settings by topic. A configuration file is JSON, JSON5 or HCL and can contain any of these keys. [Configure an agent](../config-files.md) explains
 how files are merged. ${durations}
 
 A *live* setting takes effect as soon as its file changes, like services, checks and watches. For a *restart* setting, the agent reports the change and uses the
@@ -84,7 +84,7 @@ export function declarationsPage({ schemas, checkKinds, entryKeys, runKeys }) {
     schemas.watch.examples.map(example => fenced('json5', json5({ watches: [example] }))),
     keyTable(schemas.watch.properties),
     '## A template',
-    'See [Rendered files](../templates.md). Relative paths start at the working directory.',
+    'See [Render configuration files](../templates.md). Relative paths start at the working directory.',
     schemas.template.examples.map(example => fenced('json5', json5({ templates: [example] }))),
     keyTable(schemas.template.properties),
     '## A key',
