@@ -61,7 +61,9 @@ export const handWrittenPages = [
   'problems.md',
   'reloading.md',
   'stream.md',
+  'systemd.md',
   'templates.md',
+  'tls.md',
   'windows-and-macos.md',
 ]
 

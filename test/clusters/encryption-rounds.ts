@@ -6,7 +6,7 @@ import { testKeys } from '../support/identity.js'
 import { until } from '../support/until.js'
 import { Writers } from './writers.js'
 
-/** Agent settings for each round in docs/security.md. All agents finish one round before any starts the next. */
+/** Agent settings for each round in docs/encryption.md. All agents finish one round before any starts the next. */
 export const rounds = {
   plaintext: {},
   acceptsBoth: { encrypt: testKeys.one, encrypt_verify_incoming: false, encrypt_verify_outgoing: false },

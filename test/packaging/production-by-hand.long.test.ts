@@ -16,7 +16,7 @@ import {
 
 const deb = packageFile(`_${process.arch === 'x64' ? 'amd64' : process.arch}.deb`)
 
-t.test('the commands in docs/security.md set up and restore a cluster by hand', async t => {
+t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by hand', async t => {
   const fleet = await bootFleet(t, deb)
   const at = (i: number) => fleet[i] ?? assert.fail()
   const client = at(3)

@@ -1,6 +1,5 @@
 // The machines of docs/production.md.
 import assert from 'node:assert'
-import fs from 'node:fs'
 import type { Test } from 'tap'
 import { tutorialBlocks, type LocatedBlock } from '../support/shell-document.js'
 import { until } from '../support/until.js'
@@ -10,15 +9,7 @@ import { bootMachines, type FleetMachine } from './machine.js'
 export const section = (...headings: string[]): readonly LocatedBlock[] =>
   headings.flatMap(heading => tutorialBlocks(['docs/production.md', heading]))
 
-/** The blocks of a subsection of "Set up a cluster by hand". */
-export function byHand(heading: string): readonly LocatedBlock[] {
-  const file = 'docs/security.md'
-  const lines = fs.readFileSync(file, 'utf8').split('\n')
-  const blocks = tutorialBlocks([file, 'Set up a cluster by hand']).filter(
-    ({ line }) => lines.slice(0, line).findLast(text => text.startsWith('### ')) === `### ${heading}`,
-  )
-  return blocks.length > 0 ? blocks : assert.fail(`${file} has no commands under "${heading}"`)
-}
+export const byHand = (heading: string): readonly LocatedBlock[] => tutorialBlocks(['docs/cluster-by-hand.md', heading])
 
 /** Sets up what the chapter assumes of a machine. Only server2 gets systemd-resolved. */
 async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {

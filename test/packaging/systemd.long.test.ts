@@ -60,7 +60,7 @@ t.test('systemd accepts any number of restarts of a template unit', async t => {
   t.equal(await property('ActiveState', 'muster-template@a'), 'active')
 })
 
-t.test('a check can use sudo with the overrides in docs/install-and-upgrade.md', async t => {
+t.test('a check can use sudo with the overrides in docs/reference/systemd.md', async t => {
   const check = { name: 'privileged', args: ['sudo', '-n', 'cat', '/root/secret'], interval: '1s' }
   machine.write('/etc/muster/sudo.json', JSON.stringify({ check }))
   machine.write('/etc/sudoers.d/muster', 'muster ALL=(root) NOPASSWD: /usr/bin/cat /root/secret\n')
@@ -72,7 +72,7 @@ t.test('a check can use sudo with the overrides in docs/install-and-upgrade.md',
       return true
     })
   t.ok(await untilOutput('no new privileges'))
-  const overrides = blocksOf('docs/install-and-upgrade.md', 'sh').filter(({ text }) => text.includes('sudo.conf'))
+  const overrides = blocksOf('docs/reference/systemd.md', 'sh').filter(({ text }) => text.includes('sudo.conf'))
   const version = Number(/\d+/.exec(await machine.get('systemctl --version'))?.[0])
   for (const { text } of overrides.slice(0, version < 255 ? 2 : 1)) await machine.get(`set -e\n${text}`)
   t.ok(await untilOutput('only for root'))

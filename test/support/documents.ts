@@ -20,6 +20,6 @@ export const tutorials = {
   keys: ['docs/kv.md', 'Work with keys'],
   election: ['docs/locks.md', 'Elect a leader'],
   queries: ['docs/prepared-queries.md', 'Create and run a query'],
-  acls: ['docs/security.md', 'ACLs'],
+  acls: ['docs/acls.md', 'Tokens and policies'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const

@@ -37,7 +37,7 @@ const withSource = 'Only with `sources.docker`.'
 const notes = {
   'problems': 'A [code](problems.md) without problems has no series.',
   'agent.tls.cert.expiry': 'Only with a certificate for HTTPS or for the cluster ports.',
-  'sync.denied': 'One series for each [denied entry](../security.md#denied-syncs).',
+  'sync.denied': 'One series for each [denied entry](access-control.md#denied-syncs).',
   'readers.serving': 'Only with `performance.readers`.',
   'catalog.checks': sameOnServers,
   'catalog.service_instances': onServers,

@@ -47,7 +47,7 @@ export const aclTokenRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     PUT: {
       summary: 'Create a token',
-      body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`. `BoundNode` [binds it to a node](../../security.md#tokens-bound-to-a-node) of `BoundDatacenter`, which defaults to the datacenter that stores the token.',
+      body: '`Description`, `Policies`, `Roles`, `ServiceIdentities`, `NodeIdentities`, `TemplatedPolicies`, `ExpirationTTL`, `Local`. `BoundNode` [binds it to a node](../access-control.md#tokens-bound-to-a-node) of `BoundDatacenter`, which defaults to the datacenter that stores the token.',
       ...aclEndpoint(deps, 'acl:write', call => create(deps, call), 'newToken'),
     },
   },
