@@ -18,7 +18,7 @@ export const moveProblems =
   ({ authorizer }) => {
     const { last } = failures
     if (last === undefined) return []
-    const outcome = last.isReverted ? 'so it is a single server again' : 'and it serves nothing until the move succeeds'
+    const outcome = last.isReverted ? 'so it is a single server again' : 'and it serves nothing until that succeeds'
     const reason = authorizer.allowsAll('key', 'read') ? last.cause : 'its log has the reason'
     const cause = `the move to etcd failed, ${outcome}: ${reason}`
     return [{ code: 'move-failed', subject: node, cause, remedy: last.remedy }]
