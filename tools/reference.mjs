@@ -44,6 +44,7 @@ function recorded() {
 /** The pages of docs/reference that are not generated. */
 export const handWrittenPages = [
   'access-control.md',
+  'change-log.md',
   'checks.md',
   'connections.md',
   'containers.md',

@@ -210,10 +210,13 @@ function reapService(
   const { definition, origin } = service
   if (origin.source.isDeclarative)
     registrations.reaped.set(serviceId, { id: serviceId, name: definition.name, origin, checkId, since: clock.now() })
-  registrations.removeService(serviceId).catch((error: unknown) => {
-    log.error('failed to remove a deregistered service from disk', {
-      service: serviceId,
-      error: errorMessage(error),
+  const cause = { reason: `its check ${JSON.stringify(checkId)} was critical for too long` }
+  local
+    .because(cause, () => registrations.removeService(serviceId))
+    .catch((error: unknown) => {
+      log.error('failed to remove a deregistered service from disk', {
+        service: serviceId,
+        error: errorMessage(error),
+      })
     })
-  })
 }

@@ -23,11 +23,12 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
-import type { ReapedService } from './registrations.js'
+import type { ReapedService, Registrations } from './registrations.js'
 import { apiKind } from './sources/api/kind.js'
 import type { SourceStatus } from './sources/source.js'
 import type { ServiceSources } from './sources/sources.js'
 import { allChecks, isSingleServer } from '../config/index.js'
+import type { Cause } from '../model/changes.js'
 
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
 const maxSyncWaitMs = 1000
@@ -167,18 +168,18 @@ export class Agent implements AgentApi {
       : { ready: false, reason: 'a check in tags_from_checks has no result yet', restored: true }
   }
 
-  async registerService(registration: ServiceRegistration): Promise<void> {
+  async registerService(registration: ServiceRegistration, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
     for (const check of allChecks(registration.definition)) this.#assertAllowed(check)
-    await this.#afterPush(this.#components.registrations.registerService(registration))
+    await this.#change(cause, registrations => registrations.registerService(registration))
   }
 
-  async deregisterService(id: string): Promise<boolean> {
+  async deregisterService(id: string, cause: Cause = {}): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#components.registrations.removeService(id))
+    return this.#change(cause, registrations => registrations.removeService(id))
   }
 
-  async registerCheck(definition: CheckDefinition): Promise<void> {
+  async registerCheck(definition: CheckDefinition, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
     this.#assertAllowed(definition)
     if (definition.serviceId !== '' && !this.#components.local.services().has(definition.serviceId)) {
@@ -186,24 +187,31 @@ export class Agent implements AgentApi {
         hint: 'register the service first',
       })
     }
-    await this.#afterPush(this.#components.registrations.registerCheck(definition))
+    await this.#change(cause, registrations => registrations.registerCheck(definition))
   }
 
-  async deregisterCheck(id: string): Promise<boolean> {
+  async deregisterCheck(id: string, cause: Cause = {}): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#components.registrations.removeCheck(id))
+    return this.#change(cause, registrations => registrations.removeCheck(id))
   }
 
-  async reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void> {
+  async reportTtl(checkId: string, status: CheckStatus, output: string, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
-    this.#components.runner.heartbeat(checkId, status, output)
+    this.#components.local.because(cause, () => {
+      this.#components.runner.heartbeat(checkId, status, output)
+    })
     this.#components.states.save(checkId)
     await this.#pushed()
   }
 
-  async setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean> {
+  async setMaintenance(
+    serviceId: string | undefined,
+    enable: boolean,
+    reason: string,
+    cause: Cause = {},
+  ): Promise<boolean> {
     this.#assertRestored()
-    return this.#afterPush(this.#components.registrations.setMaintenance(serviceId, enable, reason))
+    return this.#change(cause, registrations => registrations.setMaintenance(serviceId, enable, reason))
   }
 
   async reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
@@ -284,8 +292,10 @@ export class Agent implements AgentApi {
     await this.#deps.persistence.close().finally(this.#closed.resolve)
   }
 
-  /** Waits for the write to disk and the sync together. */
-  async #afterPush<Result>(work: Promise<Result>): Promise<Result> {
+  /** Changes the registrations, and waits for the write to disk and the sync together. */
+  async #change<Result>(cause: Cause, change: (registrations: Registrations) => Promise<Result>): Promise<Result> {
+    const { local, registrations } = this.#components
+    const work = local.because(cause, () => change(registrations))
     const pushed = this.#pushed()
     const result = await work
     await pushed

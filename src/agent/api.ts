@@ -15,6 +15,7 @@ import type {
 } from '../config/index.js'
 import type { EntryOrigin, SourceStatus } from './sources/source.js'
 import type { WithFirstSeen } from './sources/files/first-seen.js'
+import type { Cause } from '../model/changes.js'
 
 /** A local service. `contentHash` is the hash for `/v1/agent/service/:id?hash=`. */
 export interface LocalService {
@@ -171,19 +172,19 @@ export interface AgentApi extends LocalReads {
   settingOrigin(key: string): Origin | undefined
 
   /** @throws MusterError if the service has a script check and script checks are disabled for the API */
-  registerService(registration: ServiceRegistration): Promise<void>
+  registerService(registration: ServiceRegistration, cause?: Cause): Promise<void>
   /**
    * Returns false if the service does not exist. A service from a file returns when that file changes or on the next
    * reload.
    */
-  deregisterService(id: string): Promise<boolean>
+  deregisterService(id: string, cause?: Cause): Promise<boolean>
   /** Rejects a check whose service does not exist. */
-  registerCheck(definition: CheckDefinition): Promise<void>
-  deregisterCheck(id: string): Promise<boolean>
+  registerCheck(definition: CheckDefinition, cause?: Cause): Promise<void>
+  deregisterCheck(id: string, cause?: Cause): Promise<boolean>
   /** Rejects IDs that are not TTL checks. */
-  reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void>
+  reportTtl(checkId: string, status: CheckStatus, output: string, cause?: Cause): Promise<void>
   /** Applies to the whole node if `serviceId` is undefined. Returns false if the service does not exist. */
-  setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean>
+  setMaintenance(serviceId: string | undefined, enable: boolean, reason: string, cause?: Cause): Promise<boolean>
 
   /** Also retries entries whose sync was denied. */
   reload(cause: 'signal' | 'api'): Promise<ReloadReport>

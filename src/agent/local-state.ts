@@ -8,6 +8,7 @@ import type { EntryOrigin } from './sources/source.js'
 import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './checks/maintenance.js'
 import { ServiceWaits } from './service-waits.js'
 import { changedEntry, entryOf, type ServiceEntry } from './service-entry.js'
+import type { Cause } from '../model/changes.js'
 
 /** A change to the local state. `output` means that only a check's output changed. */
 export interface LocalChange {
@@ -56,6 +57,7 @@ export class LocalState implements LocalReads {
   readonly #waits = new ServiceWaits()
   readonly #now: () => number
   #discardOutput: boolean
+  #cause: Cause | undefined
 
   /** `now` returns Unix milliseconds. */
   constructor(options: { readonly discardOutput: boolean; readonly now: () => number }) {
@@ -89,6 +91,22 @@ export class LocalState implements LocalReads {
       close: () => {
         this.#listeners = this.#listeners.filter(other => other !== listener)
       },
+    }
+  }
+
+  /** The cause of the change that subscribers are being notified of. The result of a check has none. */
+  get cause(): Cause | undefined {
+    return this.#cause
+  }
+
+  /** Attributes the changes that `change` makes synchronously to a cause. */
+  because<Result>(cause: Cause, change: () => Result): Result {
+    const outer = this.#cause
+    this.#cause = cause
+    try {
+      return change()
+    } finally {
+      this.#cause = outer
     }
   }
 

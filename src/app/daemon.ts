@@ -173,6 +173,7 @@ function propagateSettings(
     http.update(next)
     role.mirror?.update(next)
     role.snapshots?.update(next.snapshots)
+    role.changeLog?.update(next)
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })

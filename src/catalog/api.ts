@@ -1,6 +1,7 @@
 import type { Duration } from '../lib/time/duration.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { MusterError } from '../lib/errors.js'
+import type { CauseSource } from '../model/changes.js'
 import type { Condition, LeaseId, Revision, Snapshot, StoreWrite } from '../store/index.js'
 import type { SavedEntry } from './saved-state.js'
 import type { HealthReads } from './service-health.js'
@@ -62,14 +63,27 @@ export type Plan<Result> =
   | { readonly when: readonly Condition[]; readonly then: readonly PlannedWrite[]; readonly result: Result }
   | { readonly rejection: MusterError }
 
+/**
+ * Called with the writes of a plan just before their commit. The function that it returns is called once they are
+ * committed, or without a revision if that is unknown. Neither may throw.
+ */
+export type CommitObserver = (
+  writes: readonly PlannedWrite[],
+  cause: CauseSource,
+) => ((revision: Revision | undefined) => void) | undefined
+
 /** The catalog's write interface. The catalog is the only writer to its store. */
 export interface CatalogWrites {
   /**
    * Plans the command on the current state and commits it. If a condition fails, waits for the state to catch up and
    * plans again, up to 10 times, then rejects with CATALOG_CONFLICT. Resolves once the write is durable and visible in
    * this catalog's reads.
+   * @param cause for the change log. Omit it only for writes that the log ignores, such as those of leases.
    */
-  execute<Result>(command: CatalogCommand<Result>): Promise<{ readonly result: Result; readonly revision: Revision }>
+  execute<Result>(
+    command: CatalogCommand<Result>,
+    cause?: CauseSource,
+  ): Promise<{ readonly result: Result; readonly revision: Revision }>
   /** Restarts a session's TTL. Resolves to undefined if the session does not exist, as of all acknowledged writes. */
   renewSession(id: string): Promise<Session | undefined>
   /**

@@ -1,6 +1,7 @@
 import type { Clock } from '../lib/async/clock.js'
 import { milliseconds, type Duration } from '../lib/time/duration.js'
-import { MusterError } from '../lib/errors.js'
+import { errorCode, MusterError } from '../lib/errors.js'
+import type { CauseSource } from '../model/changes.js'
 import { pause } from '../lib/async/pause.js'
 import {
   revision as revisionOf,
@@ -13,7 +14,7 @@ import {
   type Subscription,
   type StoreWrite,
 } from '../store/index.js'
-import type { BarrierOptions, CatalogWrites, CatalogCommand, Plan, PlannedWrite } from './api.js'
+import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
 import { CommitOrder } from './commit-order.js'
 import { forMembers, restoreSteps, savedPart, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
@@ -67,6 +68,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
   #subscription: Subscription | undefined
   readonly #nextBarrier: { lease?: Promise<void> | undefined; majority?: Promise<void> | undefined } = {}
   #forwardRenewal: ((id: string) => Promise<void>) | undefined
+  #observer: CommitObserver | undefined
   #closed = false
 
   private constructor(
@@ -137,6 +139,7 @@ export class Catalog extends CatalogState implements CatalogWrites {
    */
   async execute<Result>(
     command: CatalogCommand<Result>,
+    cause: CauseSource = {},
   ): Promise<{ readonly result: Result; readonly revision: Revision }> {
     const store = this.#store ?? (await this.#opened())
     let isCurrent = false
@@ -151,13 +154,19 @@ export class Catalog extends CatalogState implements CatalogWrites {
       }
       attempt++
       const position = this.#order.enter(planned)
+      let onCommitted: ReturnType<CommitObserver>
       try {
         if (position.ready !== undefined) await position.ready
         const plan = position.ready === undefined ? planned : this.#plan(command)
         if (!isWrite(plan)) continue
+        onCommitted = this.#observer?.(plan.then, cause)
         const { ok, revision } = await this.#commit(store, plan)
+        if (ok) onCommitted?.(revision)
         if (this.revision < revision) await this.#waitForRevision(revision)
         if (ok) return { result: plan.result, revision }
+      } catch (error) {
+        if (errorCode(error) === 'STORE_UNCERTAIN') onCommitted?.(undefined)
+        throw error
       } finally {
         position.leave()
       }
@@ -165,6 +174,11 @@ export class Catalog extends CatalogState implements CatalogWrites {
     throw new MusterError('CATALOG_CONFLICT', `the write conflicted with other writes ${maxAttempts} times`, {
       hint: 'try again; if it keeps failing, look for clients that compete for the same entry',
     })
+  }
+
+  /** Sets the observer of the commands that this server executes. */
+  observeCommits(observer: CommitObserver): void {
+    this.#observer = observer
   }
 
   /** Calls with the same options in one tick share a barrier. */

@@ -148,6 +148,17 @@ export function tableOf(key: string): string {
   return slash < 0 ? key : key.slice(0, slash)
 }
 
+/** Returns the components of a key after its table, unescaped. Names that ignore case are in lower case. */
+export const keyComponents = (key: string): readonly string[] =>
+  key
+    .split('/')
+    .slice(1)
+    .map(component =>
+      component.replace(/%(u[0-9a-f]{4}|[0-9a-f]{2})/g, (_, code: string) =>
+        String.fromCharCode(Number.parseInt(code.replace('u', ''), 16)),
+      ),
+    )
+
 const unpairedSurrogate = '[\\ud800-\\udbff](?![\\udc00-\\udfff])|(?<![\\ud800-\\udbff])[\\udc00-\\udfff]'
 const unsafe = new RegExp(`[%/\\u0000-\\u001f\\u007f-\\u009f]|${unpairedSurrogate}`, 'g')
 

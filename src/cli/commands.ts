@@ -329,6 +329,7 @@ const troubleshooting: readonly CommandEntry[] = [
     load: () => import('./doctor/command.js'),
   },
   { name: 'explain', summary: 'Explain why a service is or is not in DNS', load: () => import('./explain/command.js') },
+  { name: 'changes', summary: 'List what has changed, and who changed it', load: () => import('./changes/command.js') },
   { name: 'monitor', summary: 'Stream the logs of the agent', load: () => import('./agent/monitor.js') },
   {
     name: 'debug',

@@ -1,6 +1,7 @@
 import type { StatusReport } from '../model/catalog/status-report.js'
 import type { Absence, AgentInfo, AutopilotConfiguration, MemberStatus } from '../catalog/index.js'
 import type { Revision } from '../store/index.js'
+import type { Cause } from '../model/changes.js'
 
 /*
  * The interfaces through which the rest of an agent uses the cluster: members, readiness and operator actions.
@@ -119,7 +120,7 @@ export interface Membership {
    * Rejects with CLUSTER_UNKNOWN_MEMBER if no member has this name.
    * @param token the requester's token, used if the request is forwarded; '' for none
    */
-  forceLeave(name: string, prune: boolean, token: string): Promise<void>
+  forceLeave(name: string, prune: boolean, token: string, cause?: Cause): Promise<void>
   /**
    * Registers and maintains this node in the catalog: its node entry, serfHealth, and the `consul` service of a server.
    */
@@ -167,7 +168,7 @@ export interface ClusterOperator {
     readonly stale?: boolean
   }): Promise<{ readonly index: number; readonly servers: readonly RaftServer[] }>
   /** Rejects with CLUSTER_UNKNOWN_PEER: `id "x" was not found in the Raft configuration`. */
-  removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void>
+  removePeer(by: { readonly id: string } | { readonly address: string }, cause?: Cause): Promise<void>
   /** Transfers leadership to the given server, or to the best candidate. */
   transferLeader(id: string | undefined): Promise<void>
   autopilot(): Promise<{

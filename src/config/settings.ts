@@ -271,6 +271,12 @@ export interface Settings {
   }
   /** Scheduled snapshots; `directory` is '' for none. */
   readonly snapshots: { readonly directory: string; readonly interval: Duration; readonly retain: number }
+  readonly changeLog: {
+    readonly enabled: boolean
+    readonly maxBytes: number
+    readonly maxAge: Duration
+    readonly keyPrefixes: readonly string[]
+  }
   /** The Consul cluster to mirror during a migration; `address` is '' for none. `caFile` is a path. */
   readonly mirror: {
     readonly address: string

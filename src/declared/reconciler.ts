@@ -9,6 +9,7 @@ import { QuietPeriod } from './quiet-period.js'
 import { ReconcilerLog } from './reconciler-log.js'
 import { RoundLoop } from './round-loop.js'
 import { planChanges, together } from './transactions.js'
+import { declaredCause } from './cause.js'
 
 /** How long objects stay read-only when no server declares their kind, as after a restore into another cluster. */
 const releaseAfterMs = 10_000
@@ -242,7 +243,10 @@ export class Reconciler {
   async #write(changes: readonly Change[], isWriter: (state: CatalogReads) => boolean): Promise<readonly Failure[]> {
     const whileWriter = (state: CatalogReads) => together(isWriter(state) ? changes : [])(state)
     try {
-      const { result } = await this.#deps.catalog.execute(unlessDigestsChange(this.kind.section, whileWriter))
+      const { result } = await this.#deps.catalog.execute(
+        unlessDigestsChange(this.kind.section, whileWriter),
+        declaredCause(changes),
+      )
       const written = result.filter(({ isRelease }) => isRelease !== true)
       this.#log.written(written)
       if (written.length < result.length) this.#log.released(result.length - written.length)

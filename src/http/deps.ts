@@ -28,6 +28,8 @@ import type { FilterWork } from './reads/item-filter.js'
 import type { HttpReads } from './reads/reads.js'
 import type { UnreadResponses } from './response/unread-responses.js'
 import type { FragmentsFor } from './reads/fragments-for.js'
+import type { ChangeLog } from '../changes/index.js'
+import type { RecordChange } from '../model/changes.js'
 
 export interface AclEndpointDeps {
   readonly permissions: TokenPermissions
@@ -98,6 +100,17 @@ export interface JoinTokenIssuer {
   prepare(): { readonly ca: string; readonly addresses: readonly string[] }
 }
 
+/** A server's own change log, and the way to those of the other servers. */
+export interface ChangeLogs extends Pick<ChangeLog, 'read'> {
+  readonly record: RecordChange
+  otherServers(): readonly {
+    readonly id: string
+    readonly name: string
+    readonly hasFailed: boolean
+    readonly request: RouteDeps['dispatch']
+  }[]
+}
+
 /** The agent's side of `muster init`. Both reject with INIT_REJECTED if it cannot become the first server. */
 export interface ClusterInitSteps {
   plan(bind: string): Promise<InitPlan>
@@ -155,6 +168,8 @@ export interface RouteDeps {
   readonly init?: ClusterInitSteps | undefined
   /** Undefined on a client agent. */
   readonly joinTokens?: JoinTokenIssuer | undefined
+  /** Undefined on a client agent. */
+  readonly changeLog?: ChangeLogs | undefined
   readonly templates?: TemplateReports | undefined
   /** Undefined on a client agent. */
   readonly declarations?: DeclarationReports | undefined

@@ -9,6 +9,7 @@ import type { ApiResponse } from './response/api-response.js'
 import type { RequestRequirements } from './access/requirements.js'
 import type { ParameterDocs } from './parameters.js'
 import type { RequestQuery } from './request/query.js'
+import type { Cause } from '../model/changes.js'
 
 /** A request that has passed the common checks. */
 export interface ApiRequest {
@@ -40,6 +41,8 @@ export interface ApiRequest {
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   readonly reauthorize: () => Caller | Promise<Caller>
+  /** For the change log. */
+  readonly cause: () => Cause
   readonly pretty: boolean
   /** Whether this request created the view that serves it, so that nothing was cached before. */
   readonly viewIsNew?: boolean

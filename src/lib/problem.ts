@@ -15,6 +15,7 @@ export const problemSeverities = {
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',
   'disk-full': 'error',
+  'change-log-gap': 'warning',
   'template-failed': 'error',
   'template-waiting': 'warning',
   'source-unreachable': 'error',

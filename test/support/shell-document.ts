@@ -46,6 +46,7 @@ export const stepsOf = ({ language, text }: Block): readonly Step[] =>
 const varying = [
   /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}/,
   /\d{4}-\d\d-\d\d [\d:.]+/,
+  /\b\d\d:\d\d:\d\d\b/,
   /(?<= {2})\d+s(?= {2})/,
   /(?<=index |"index":")\d+/,
   /(?<=\w) {2,}/,

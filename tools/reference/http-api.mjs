@@ -5,7 +5,7 @@ import { anchor, blocks, code, fenced, table } from './markdown.mjs'
 /** Pages and their path prefixes. An endpoint belongs to the first page that matches. */
 const areas = [
   ['http/agent.md', 'Agent', ['/v1/agent/']],
-  ['http/catalog.md', 'Catalog', ['/v1/catalog/', '/v1/coordinate/']],
+  ['http/catalog.md', 'Catalog', ['/v1/catalog/', '/v1/changes', '/v1/coordinate/']],
   ['http/health.md', 'Health', ['/v1/health/']],
   ['http/keys.md', 'KV store, sessions and transactions', ['/v1/kv/', '/v1/session/', '/v1/txn', '/v1/declared/']],
   ['http/queries-and-events.md', 'Prepared queries and events', ['/v1/query', '/v1/event/']],

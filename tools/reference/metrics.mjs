@@ -17,7 +17,7 @@ Every agent exposes these metrics at \`/metrics\` in the Prometheus format. [Mon
 const sections = {
   'Agent': ['problems', 'build_info', 'agent', 'reload', 'sync', 'readers'],
   'Services and checks': ['catalog', 'state', 'health'],
-  'Cluster': ['cluster', 'views', 'raft', 'etcd', 'store', 'snapshot'],
+  'Cluster': ['cluster', 'views', 'raft', 'etcd', 'store', 'change_log', 'snapshot'],
   'DNS': ['dns'],
   'HTTP': ['http'],
   'Templates': ['template'],
@@ -38,6 +38,7 @@ const notes = {
   'problems': 'A [code](problems.md) without problems has no series.',
   'agent.tls.cert.expiry': 'Only with a certificate for HTTPS or for the cluster ports.',
   'sync.denied': 'One series for each [denied entry](access-control.md#denied-syncs).',
+  'change_log.dropped': onServers,
   'readers.serving': 'Only with `performance.readers`.',
   'catalog.checks': sameOnServers,
   'catalog.service_instances': onServers,

@@ -136,7 +136,9 @@ class AclReplicator {
     deletes: readonly string[],
   ): Promise<readonly string[]> {
     const { catalog, clock } = this.#deps
-    const { result } = await catalog.execute(replicateObjects[kind]({ upserts, deletes }))
+    const { result } = await catalog.execute(replicateObjects[kind]({ upserts, deletes }), {
+      reason: 'replicated from the primary datacenter',
+    })
     await pause(clock, writePause, this.#closed)
     this.#closed.throwIfAborted()
     return result

@@ -28,7 +28,11 @@ export const startEnrollmentReaper = (deps: EnrollmentReaperDeps): { close(): vo
       const { index } = catalog.members.topics.all()
       try {
         for (const enrollment of dueEnrollments(deps, deadlines))
-          if (!isAborted(closed) && (await catalog.execute(forgetEnrollment(enrollment))).result)
+          if (
+            !isAborted(closed)
+            && (await catalog.execute(forgetEnrollment(enrollment), { reason: 'its machine is no longer a member' }))
+              .result
+          )
             log.info('deleted the tokens of an ephemeral machine', { node: enrollment.node })
       } catch (error) {
         if (!isAborted(closed))

@@ -63,7 +63,9 @@ class TokenReaper {
     try {
       const invalid = this.#reapable(clock.now()).slice(0, maxPerRound)
       for (let at = 0; at < invalid.length && !this.#isClosed(); at += maxBatchSize)
-        await catalog.execute(reapTokens(invalid.slice(at, at + maxBatchSize), clock.now()))
+        await catalog.execute(reapTokens(invalid.slice(at, at + maxBatchSize), clock.now()), {
+          reason: 'it has expired, or its auth method was deleted',
+        })
       return true
     } catch (error) {
       if (!this.#isClosed()) log?.warn('failed to delete expired tokens; retrying', { error: errorMessage(error) })

@@ -87,7 +87,9 @@ export class TagChecks {
   readonly #report: CheckReports['report'] = (id, status, output) => {
     this.#stopWaitingFor(id)
     const [service, tag] = JSON.parse(id) as readonly [string, string]
-    if (!this.#deps.local.setTagStatus(service, tag, status, output)) return
+    const { local } = this.#deps
+    const cause = { reason: `the check of the tag ${JSON.stringify(tag)} is ${status}` }
+    if (!local.because(cause, () => local.setTagStatus(service, tag, status, output))) return
     const message = status === 'passing' ? 'added a tag whose check passes' : 'removed a tag whose check does not pass'
     this.#deps.log.info(message, { service, tag, output: summarizeOutput(output) })
   }

@@ -5,6 +5,7 @@ import { compareDeclared } from './compare-declared.js'
 import type { LocalState } from '../local-state.js'
 import type { Registrations } from '../registrations.js'
 import type { Declarations, ServiceSource, SourceKind, SourceStatus } from './source.js'
+import type { Cause } from '../../model/changes.js'
 
 interface SourcesDeps {
   readonly local: LocalState
@@ -78,15 +79,20 @@ export class ServiceSources {
         && change.op !== 'remove'
         && this.#mayRun(source, allChecks(change.declared.definition))
       )
-        registrations.declareService(source, change.declared)
+        local.because(causeOf(source, change), () => {
+          registrations.declareService(source, change.declared)
+        })
     for (const change of changes)
       if (change.kind === 'check' && change.op !== 'remove' && this.#mayRun(source, [change.declared.definition]))
-        registrations.declareCheck(source, change.declared)
+        local.because(causeOf(source, change), () => registrations.declareCheck(source, change.declared))
     const removals = changes.filter(({ op }) => op === 'remove')
     const checks = removals.length === 0 ? undefined : checkIdsOf(effective)
     // A service that another source has taken over stays, but without the checks of this one.
-    for (const id of removals.flatMap(checkIdsRemovedBy)) if (!checks?.has(id)) registrations.withdrawCheck(source, id)
-    for (const { kind, id } of removals) if (kind === 'service') registrations.withdrawService(source, id)
+    for (const change of removals)
+      local.because(causeOf(source, change), () => {
+        for (const id of checkIdsRemovedBy(change)) if (!checks?.has(id)) registrations.withdrawCheck(source, id)
+        if (change.kind === 'service') registrations.withdrawService(source, change.id)
+      })
     for (const { kind, id, at } of compared.moved) local.moveOrigin(kind, id, { source, at })
     return changes
   }
@@ -101,6 +107,13 @@ export class ServiceSources {
     return false
   }
 }
+
+const causeOf = (source: SourceKind, change: DeclaredChange): Cause => ({
+  reason:
+    change.op === 'remove'
+      ? `no longer declared in ${source.describe(change.before.origin)}`
+      : `from ${source.describe(change.declared.origin)}`,
+})
 
 function without(declared: Declarations, overriding: Declarations): Declarations {
   return {

@@ -4,10 +4,9 @@ import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { errorCode, errorMessage } from '../../lib/errors.js'
-import { serfHealthCheckId } from '../../model/catalog/health.js'
 import { DeduplicatingLog, type Counter, type Logger, type Metrics } from '../../lib/telemetry/index.js'
 import type { SyncDenial } from '../api.js'
-import { checkData, serviceData } from './catalog-data.js'
+import { localChanges } from './local-changes.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { LocalChange, LocalState } from '../local-state.js'
@@ -17,6 +16,7 @@ import { SyncLag } from './lag.js'
 import { SyncDenials } from './denial-log.js'
 import { isWorking, next, type SyncEvent, type AntiEntropyState } from './state.js'
 import { isUnknownToken, writeChanges } from './write.js'
+import { SyncCauses } from './causes.js'
 
 export interface SyncDependencies {
   readonly local: LocalState
@@ -66,6 +66,7 @@ export class Sync {
   readonly #tokens: EntryTokens
   readonly #denials: SyncDenials
   readonly #lag: SyncLag
+  readonly #causes: SyncCauses
   #state: AntiEntropyState = 'idle'
   #services = new Set<string>()
   #checks = new Set<string>()
@@ -95,6 +96,7 @@ export class Sync {
     this.#tokens = new EntryTokens(deps.local, deps.tokens)
     this.#denials = new SyncDenials(deps.log)
     this.#lag = new SyncLag(deps.clock)
+    this.#causes = new SyncCauses(deps.local)
     deps.metrics.gauge(
       'sync.lag_seconds',
       'age of the oldest local change that is not synced to the catalog',
@@ -267,7 +269,7 @@ export class Sync {
 
   /** Returns false if the catalog has lost the service of a changed check. */
   async #sendChanges(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<boolean> {
-    const changes = this.#changes(services, checks)
+    const changes = localChanges(this.#deps, services, checks)
     try {
       if (!isEmpty(changes)) this.#denials.record(changes, await this.#write(changes, false))
       return true
@@ -296,12 +298,12 @@ export class Sync {
       consulService,
     })
     for (const [id, foreign] of tags) if (!services.has(id)) local.adoptTags(id, foreign)
-    const all = union(changes, this.#changes(services, checks))
+    const all = union(changes, localChanges(this.#deps, services, checks))
     const isNodeCurrent = sameNode(remote, desired)
     // A previously denied entry is not an external change.
     const isAllowed = (entry: string): boolean => !this.#denials.has(entry)
     const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
-    this.#denials.record('all', !isEmpty(all) || !isNodeCurrent ? await this.#write(all, !isNodeCurrent) : [])
+    this.#denials.record('all', await this.#write(all, !isNodeCurrent))
     this.#report(
       external.filter(
         ({ entry, reason }) =>
@@ -321,7 +323,10 @@ export class Sync {
 
   async #write(changes: SyncRequest, withNode: boolean): Promise<readonly DeniedSyncEntry[]> {
     const context = { target: this.#deps.target, tokens: this.#tokens, denials: this.#denials }
-    const denied = await writeChanges(context, changes, withNode)
+    const isNeeded = withNode || !isEmpty(changes)
+    const denied = await this.#causes.send(async causes =>
+      isNeeded ? writeChanges({ ...context, causes }, changes, withNode) : [],
+    )
     this.#tokens.onRemovalsSent(changes.remove)
     return denied
   }
@@ -341,26 +346,6 @@ export class Sync {
       this.#deps.log.warn('corrected more entries of this node in the catalog', {
         count: reported.length - loggedCorrections,
       })
-  }
-
-  #changes(services: ReadonlySet<string>, checks: ReadonlySet<string>): SyncRequest {
-    const { local, consulService } = this.#deps
-    const node = this.#deps.node()
-    const put: SyncRequest['put'] & { services: unknown[]; checks: unknown[] } = { services: [], checks: [] }
-    const remove = { services: [] as string[], checks: [] as string[] }
-    for (const id of services) {
-      const service = local.services().get(id)
-      if (service === undefined && id === consulService?.id) put.services.push({ ...consulService, node: node.node })
-      else if (service === undefined) remove.services.push(id)
-      else put.services.push(serviceData(node.node, service.definition))
-    }
-    for (const id of checks) {
-      if (id === serfHealthCheckId) continue
-      const check = local.checks().get(id)
-      if (check === undefined) remove.checks.push(id)
-      else put.checks.push(checkData(node.node, check))
-    }
-    return { node, put, remove }
   }
 
   /** Never postpones a full sync, which a steady stream of changes would do forever. */

@@ -1,6 +1,7 @@
 import {
   nodeContents,
   pushNode,
+  syncCause,
   isServerService,
   type CatalogReads,
   type CatalogWrites,
@@ -28,18 +29,21 @@ export function catalogTarget(catalog: CatalogReads & CatalogWrites, acl?: SyncA
       await catalog.barrier()
       return nodeContents(catalog, node, await acl?.callerOf(token))
     },
-    write: async (changes, token) => {
+    write: async (changes, token, causes = () => undefined) => {
       const { node, put } = changes
       // The `consul` service belongs to the cluster, so restoring it requires no permission.
       const serverServices = acl === undefined ? [] : put.services.filter(isServerService)
       if (serverServices.length > 0) {
         const serverOnly = { services: serverServices, checks: [] }
         const nothing = { services: [], checks: [] }
-        await pushNode(catalog, { node, skipNodeUpdate: true, put: serverOnly, remove: nothing })
+        const request = { node, skipNodeUpdate: true, put: serverOnly, remove: nothing }
+        await pushNode(catalog, request, undefined, undefined, syncCause(causes, {}))
       }
       const services = serverServices.length === 0 ? put.services : put.services.filter(one => !isServerService(one))
       const others = { ...changes, put: { ...put, services } }
-      const { denials } = await pushNode(catalog, others, undefined, await acl?.callerOf(token))
+      const caller = await acl?.callerOf(token)
+      const cause = syncCause(causes, { accessor: caller?.token?.accessor })
+      const { denials } = await pushNode(catalog, others, undefined, caller, cause)
       for (const { denied } of denials) if (denied !== undefined) acl?.onDenied(denied)
       return denials
     },

@@ -1,4 +1,4 @@
-import type { DeniedSyncEntry, SyncRequest, SyncTarget } from '../../catalog/index.js'
+import type { DeniedSyncEntry, EntryCauses, SyncRequest, SyncTarget } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { EntryTokens, TokenBatch } from './entry-tokens.js'
 import { fallbackBatches, batchByToken } from './batches.js'
@@ -11,34 +11,41 @@ const maxConcurrentBatches = 64
 export const isUnknownToken = (error: unknown): boolean =>
   error instanceof MusterError && error.code === 'ACL_NOT_FOUND'
 
+interface WriteContext {
+  readonly target: SyncTarget
+  readonly tokens: EntryTokens
+  readonly denials: SyncDenials
+  readonly causes: EntryCauses
+}
+
 /**
  * Writes changes to the catalog, each entry with its token, and returns the denied entries. A denial blocks no other
  * entry.
  * @param withNode whether the node's own entry has to be written
  */
 export async function writeChanges(
-  { target, tokens, denials }: { target: SyncTarget; tokens: EntryTokens; denials: SyncDenials },
+  context: WriteContext,
   changes: SyncRequest,
   withNode: boolean,
 ): Promise<readonly DeniedSyncEntry[]> {
+  const { tokens, denials } = context
   const denied: DeniedSyncEntry[] = []
-  for (const wave of batchByToken(changes, tokens, withNode)) denied.push(...(await writeWave(target, tokens, wave)))
+  for (const wave of batchByToken(changes, tokens, withNode)) denied.push(...(await writeWave(context, wave)))
   if (denied.length === 0) return denied
   const fallback = fallbackBatches(changes, tokens, denied, denials)
   const accepted = new Set(fallback.flatMap(batch => entryNames(batch.changes)))
-  for (const denial of await writeWave(target, tokens, fallback)) accepted.delete(entryName(denial))
+  for (const denial of await writeWave(context, fallback)) accepted.delete(entryName(denial))
   return denied.filter(denial => !accepted.has(entryName(denial)))
 }
 
 async function writeWave(
-  target: SyncTarget,
-  tokens: EntryTokens,
+  { target, tokens, causes }: WriteContext,
   wave: readonly TokenBatch[],
 ): Promise<readonly DeniedSyncEntry[]> {
   const denied: DeniedSyncEntry[] = []
   for (let at = 0; at < wave.length; at += maxConcurrentBatches) {
     const chunk = wave.slice(at, at + maxConcurrentBatches)
-    const outcomes = await Promise.allSettled(chunk.map(({ token, changes }) => target.write(changes, token)))
+    const outcomes = await Promise.allSettled(chunk.map(({ token, changes }) => target.write(changes, token, causes)))
     for (const [i, outcome] of outcomes.entries()) {
       const batch = chunk[i]
       if (outcome.status === 'fulfilled') denied.push(...outcome.value)

@@ -32,6 +32,7 @@ export async function initializeServerAcls({ settings, catalog, clock }: AclInit
   const initial = secret !== '' && { initial: { accessor: randomUUID(), secret } }
   await catalog.execute(
     initializeAcls({ now: clock.now(), consul: consulVersions[settings.consulVersion], ...initial }),
+    { reason: 'built in, or from acl.tokens.initial_management' },
   )
 }
 

@@ -56,9 +56,9 @@ export function withWan(membership: ClusterMembership, wan: Wan): Membership {
       const stats = await membership.stats()
       return { ...stats, serf_wan: { ...stats.serf_wan, ...memberCounts(wan.members()) } }
     },
-    forceLeave: async (name, prune) => {
+    forceLeave: async (name, prune, token, cause) => {
       if (await wan.forceLeave(name, prune)) return
-      await membership.forceLeave(name, prune)
+      await membership.forceLeave(name, prune, token, cause)
     },
     leave: async () => {
       await wan.leave()

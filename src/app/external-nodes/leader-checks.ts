@@ -181,7 +181,9 @@ export class LeaderChecks {
     await catalog.barrier({ requireQuorum: true })
     if (clock.monotonic() - started > maxDelayMs) throw new Error('the other servers were slow to respond')
     for (const batch of batchesOf(results, catalog)) {
-      const { result } = await catalog.execute(putCheckResults(batch, clock.now()))
+      const { result } = await catalog.execute(putCheckResults(batch, clock.now()), {
+        reason: 'the leader runs this check',
+      })
       for (const { node, id, status = '' } of result)
         log[status === 'passing' ? 'info' : 'warn'](`check is now ${status}`, { node, check: id })
     }
@@ -194,7 +196,9 @@ export class LeaderChecks {
     if (check === undefined) return
     const fields = { node: check.assigned.node, service, check: check.assigned.id }
     try {
-      const { result } = await catalog.execute(reapCriticalService(this.#fenced(check)))
+      const { result } = await catalog.execute(reapCriticalService(this.#fenced(check)), {
+        reason: `its check ${JSON.stringify(check.assigned.id)} was critical for too long`,
+      })
       if (result) log.warn('deregistered a service that was critical for too long', fields)
     } catch (error) {
       log.warn('failed to deregister a critical service; retrying', { ...fields, error: errorMessage(error) })

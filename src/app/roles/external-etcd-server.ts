@@ -7,6 +7,7 @@ import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-cat
 import { openSharedStore, sharedPeers } from './shared-store.js'
 import type { RoleDeps } from './role.js'
 import type { ServerBackend } from './server-role.js'
+import { openChangeLog } from './server-change-log.js'
 
 /** A server backed by an external etcd, through which it also discovers the other servers. */
 export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
@@ -46,7 +47,14 @@ export function externalEtcdBackend(deps: RoleDeps): ServerBackend {
     now: deps.clock.now(),
     reachable: [deps.nodeId],
   }))
-  return { store: 'external-etcd', catalog, readiness, start: () => Promise.resolve(), lastContact: () => quorum.age }
+  return {
+    store: 'external-etcd',
+    catalog,
+    changeLog: openChangeLog(deps, catalog),
+    readiness,
+    start: () => Promise.resolve(),
+    lastContact: () => quorum.age,
+  }
 }
 
 function readEtcdTls(files: TlsFiles): KeyMaterial {

@@ -21,6 +21,7 @@ import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
+import { openChangeLog } from './server-change-log.js'
 
 type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 
@@ -31,16 +32,25 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   const store = deferred<Store>()
   const process = openProcess(deps)
   const catalog = openSharedCatalog(deps, store.promise)
+  const changeLog = openChangeLog(deps, catalog)
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
-  const formation: OpenedFormation = openRaftMembership(deps, process, catalog, quota, targets, move.restart, error => {
-    if (deps.previousStore === undefined) return
-    move.moveFailures.attemptFailed(error)
-    if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
-    // No further attempt may start while the other components close, which awaits this too.
-    formation.close().catch(() => undefined)
-    move.restart()
-  })
+  const formation: OpenedFormation = openRaftMembership(
+    { ...deps, changeLog },
+    process,
+    catalog,
+    quota,
+    targets,
+    move.restart,
+    error => {
+      if (deps.previousStore === undefined) return
+      move.moveFailures.attemptFailed(error)
+      if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
+      // No further attempt may start while the other components close, which awaits this too.
+      formation.close().catch(() => undefined)
+      move.restart()
+    },
+  )
   closers.add('place among the servers', () => formation.close())
   closers.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
@@ -66,6 +76,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   return {
     store: 'raft',
     catalog,
+    changeLog,
     formation,
     readiness: raftReadiness(deps, formation, catalog, quorum, quota, targets.autoJoin),
     start: () => formation.started,
@@ -122,7 +133,7 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
 
 /** `quota.isExhausted` is whether etcd last reported that it rejects writes for lack of space. */
 function openRaftMembership(
-  deps: RoleDeps,
+  deps: RoleDeps & Pick<ServerBackend, 'changeLog'>,
   process: EtcdProcess,
   catalog: Catalog,
   quota: { isExhausted: boolean },
@@ -152,6 +163,7 @@ function openRaftMembership(
     onOtherCluster: (address, id) => rpc.guard.recordSkipped(address, id),
     clock,
     log: log.child('cluster'),
+    recordChange: deps.changeLog.record,
     autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     enrollmentOf: id => catalog.enrollments.named(id),

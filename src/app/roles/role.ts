@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
-import type { Forwarding, JoinTokenIssuer } from '../../http/index.js'
+import type { ChangeLogs, Forwarding, JoinTokenIssuer } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
@@ -69,6 +69,12 @@ export interface ServerDeps extends RoleDeps {
   readonly stalls: StallClock
 }
 
+export interface ServerChangeLog extends ChangeLogs {
+  /** Starts writing. Call it once the data directory is locked. */
+  start(): void
+  update(settings: Settings): void
+}
+
 /** The agent's role in the cluster, as the rest of the daemon sees it: some kind of server, or a client agent. */
 export interface AgentRole {
   readonly catalog: Catalog
@@ -91,6 +97,8 @@ export interface AgentRole {
   readonly snapshots?: { update(settings: Settings['snapshots']): void }
   /** Absent on a client agent. */
   readonly joinTokens?: JoinTokenIssuer
+  /** Absent on a client agent. */
+  readonly changeLog?: ServerChangeLog
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

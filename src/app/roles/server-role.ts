@@ -29,7 +29,7 @@ import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { ServerClusterId } from '../cluster/server-cluster-id.js'
 import { openWan, withWan } from '../cluster/server-wan.js'
-import type { AgentRole, RoleDeps, ServerDeps } from './role.js'
+import type { AgentRole, RoleDeps, ServerChangeLog, ServerDeps } from './role.js'
 import { selfServer } from '../cluster/self-info.js'
 import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
@@ -47,6 +47,7 @@ import type { Declarations } from '../../declared/index.js'
 export interface ServerBackend {
   readonly store: 'single-server' | 'raft' | 'external-etcd'
   readonly catalog: Catalog
+  readonly changeLog: ServerChangeLog
   readonly formation?: Formation
   /** Joins the other servers. Rejects if the agent must exit. */
   readonly start: () => Promise<void>
@@ -89,6 +90,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     externalChecks,
     mirror,
     snapshots,
+    changeLog: backend.changeLog,
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: backend.store === 'single-server',
@@ -127,6 +129,7 @@ async function startMember(
   clusterId: ServerClusterId,
   membership: Membership,
 ): Promise<void> {
+  backend.changeLog.start()
   await backend.start()
   await clusterId.start()
   if (backend.store === 'single-server') await membership.start()

@@ -9,11 +9,10 @@ import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import { logUnreadableEntry } from './shared-catalog.js'
 import type { RoleDeps } from './role.js'
 import type { ServerBackend } from './server-role.js'
+import { openChangeLog } from './server-change-log.js'
 
-export async function singleServerBackend(
-  { settings, clock, log, closers }: Pick<RoleDeps, 'settings' | 'clock' | 'log' | 'closers'>,
-  store: Store,
-): Promise<ServerBackend> {
+export async function singleServerBackend(deps: RoleDeps, store: Store): Promise<ServerBackend> {
+  const { settings, clock, log, closers } = deps
   const catalog = await Catalog.open({ store, clock, onUnreadable: logUnreadableEntry(log) })
   closers.add('catalog', () => {
     catalog.close()
@@ -21,6 +20,7 @@ export async function singleServerBackend(
   return {
     store: 'single-server',
     catalog,
+    changeLog: openChangeLog(deps, catalog),
     readiness: singleServerReadiness(store),
     start: () => initializeServerAcls({ settings, catalog, clock, log }),
   }

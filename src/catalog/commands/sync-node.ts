@@ -12,6 +12,8 @@ import { drafted, type CatalogDraft } from './draft.js'
 import { upsertNode } from './upsert-node.js'
 import { SyncAuthorizer, type DeniedSyncEntry } from './sync-authorizer.js'
 import { storedOutput } from '../../model/catalog/entry-limits.js'
+import type { CauseSource } from '../../model/changes.js'
+import type { EntryCauses } from '../changes/sync-cause.js'
 
 /**
  * An agent's changes to its own node. `put` holds entries to write and `remove` the IDs to delete; other entries are
@@ -33,7 +35,7 @@ export interface SyncTarget {
   /** Omits entries that the token cannot read. */
   read(node: string, token: string): Promise<NodeContents>
   /** Resolves when the changes are committed and visible, to the changes that were denied. */
-  write(changes: SyncRequest, token: string): Promise<readonly DeniedSyncEntry[]>
+  write(changes: SyncRequest, token: string, causes?: EntryCauses): Promise<readonly DeniedSyncEntry[]>
 }
 
 export interface SyncProgress {
@@ -86,6 +88,7 @@ export async function pushNode(
   request: SyncRequest,
   limits = defaultLimits,
   caller = unrestrictedCaller,
+  cause: CauseSource = {},
 ): Promise<{
   readonly writes: number
   readonly revision: Revision
@@ -96,6 +99,7 @@ export async function pushNode(
     try {
       const { result, revision } = await catalog.execute(
         asMember(request.node, syncNode(request, currentLimits, caller)),
+        cause,
       )
       writes += result.writes
       // The last transaction covers the whole request, so it has all the denials.

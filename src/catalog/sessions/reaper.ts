@@ -94,7 +94,10 @@ class SessionReaper {
       return
     }
     try {
-      await this.#deps.catalog.execute(destroySession(id, () => this.#isExpired(id)))
+      await this.#deps.catalog.execute(
+        destroySession(id, () => this.#isExpired(id)),
+        { reason: 'it was not renewed within its TTL' },
+      )
       // The session was renewed in the meantime.
       if (this.#due.get(id) === due) due.timer = this.#arm(id, Math.max(due.at - this.#deps.clock.monotonic(), 0))
     } catch (error) {

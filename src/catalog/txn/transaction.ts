@@ -8,6 +8,7 @@ import { isInvalidOp } from './failure.js'
 import { kvWriteVerbs, runKvOp, type ResultsAfterWrite } from './kv-verbs.js'
 import { Overlay, pending } from './overlay.js'
 import type { TxnError, TxnOp, TxnOutcome, TxnResult } from './types.js'
+import type { CauseSource } from '../../model/changes.js'
 
 /** Whether an operation may write. Unknown verbs are classified as in Consul. */
 export const isWriteOp = (op: TxnOp): boolean => (op.kind === 'kv' ? kvWriteVerbs.has(op.verb) : op.verb !== 'get')
@@ -95,8 +96,9 @@ export async function runTransaction(
   ops: readonly TxnOp[],
   authorize: Authorize = allowAll,
   limit = unlimited,
+  cause: CauseSource = {},
 ): Promise<TxnOutcome> {
-  const { result, revision } = await catalog.execute(transaction(ops, authorize, limit))
+  const { result, revision } = await catalog.execute(transaction(ops, authorize, limit), cause)
   return 'errors' in result ? result : { results: result.results.map(one => withCommitRevision(one, revision)) }
 }
 

@@ -11,11 +11,14 @@ import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
 import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
+import { recentChanges, withLastChanges } from './last-changes.js'
+import { localTime } from '../changes/local-time.js'
+import type { ChangeRow } from '../changes/report.js'
 
 export const command: CliCommand = {
   usage: 'explain [options] NAME',
   description:
-    'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, and the names that resolve to it.',
+    'Explains why a name is or is not in the DNS answers of the agent. NAME is a service, `TAG.SERVICE`, or any DNS name. For each instance, shows where it is declared, whether it is synced, its checks with their last change, maintenance, priority, the ACL decision for the DNS token, the names that resolve to it, and the last change that matters.',
   exits: [
     [0, 'an A, AAAA, SRV or PTR query for the name gets records'],
     [1, 'unknown, because a request failed, the agent has no data, or your token may not read the instances'],
@@ -35,8 +38,10 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', 'exactly one service name or DNS name is required', {
         hint: 'e.g. muster explain web',
       })
-    const facts = await collectFacts(await ApiClient.connect(flags, io), name)
-    const explanation = explain(facts)
+    const client = await ApiClient.connect(flags, io)
+    const facts = await collectFacts(client, name)
+    const changes = await recentChanges(client, facts.service, facts.verdict.Datacenter)
+    const explanation = withLastChanges(explain(facts), changes)
     if (json) printJson(io, explanation)
     else io.out(text(summary(facts), explanation, Date.now()))
     if (explanation.InDNS === null) return 1
@@ -47,9 +52,19 @@ export const command: CliCommand = {
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
 function text(verdict: string, explanation: DnsExplanation, now: number): string {
-  const { Instances, Notes } = explanation
-  const head = lines([verdict, ...Notes.map(note => `Note: ${note}`)])
+  const { Instances, Notes, LastChange } = explanation
+  const head = lines([
+    verdict,
+    ...Notes.map(note => `Note: ${note}`),
+    ...changeText(LastChange, now).map(text => `Last change: ${text}`),
+  ])
   return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
+}
+
+function changeText(change: ChangeRow | undefined, now: number): readonly string[] {
+  if (change === undefined) return []
+  const { Time, Subject, Action, Message } = change
+  return [`${localTime(Time, new Date(now))} ${Subject} ${Action}${Message === '' ? '' : `, ${Message}`}`]
 }
 
 const lastResortReason = 'no instance is healthy, and dns_config.serve_critical is set'
@@ -75,6 +90,7 @@ function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExpla
     ['Priority', [String(instance.Priority)]],
     ['ACL', [ACL === 'allowed' || ACL === 'denied' ? `${ACL} for ${token}` : ACL]],
     ['Names', instance.Names.map(nameText)],
+    ['Last change', changeText(instance.LastChange, now)],
   ]
   const where = `${ID} on ${Node || 'this node'} at ${hostPort(Address, Port)}`
   return (

@@ -16,6 +16,7 @@ import {
 } from './facts.js'
 import { longerNames } from './longer-names.js'
 import type { DnsVerdict } from './verdict.js'
+import type { ChangeRow } from '../changes/report.js'
 
 export interface DnsName {
   readonly Name: string
@@ -49,6 +50,7 @@ export interface InstanceExplanation {
   readonly TagsFromChecks: Readonly<Record<string, TagCheckRow>>
   readonly ACL: 'disabled' | 'allowed' | 'denied' | 'unknown'
   readonly Names: readonly DnsName[]
+  readonly LastChange?: ChangeRow
 }
 
 export interface DnsExplanation {
@@ -60,6 +62,8 @@ export interface DnsExplanation {
   readonly DNSToken?: string
   readonly Instances: readonly InstanceExplanation[]
   readonly Notes: readonly string[]
+  /** The removal of an instance that is no longer listed. */
+  readonly LastChange?: ChangeRow
 }
 
 export function explain(facts: Facts): DnsExplanation {

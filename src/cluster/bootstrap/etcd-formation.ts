@@ -15,6 +15,7 @@ import { clusterOf, reportedPhase } from './state-machine/state.js'
 import type { Formation, FormationState } from './types.js'
 import { jobEffects } from './state-machine/jobs.js'
 import { stepEffects } from './state-machine/steps.js'
+import type { Cause } from '../../model/changes.js'
 
 /** Phases in which a server is leaving or stopping, or has done so, and its store is expected to go away. */
 const leavingPhases: ReadonlySet<string> = new Set(['leaving-raft', 'leaving', 'left', 'closing', 'closed'])
@@ -107,8 +108,8 @@ export class EtcdFormation implements OpenedFormation {
   join(addresses: readonly string[]): Promise<number> {
     return this.#deps.serverGroup.join(addresses)
   }
-  remove(nodeId: string): Promise<boolean> {
-    return this.#deps.raft.remove(nodeId)
+  remove(nodeId: string, cause?: Cause): Promise<boolean> {
+    return this.#deps.raft.remove(nodeId, cause)
   }
   stats(): Promise<Readonly<Record<string, string>>> {
     return Promise.resolve(raftStats(this.#deps.context.member))
@@ -151,11 +152,11 @@ export class EtcdFormation implements OpenedFormation {
     await joined
   }
 
-  #registerHandlers({ etcdProcess: { admin }, client: rpc, log, enrollmentOf }: FormationOptions): void {
+  #registerHandlers({ enrollmentOf }: FormationOptions): void {
     const { serverGroup, context, search, raft, portChecks } = this.#deps
     registerServerHandlers(serverGroup, {
       context,
-      admission: new Admission({ admin, knownServers: context.knownServers, rpc, log }),
+      admission: new Admission(context),
       enrollmentOf: id => enrollmentOf?.(id),
       operator: raft,
       portChecks,

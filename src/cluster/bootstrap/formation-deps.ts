@@ -134,6 +134,10 @@ const createMemberContext = (
   rpc: options.client,
   clock: options.clock,
   log: options.log,
+  recordRaftChange: (action, id, cause) => {
+    const server = id === options.self.id ? options.self : group.knownServers.get(id)
+    options.recordChange?.({ Kind: 'raft', Action: action, Node: server?.name, ID: id }, cause)
+  },
   signal: group.signal,
   aclToken: options.aclToken ?? (() => ''),
   newId: options.newId ?? randomUUID,
@@ -160,7 +164,7 @@ function createRaftOperations(
     holdTimeout,
     etcdResponds = address => options.etcdProcess.isPeerReachable(address),
   } = options
-  const { self, admin, member, knownServers, rpc, clock, log } = context
+  const { self, admin, member, knownServers, rpc, clock, log, recordRaftChange } = context
   const fetchRaftStatus = async (id: string): Promise<ServerRaftStatus> =>
     id === self.id ? localServerStatus(context) : readServerRaftStatus(await callStatusRpc(context, id))
   const msSinceContact = (id: string): number | undefined => knownServers.msSinceContact(id)
@@ -172,7 +176,7 @@ function createRaftOperations(
     knownServer: id => knownServers.get(id),
     memberStatus: options.memberStatus ?? (() => undefined),
     msSinceContact,
-    remove: id => raft.remove(id),
+    remove: id => raft.remove(id, { reason: 'autopilot removes dead servers' }),
     etcdResponds: ({ address }) => etcdResponds(address),
     raftStatus: ({ id }) => fetchRaftStatus(id),
   })
@@ -186,9 +190,18 @@ function createRaftOperations(
     autopilot,
     autopilotStore,
     holdTimeout,
+    recordRaftChange,
   })
   const canPromote = (id: string): boolean => autopilot.canPromote(id)
-  const learners = new Learners({ admin, clock, log, msSinceContact, raftStatus: fetchRaftStatus, canPromote })
+  const learners = new Learners({
+    admin,
+    clock,
+    log,
+    recordRaftChange,
+    msSinceContact,
+    raftStatus: fetchRaftStatus,
+    canPromote,
+  })
   const security = new PeerSecurityUpdater({
     context,
     raftStatus: fetchRaftStatus,

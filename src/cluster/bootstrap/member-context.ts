@@ -11,6 +11,7 @@ import type { FormationFiles } from './files.js'
 import type { FormationRecord } from './formation-record.js'
 import type { SingleServerCatalog } from './options.js'
 import type { LocalEtcdMember } from './raft/local-member.js'
+import type { RecordRaftChange } from './types.js'
 
 /** The dependencies of the functions that bootstrap, join, leave or recover an etcd cluster on this server. */
 export interface MemberContext {
@@ -32,6 +33,7 @@ export interface MemberContext {
   readonly rpc: Pick<RpcClient, 'call'>
   readonly clock: Clock
   readonly log: Logger
+  readonly recordRaftChange: RecordRaftChange
   /** Aborted when the server leaves or stops. */
   readonly signal: AbortSignal
   /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */

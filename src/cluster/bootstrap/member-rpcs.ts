@@ -24,6 +24,8 @@ import { serversOnly, openToServers } from '../rpc-requirements.js'
 import type { ServerInfo } from '../types.js'
 import { unknownPeer } from './raft/unknown-peer.js'
 import { isOlderMinor } from '../../store/etcd/supervisor/index.js'
+import { readCause } from '../read-cause.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 
 /** Dependencies of the handlers for server-to-server RPCs. */
 export interface MemberRpcDeps {
@@ -150,7 +152,8 @@ function registerMemberHandlers(group: ServerGroup, { context, operator, portChe
     return { cluster: cluster() ?? '', members: members.map(({ id }) => id), linearizable: true }
   })
   group.handle(methods.remove, serversOnly, async body => {
-    if (!(await operator.remove(new MessageReader(body, 'a removal').text('id'))))
+    const cause = readCause(fieldsOf(body).cause) ?? { reason: 'another server requested it' }
+    if (!(await operator.remove(new MessageReader(body, 'a removal').text('id'), cause)))
       throw new MusterError('CLUSTER_UNKNOWN_PEER', 'the server is not a Raft member')
     await context.member.poll()
     return {}

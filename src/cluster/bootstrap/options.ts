@@ -10,6 +10,7 @@ import type { CatalogSummary } from '../server-messages.js'
 import type { MemberStatus, ServerInfo } from '../types.js'
 import type { FormationFiles } from './files.js'
 import type { RetryJoin } from '../join.js'
+import type { RecordChange } from '../../model/changes.js'
 
 /** The catalog that a server has from its time as a single server, when it ran without etcd. */
 export interface SingleServerCatalog {
@@ -52,6 +53,7 @@ export interface FormationOptions {
   readonly onOtherCluster?: (address: string, id: string) => void
   readonly clock: Clock
   readonly log: Logger
+  readonly recordChange?: RecordChange
   /** Where the autopilot configuration is stored. */
   readonly autopilotStore: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */

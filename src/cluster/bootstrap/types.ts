@@ -2,6 +2,7 @@ import type { MusterError } from '../../lib/errors.js'
 import type { Store } from '../../store/index.js'
 import type { JoinFailure } from '../join-failure.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
+import type { Cause } from '../../model/changes.js'
 
 /**
  * A server's progress into and out of its etcd cluster: `waiting` for other servers, `forming` (bootstrapping or
@@ -58,7 +59,7 @@ export interface Formation {
   /** Leaves the cluster permanently and moves the data aside. The other servers keep their quorum. */
   leave(): Promise<void>
   /** Removes another server from Raft. Returns false if it is not a member. */
-  remove(nodeId: string): Promise<boolean>
+  remove(nodeId: string, cause?: Cause): Promise<boolean>
   readonly operator: ClusterOperator
   /** Returns the `raft` section of `muster info`. */
   stats(): Promise<Readonly<Record<string, string>>>
@@ -66,3 +67,6 @@ export interface Formation {
   readonly databaseSize: number | undefined
   close(): Promise<void>
 }
+
+/** Records a change of the Raft membership of the server with a node ID, which is '' if it is unknown. */
+export type RecordRaftChange = (action: string, nodeId: string, cause: Cause) => void

@@ -8,6 +8,7 @@ import type {
   Service,
   ServiceData,
   DeniedSyncEntry,
+  EntryCauses,
   SyncRequest,
 } from '../../catalog/index.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -19,6 +20,7 @@ import type { FieldTable } from '../../model/catalog/field-table.js'
 import { nodeFields } from '../../model/catalog/node-fields.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
 import { serviceOptionsError } from '../../model/catalog/service-options.js'
+import { readCause } from '../read-cause.js'
 
 /*
  * Parsers for the anti-entropy RPCs, with which a client agent reads its node's catalog entries and writes changes.
@@ -48,6 +50,19 @@ export function readChanges(body: unknown): SyncRequest {
     remove: { services: remove.list('services', maxEntries, text), checks: remove.list('checks', maxEntries, text) },
   }
 }
+
+/** The causes of a sync's entries, by kind and ID. Servers before 0.4.0 ignore them. */
+export function encodeCauses({ put, remove }: SyncRequest, causeOf: EntryCauses): object {
+  const encode = (kind: 'service' | 'check', written: readonly { id: string }[], removed: readonly string[]) =>
+    Object.fromEntries([...written.map(({ id }) => id), ...removed].map(id => [id, causeOf(kind, id)]))
+  const service = encode('service', put.services, remove.services)
+  return { causes: { service, check: encode('check', put.checks, remove.checks) } }
+}
+
+export const readCauses =
+  (body: unknown): EntryCauses =>
+  (kind, id) =>
+    readCause(fieldsOf(fieldsOf(fieldsOf(body).causes)[kind])[id])
 
 /**
  * Parses the response to `sync/read`. `node` is null if there is no such node, and `leftOut` means that ACLs hid some

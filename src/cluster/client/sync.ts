@@ -2,6 +2,7 @@ import { grouped } from '../../lib/data/grouped.js'
 import {
   nodeContents,
   pushNode,
+  syncCause,
   type CatalogReads,
   type CatalogWrites,
   type CheckData,
@@ -11,7 +12,14 @@ import {
   type SyncTarget,
 } from '../../catalog/index.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
-import { readChanges, readSyncRejections, readRemoteNode, syncMethods } from './sync-messages.js'
+import {
+  encodeCauses,
+  readCauses,
+  readChanges,
+  readSyncRejections,
+  readRemoteNode,
+  syncMethods,
+} from './sync-messages.js'
 import type { ServerPool } from './server-pool.js'
 
 /*
@@ -31,15 +39,14 @@ export function remoteSyncTarget(pool: Pick<ServerPool, 'call'>): SyncTarget {
       readRemoteNode(
         await pool.call(syncMethods.read, { node }, { timeout: timeoutMs, mayRetry: true, mayDefer: true, token }),
       ),
-    write: async (changes, token) => {
+    write: async (changes, token, causeOf = () => undefined) => {
       // Write batches sequentially: each acknowledged batch is in the catalog even if a later one fails.
       const denials: DeniedSyncEntry[] = []
-      for (const batch of batches(changes, batchSize))
-        denials.push(
-          ...readSyncRejections(
-            await pool.call(syncMethods.write, batch, { timeout: timeoutMs, mayRetry: true, token }),
-          ),
-        )
+      for (const batch of batches(changes, batchSize)) {
+        const message = { ...batch, ...encodeCauses(batch, causeOf) }
+        const response = await pool.call(syncMethods.write, message, { timeout: timeoutMs, mayRetry: true, token })
+        denials.push(...readSyncRejections(response))
+      }
       return denials
     },
   }
@@ -148,8 +155,11 @@ export function registerSyncHandlers(
       bodyLimit: writeBodyLimit,
       rejectDuringFailover: true,
     },
-    async (body, { authorize }) => {
-      const { writes, revision, denials } = await pushNode(catalog, readChanges(body), undefined, await authorize())
+    async (body, { authorize, address }) => {
+      const changes = readChanges(body)
+      const caller = await authorize()
+      const cause = syncCause(readCauses(body), { accessor: caller.token?.accessor, address, agent: changes.node.node })
+      const { writes, revision, denials } = await pushNode(catalog, changes, undefined, caller, cause)
       for (const { denied } of denials) if (denied !== undefined) onDenied?.(denied)
       // `refused` is the wire name of the denials. Their error objects stay on this server.
       return { writes, revision, refused: denials.map(({ denied: _denied, ...denial }) => denial) }

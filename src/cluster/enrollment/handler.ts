@@ -70,7 +70,8 @@ async function grant(
   const { datacenter, primaryDatacenter } = settings
   const key = currentKey()
   const context = { ca: key.servers.publicKey, isSecondary: datacenter !== primaryDatacenter, now: clock.now() }
-  const { token, isNew } = (await catalog.execute(enroll({ ...request, hash, datacenter }, context))).result
+  const cause = { reason: `enrolled with the join token ${catalog.joinTokens.named(hash)?.id ?? ''}`, address }
+  const { token, isNew } = (await catalog.execute(enroll({ ...request, hash, datacenter }, context), cause)).result
   const { node, nodeId: id } = request
   if (isNew) log.info('enrolled a machine', { node, id, server: token.server, caller: address, through: token.id })
   return { ...settings, key: token.server ? key.text : key.joinKey, servers: servers().map(lanAddress) }

@@ -38,6 +38,9 @@ import { RefutedLeaves } from './refuted-leaves.js'
 import { renewAtLeader } from './session-renewals.js'
 import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
+import type { Cause } from '../../model/changes.js'
+
+const agentLeft: Cause = { reason: 'its agent left the cluster' }
 
 /**
  * A server's side of cluster membership. Members are catalog records, alive while heartbeats renew their leases. One
@@ -214,7 +217,7 @@ export class ClusterMembership implements Membership {
     })
   }
 
-  async forceLeave(name: string, prune: boolean): Promise<void> {
+  async forceLeave(name: string, prune: boolean, _token?: string, cause: Cause = {}): Promise<void> {
     if (!this.#catalog.loaded) await this.#catalog.barrier()
     const { self, formation } = this.#options
     const record = preferredRecord(this.#catalog.members.named(bareName(name, self().datacenter)))
@@ -231,10 +234,10 @@ export class ClusterMembership implements Membership {
       if (!info.server) this.#refuted.add(info.id)
       return
     }
-    if (info.server) await formation?.remove(info.id)
+    if (info.server) await formation?.remove(info.id, cause)
     if (state === 'left' && !prune) return
     // Without a TTL, the member is removed at once instead of being listed as left.
-    await this.#catalog.execute(memberLeft(info.id, prune ? undefined : leftMemberTtl))
+    await this.#catalog.execute(memberLeft(info.id, prune ? undefined : leftMemberTtl), cause)
   }
 
   async start(): Promise<void> {
@@ -255,8 +258,8 @@ export class ClusterMembership implements Membership {
     if (this.conflict !== undefined) return
     this.#leaderTasks.close()
     if (this.#catalog.loaded || formation === undefined) {
-      await this.#catalog.execute(memberLeft(self().id, leftMemberTtl))
-      await this.#catalog.execute(deregister({ node: self().name }))
+      await this.#catalog.execute(memberLeft(self().id, leftMemberTtl), agentLeft)
+      await this.#catalog.execute(deregister({ node: self().name }), agentLeft)
     }
     this.#status = 'left'
     await formation?.leave()
@@ -302,9 +305,13 @@ export class ClusterMembership implements Membership {
       this.#lists.servers().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
     // The next probe brings a new report.
     const onStatusReport = (id: string, report: StatusReport): void => {
-      catalog.execute(applyStatusReport(id, report, clock.now())).catch((error: unknown) => {
-        log.debug('failed to apply the status report of a member', { id, error: errorMessage(error) })
-      })
+      catalog
+        .execute(applyStatusReport(id, report, clock.now()), {
+          reason: 'its agent reported this in response to a probe',
+        })
+        .catch((error: unknown) => {
+          log.debug('failed to apply the status report of a member', { id, error: errorMessage(error) })
+        })
     }
     const local = { catalog, agents: this.#heartbeats.agents, overload: this.#overload, onStatusReport }
     const investigator = new Investigator({ ...local, otherServers, client, agentRpc, hostResponds, clock })
@@ -316,7 +323,9 @@ export class ClusterMembership implements Membership {
   async #markRestarting(id: string, { grace, leaves }: RestartPlan): Promise<void> {
     const since = this.#options.clock.now()
     const until = since + Math.min(grace, maxAbsenceMs)
-    await this.#catalog.execute(memberRestarting(id, { reason: 'restarting', since, until, leaves }))
+    await this.#catalog.execute(memberRestarting(id, { reason: 'restarting', since, until, leaves }), {
+      reason: 'its agent announced a restart',
+    })
   }
 
   #registerHandlers(server: RpcServer): void {
@@ -374,7 +383,7 @@ export class ClusterMembership implements Membership {
       throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', {
         status: 400,
       })
-    await this.#catalog.execute(memberLeft(id, leftMemberTtl))
+    await this.#catalog.execute(memberLeft(id, leftMemberTtl), agentLeft)
   }
 }
 

@@ -19,6 +19,8 @@ import { maxProbed } from './probes/probe-messages.js'
 import { isSilence, newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
 import { leftMemberTtl } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
+import { silenceCause } from './causes.js'
+import type { Cause, Change } from '../../model/changes.js'
 
 /*
  * Failure detection, run by the leader. A liveness marker is a leased store key that exists while a member's heartbeats
@@ -185,19 +187,25 @@ class Liveness {
   async #writeVerdicts(suspects: readonly MemberRecord[]): Promise<void> {
     const { catalog, reconnectTimeout, clock, log } = this.#deps
     const ids: Record<NonNullable<ReturnType<typeof verdict>>, string[]> = { failed: [], left: [], silent: [] }
+    const causes = new Map<string, Cause>()
     for (const { info, absence } of suspects) {
       const suspect = this.#suspects.get(info.id)
       const now = { monotonic: clock.monotonic(), absenceLeftMs: catalog.members.absenceLeftMs(info.id) }
       const status = suspect && verdict(suspect, absence, now, this.#lastReturnAt)
-      if (status !== undefined) ids[status].push(info.id)
+      if (status === undefined || suspect?.finding === undefined) continue
+      ids[status].push(info.id)
+      // A marker expires with the lease, but a closed connection ends it at once.
+      const silentMs = now.monotonic - suspect.since + timingsOf(catalog.members.count).leaseMs - suspicionMs
+      causes.set(info.name, silenceCause(suspect.finding, absence, suspect.finding === 'closed' ? undefined : silentMs))
     }
+    const cause = ({ Node }: Change): Cause => causes.get(Node ?? '') ?? {}
     for (const chunk of chunks(ids.failed, batchSize)) {
       if (this.#signal.aborted) return
-      for (const node of (await catalog.execute(membersFailed(chunk, reconnectTimeout, clock.now()))).result)
+      for (const node of (await catalog.execute(membersFailed(chunk, reconnectTimeout, clock.now()), cause)).result)
         log.debug('a member has failed: its agent is not live or cannot be reached', { node })
     }
     for (const chunk of chunks(ids.silent, batchSize)) {
-      const { result: nodes } = await catalog.execute(membersSilent(chunk, clock.now()))
+      const { result: nodes } = await catalog.execute(membersSilent(chunk, clock.now()), cause)
       if (nodes.length > 0)
         log.warn('members send no heartbeats but may be alive; the results of their checks may be outdated', {
           nodes: nodes.join(', '),
@@ -207,8 +215,9 @@ class Liveness {
     for (const id of ids.left) {
       const leave = memberLeft(id, leftMemberTtl)
       // Write nothing if the agent has returned at the last moment, which clears `absence`.
-      await catalog.execute(state =>
-        state.members.get(id)?.absence === undefined ? { when: [], then: [], result: false } : leave(state),
+      await catalog.execute(
+        state => (state.members.get(id)?.absence === undefined ? { when: [], then: [], result: false } : leave(state)),
+        cause,
       )
     }
   }
@@ -221,7 +230,10 @@ class Liveness {
       .filter(({ info, state }) => (state === 'failed' || state === 'left') && !catalog.reapMarks.has(info.id))
     for (const { info, state } of reapable) {
       if (this.#signal.aborted) return
-      if ((await catalog.execute(reapMember(info.id))).result)
+      if (
+        (await catalog.execute(reapMember(info.id), { reason: 'it had failed for longer than reconnect_timeout' }))
+          .result
+      )
         log.debug('reaped a member', { node: info.name, id: info.id, since: state })
     }
   }

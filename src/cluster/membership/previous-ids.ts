@@ -8,6 +8,7 @@ import type { MembershipOptions } from './types.js'
  */
 export async function removePreviousIds({ catalog, self, log }: MembershipOptions): Promise<void> {
   const currentId = self().id
+  const cause = { reason: 'the node ID of the server has changed' }
   const warn = (node: string, previousId: string): void => {
     log.warn('the node ID has changed; removing the catalog entries of this server under its previous ID', {
       node,
@@ -17,7 +18,7 @@ export async function removePreviousIds({ catalog, self, log }: MembershipOption
   }
   for (const { info } of catalog.members.servers().filter(({ info }) => info.id !== currentId)) {
     warn(info.name, info.id)
-    await catalog.execute(memberLeft(info.id, undefined))
+    await catalog.execute(memberLeft(info.id, undefined), cause)
   }
   const previous = [...catalog.nodes.all()].filter(
     ({ node, id }) =>
@@ -28,6 +29,6 @@ export async function removePreviousIds({ catalog, self, log }: MembershipOption
   )
   for (const { node, id } of previous) {
     warn(node, id)
-    await catalog.execute(removeNode(node, id))
+    await catalog.execute(removeNode(node, id), cause)
   }
 }

@@ -34,6 +34,8 @@ export const leftMemberTtl = hours(24)
 /** The same interval as in Consul. */
 const interval = 60_000
 
+const restored = { reason: 'the leader matches the catalog to the list of members' }
+
 /** Number of members reconciled per event loop turn, which takes a few milliseconds. */
 const membersPerTurn = 100
 
@@ -103,7 +105,7 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
     if (signal.aborted) return
     if (catalog.members.named(node).some(({ state }) => state !== 'left')) continue
     log.warn('removing a node that has a liveness check but is not a member', { node })
-    await catalog.execute(removeNode(node, id))
+    await catalog.execute(removeNode(node, id), { reason: 'it has a liveness check, but is not a member' })
   }
 }
 
@@ -127,17 +129,18 @@ async function reconcileMember(
       }
       // A dry run: execute the command only if it has writes (`then`) or would be rejected.
       const plan = command(catalog)
-      if (!('result' in plan) || plan.then.length > 0) await catalog.execute(command)
+      if (!('result' in plan) || plan.then.length > 0) await catalog.execute(command, restored)
       return
     }
     case 'failed': {
       const node = catalog.nodes.find(info.name)
       if (node?.id === info.id && catalog.checks.get(node.node, serfHealthCheckId)?.status !== 'critical')
-        await catalog.execute(membersFailed([info.id], reconnectTimeout, clock.now()))
+        await catalog.execute(membersFailed([info.id], reconnectTimeout, clock.now()), restored)
       return
     }
     case 'left':
-      if (catalog.nodes.find(info.name)?.id === info.id) await catalog.execute(memberLeft(info.id, leftMemberTtl))
+      if (catalog.nodes.find(info.name)?.id === info.id)
+        await catalog.execute(memberLeft(info.id, leftMemberTtl), restored)
       return
     case 'leaving':
   }

@@ -119,9 +119,10 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
 /** Registers the RPCs that are not about the calling agent: force-leave, session renewal and the join handshake. */
 function registerServerHandlers(server: RpcServer, deps: MembershipRpcDeps): void {
   const { membership, catalog, isTaskLeader, self, handlesHello } = deps
-  server.handle(memberMethods.forceLeave, operatorAccess, async body => {
+  server.handle(memberMethods.forceLeave, operatorAccess, async (body, { authorize, address }) => {
     const { name, prune } = readForceLeave(body)
-    await membership.forceLeave(name, prune, '')
+    const accessor = (await authorize()).token?.accessor
+    await membership.forceLeave(name, prune, '', { request: 'PUT /v1/agent/force-leave', accessor, address })
     return {}
   })
   server.handle(memberMethods.renewSession, serversOnly, body => {

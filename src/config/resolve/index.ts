@@ -24,6 +24,7 @@ import { SettingsReader } from './settings-reader.js'
 import { resolveEncryption } from './encryption.js'
 import { checkSecurity } from './security.js'
 import { resolveTls } from './tls.js'
+import { resolveChangeLog } from './change-log.js'
 
 /** Facts about the machine and the command line that settings depend on. */
 export interface Environment {
@@ -93,6 +94,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     cluster: resolveCluster(reader, addresses, environment.interfaces),
     etcd: resolveEtcd(reader),
     snapshots: resolveSnapshots(reader, { server: mode.server, dev: environment.dev }),
+    changeLog: resolveChangeLog(reader, mode),
     mirror: resolveMirror(reader, mode),
     sources: resolveSources(reader),
   }

@@ -36,7 +36,10 @@ export const catalogWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-async function put({ catalog, settings, agent, clock }: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function put(
+  { catalog, settings, agent, clock }: RouteDeps,
+  { body, caller, cause }: ApiRequest,
+): Promise<ApiResponse> {
   const request = readRegistration(body)
   const since = clock.now()
   const command = register({
@@ -47,6 +50,7 @@ async function put({ catalog, settings, agent, clock }: RouteDeps, { body, calle
     guarded(caller, command, state => {
       authorizeRegister(caller, state, request)
     }),
+    cause,
   )
   const { service } = request
   const addresses = addressWarnings([request.address ?? '', service?.address ?? ''])
@@ -68,7 +72,7 @@ async function put({ catalog, settings, agent, clock }: RouteDeps, { body, calle
   )
 }
 
-async function remove(deps: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove(deps: RouteDeps, { body, caller, cause }: ApiRequest): Promise<ApiResponse> {
   const { catalog, settings, agent } = deps
   const { node, serviceId, checkId } = readDeregistration(body)
   const command = guarded(caller, deregister({ node, serviceId, checkId }), state => {
@@ -76,15 +80,15 @@ async function remove(deps: RouteDeps, { body, caller }: ApiRequest): Promise<Ap
   })
   if (!sameName(node, settings().nodeName)) {
     const known = warningHeader(otherOwnerWarning(catalog, node))
-    await catalog.execute(command)
+    await catalog.execute(command, cause)
     return json(true, 200, known)
   }
   const entry = serviceId !== '' ? agent.services().get(serviceId) : agent.checks().get(checkId)
   // This agent owns the entry. Deregister it here, since the next sync would undo a removal from the catalog alone.
   if (entry?.origin.source.isDeclarative === false) {
     if (!caller.unrestricted) authorizeDeregister(caller, catalog, { node, serviceId, checkId })
-    await (serviceId !== '' ? agent.deregisterService(serviceId) : agent.deregisterCheck(checkId))
-  } else await catalog.execute(command)
+    await (serviceId !== '' ? agent.deregisterService(serviceId, cause()) : agent.deregisterCheck(checkId, cause()))
+  } else await catalog.execute(command, cause)
   return json(true, 200, removalWarning(settings().nodeName, serviceId, checkId, entry?.origin))
 }
 

@@ -21,6 +21,7 @@ import { agentTemplateRoutes } from './agent/templates.js'
 import { localCredentialRoutes } from './agent/local-credential.js'
 import { catalogRoutes } from './catalog.js'
 import { catalogWriteRoutes } from './catalog-writes.js'
+import { changeRoutes } from './changes.js'
 import { coordinateRoutes } from './coordinate.js'
 import { declaredRoutes } from './declared.js'
 import { eventRoutes } from './event.js'
@@ -63,6 +64,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   localCredentialRoutes,
   catalogRoutes,
   catalogWriteRoutes,
+  changeRoutes,
   coordinateRoutes,
   eventRoutes,
   healthRoutes,

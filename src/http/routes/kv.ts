@@ -144,11 +144,11 @@ function keys(
   })
 }
 
-function put({ catalog }: RouteDeps, { rest, query, body, consul }: ApiRequest): Promise<ApiResponse> {
+function put({ catalog }: RouteDeps, { rest, query, body, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const key = required(rest, noKey)
   rejectConflictingFlags(query, ['cas', 'acquire', 'release'])
   const data: KvData = { key, value: body, flags: query.has('flags') ? parseUint(query.first('flags')) : 0n }
-  return catalog.execute(putCommand(data, query)).then(toResponse, (error: unknown) => {
+  return catalog.execute(putCommand(data, query), cause).then(toResponse, (error: unknown) => {
     if (!(error instanceof MusterError) || error.code !== 'KV_SESSION') throw error
     throw new MusterError(error.code, lockErrorText(consul, error.message, query.first('acquire')))
   })
@@ -162,20 +162,20 @@ function putCommand(data: KvData, query: RequestQuery): CatalogCommand<boolean> 
   return query.has('release') ? kvRelease(data, query.first('release')) : kvPut(data)
 }
 
-async function remove({ catalog }: RouteDeps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, query, caller, cause }: ApiRequest): Promise<ApiResponse> {
   rejectConflictingFlags(query, ['recurse', 'cas'])
   if (query.has('recurse')) {
     checkWritesTree(caller, rest)
     // The command deletes the keys in the local state, so that state must be current.
     await catalog.barrier()
-    return json((await catalog.execute(kvDeleteTree(rest))).result)
+    return json((await catalog.execute(kvDeleteTree(rest), cause)).result)
   }
   const key = required(rest, noKey)
   checkPermission(caller, 'key', 'write', key)
   const command: CatalogCommand<boolean> = query.has('cas')
     ? kvDeleteCas(key, Number(parseUint(query.first('cas'))))
     : kvDelete(key)
-  return json((await catalog.execute(command)).result)
+  return json((await catalog.execute(command, cause)).result)
 }
 
 function rejectConflictingFlags(query: RequestQuery, flags: readonly string[]): void {

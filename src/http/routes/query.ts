@@ -146,16 +146,16 @@ function show({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiRe
   })
 }
 
-async function create({ catalog }: RouteDeps, { body, caller }: ApiRequest): Promise<ApiResponse> {
+async function create({ catalog }: RouteDeps, { body, caller, cause }: ApiRequest): Promise<ApiResponse> {
   const query = readQuery(body)
   requireQueryWrite(caller, query)
   checkToken(query)
   if (query.id !== '') throw new MusterError('QUERY_INVALID', 'ID must be empty when creating a new prepared query')
-  const { result } = await catalog.execute(createQuery({ ...query, id: randomUUID() }))
+  const { result } = await catalog.execute(createQuery({ ...query, id: randomUUID() }), cause)
   return json({ ID: result })
 }
 
-async function update({ catalog }: RouteDeps, { body, rest, caller }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, caller, cause }: ApiRequest): Promise<ApiResponse> {
   const query = { ...readQuery(body), id: rest }
   requireQueryWrite(caller, query)
   checkToken(query)
@@ -163,15 +163,17 @@ async function update({ catalog }: RouteDeps, { body, rest, caller }: ApiRequest
     guarded(caller, updateQuery(query), state => {
       requireQueryWrite(caller, state.queries.get(rest), rest)
     }),
+    cause,
   )
   return empty()
 }
 
-async function remove({ catalog }: RouteDeps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, caller, cause }: ApiRequest): Promise<ApiResponse> {
   await catalog.execute(
     guarded(caller, deleteQuery(rest), state => {
       requireQueryWrite(caller, state.queries.get(rest), rest)
     }),
+    cause,
   )
   return empty()
 }

@@ -95,13 +95,17 @@ const readRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-async function create({ catalog, settings }: RouteDeps, { body, header, caller }: ApiRequest): Promise<ApiResponse> {
+async function create(
+  { catalog, settings }: RouteDeps,
+  { body, header, caller, cause }: ApiRequest,
+): Promise<ApiResponse> {
   const { nodeName, sessionTtlMin } = settings()
   const session = readSessionCreation(body, randomUUID(), header(agentHeader) ?? nodeName)
   const { result } = await catalog.execute(
     guarded(caller, createSession(session, sessionTtlMin), state => {
       authorizeNodeWrite(caller, state, session.node, 'session')
     }),
+    cause,
   )
   return json({ ID: result })
 }
@@ -112,6 +116,7 @@ async function destroy({ catalog }: RouteDeps, request: ApiRequest): Promise<Api
     guarded(request.caller, destroySession(id), state => {
       requireSessionWrite(state, request, id)
     }),
+    request.cause,
   )
   return json(true)
 }

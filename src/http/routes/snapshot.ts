@@ -123,8 +123,8 @@ class Restores {
   }
 
   /** Returns warnings for the operator. */
-  async #restore({ upload, reauthorize, query }: ApiRequest): Promise<readonly string[]> {
-    const { agent, catalog, log, settings } = this.#deps
+  async #restore({ upload, reauthorize, query, cause }: ApiRequest): Promise<readonly string[]> {
+    const { agent, catalog, changeLog, log, settings } = this.#deps
     const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
     const saved = await withUpload(settings().dataDir, upload(), async (chunks, file) => {
       await checkArchive(chunks, { limit: stateLimit })
@@ -137,8 +137,13 @@ class Restores {
         ? { entries: saved.records, notes: [] }
         : await this.#entriesOf(saved.records, allowUnprotected)
     const tokens = [...catalog.tokens.all()]
-    const revision = await catalog.restore(entries)
-    if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies)
+    // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
+    changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
+    const revision = await catalog.restore(entries).catch((error: unknown) => {
+      changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
+      throw error
+    })
+    if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies, cause)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
     // Other agents notice the restore on their next full sync, within about a minute.
     agent.serversChanged()

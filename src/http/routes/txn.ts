@@ -67,7 +67,7 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     // The size was checked before the commit; an applied transaction always gets its results.
     return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), headers)
   }
-  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit))
+  if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit, request.cause))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),

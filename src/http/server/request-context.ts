@@ -3,6 +3,7 @@ import type { ApiResponse } from '../response/api-response.js'
 import type { Prepared } from './prepared.js'
 import { noBody, type ApiExchange } from './exchange.js'
 import type { ApiRequest, Endpoint, Operation, Route } from '../route.js'
+import { requestCause } from './request-cause.js'
 
 export interface RequestContext {
   readonly exchange: ApiExchange
@@ -38,6 +39,7 @@ export function requestOf(
     header: exchange.header,
     caller,
     reauthorize,
+    cause: () => requestCause(exchange, parsed.route?.path ?? '', caller),
     filtersBy: operation.filtersBy,
   }
 }

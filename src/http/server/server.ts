@@ -109,6 +109,7 @@ class AgentHttpServer implements HttpServer {
       enroll: options.enroll,
       init: options.init,
       joinTokens: options.joinTokens,
+      changeLog: options.changeLog,
       webUi: options.webUi,
       ...{ templates: options.templates, declarations: options.declarations, externalChecks: options.externalChecks },
       problems: options.problems,

@@ -61,6 +61,7 @@ export interface HttpServerOptions {
   readonly enroll: RouteDeps['enroll']
   readonly init?: RouteDeps['init']
   readonly joinTokens?: RouteDeps['joinTokens']
+  readonly changeLog?: RouteDeps['changeLog']
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined

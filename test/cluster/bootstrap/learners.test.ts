@@ -28,6 +28,7 @@ t.test(
       const promoted: string[] = []
       const admin: Pick<EtcdAdmin, 'promote'> = { promote: id => Promise.resolve(void promoted.push(id)) }
       const learners = new Learners({
+        recordRaftChange: () => undefined,
         admin: admin as EtcdAdmin,
         clock,
         log: new RecordingLog(),

@@ -68,6 +68,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'services deregister': [['-id=api-1'], ['service:write api']],
   'checks': [[], ['node:read box', 'service:read web'], /up/],
   'explain': [['web'], ['node:read box', 'service:read web'], /on box/],
+  'changes': [['-service=web'], ['node:read box', 'service:read web'], /web.* on box/],
   'catalog nodes': [[], ['node:read box'], /box/],
   'catalog services': [[], ['service:read web'], /web/],
   'watch': [['-type=key', '-key=app/key'], ['key:read app/key'], /LockIndex/],

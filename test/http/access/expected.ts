@@ -388,6 +388,7 @@ const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   'DELETE /v1/operator/machine/*': [
     { target: '/v1/operator/machine/gone', requires: may('operator:write', 'acl:write'), whenAllowed: replyWith(404) },
   ],
+  'GET /v1/changes': [{ requires: 'anybody' }, { target: '/v1/changes?accessor=0', requires: may('acl:read') }],
   'GET /v1/operator/mirror': [{ requires: 'anybody' }],
   'GET /v1/operator/raft/configuration': [{ requires: may('operator:read') }],
   'DELETE /v1/operator/raft/peer': [{ requires: may('operator:write'), whenAllowed: replyWith(400) }],

@@ -4,7 +4,7 @@ import { Catalog } from '../../../src/catalog/index.js'
 import { aclFor } from './acl.js'
 import { systemClock, type Clock } from '../../../src/lib/async/clock.js'
 import type { Settings } from '../../../src/config/index.js'
-import { createHttpServer, type HttpServer, type HttpServerOptions } from '../../../src/http/index.js'
+import { createHttpServer, type ChangeLogs, type HttpServer, type HttpServerOptions } from '../../../src/http/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { FakeAgentApi } from './fake-agent.js'
@@ -12,6 +12,7 @@ import { sendRequest, type TestRequestOptions, type Reply } from './send-request
 import { TestLogHub } from './log-hub.js'
 import { FakeMembership } from './fake-membership.js'
 import { settingsWith } from './settings.js'
+import { recordCommits } from '../../changes/support.js'
 
 /** A running HTTP API over a real catalog, with a fake agent and membership. */
 export interface Served {
@@ -47,7 +48,12 @@ export async function serve(
       | 'keyrings'
       | 'unreadLimits'
     >
-  > & { readonly acl?: boolean; readonly debug?: boolean; readonly catalogClock?: Clock } = {},
+  > & {
+    readonly otherServers?: ChangeLogs['otherServers']
+    readonly acl?: boolean
+    readonly debug?: boolean
+    readonly catalogClock?: Clock
+  } = {},
 ): Promise<Served> {
   const settings = settingsWith(overrides)
   const store = openMemoryStore({ clock: systemClock })
@@ -57,7 +63,13 @@ export async function serve(
   const logs = new TestLogHub(options.debug)
   const metrics = new RecordingMetrics()
   const access = options.acl === true ? aclFor(t, catalog, settings) : {}
+  const { changeLog, recorder } = recordCommits(t, catalog, { server: settings.nodeName, keyPrefixes: [''] })
   const server = createHttpServer({
+    changeLog: {
+      record: recorder.record,
+      read: (query, signal) => changeLog.read(query, signal),
+      otherServers: options.otherServers ?? (() => []),
+    },
     stopAgent: () => Promise.resolve(undefined),
     enroll: () => Promise.resolve(false),
     settings,

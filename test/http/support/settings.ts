@@ -192,6 +192,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   },
   sources: { docker: { enabled: false, host: '', registerAll: false, internal: false, tags: [], token: '' } },
   snapshots: { directory: '', interval: milliseconds(3_600_000), retain: 48 },
+  changeLog: { enabled: true, maxBytes: 100_000_000, maxAge: hours(168), keyPrefixes: [] },
   mirror: {
     address: '',
     token: '',

@@ -175,7 +175,8 @@ export class Exporter {
       state.members.get(id)?.state === 'failed'
         ? memberLeft(id, hours(24))(state)
         : { when: [], then: [], result: false }
-    if ((await catalog.execute(ifFailed)).result) log.info('a failed member runs a Consul agent again', { node: name })
+    if ((await catalog.execute(ifFailed, { reason: 'the machine runs a Consul agent again' })).result)
+      log.info('a failed member runs a Consul agent again', { node: name })
   }
 
   #pace(startedAt: number, closed: AbortSignal): Promise<void> {

@@ -5,6 +5,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { count } from '../../../lib/text/count.js'
 import { keysPath, queryConsul } from './consul-client.js'
 import { copyKeys, type KeyMirrorDeps } from './keys.js'
+import { mirrorCause } from './cause.js'
 
 /**
  * Takes a prefix out of the mirror, after a last copy of its keys. They can then be written and locked here.
@@ -27,5 +28,8 @@ export async function excludePrefix(deps: KeyMirrorDeps, prefix: string, closed:
       )
     await copyKeys(deps, prefix, closed, body)
   }
-  await catalog.execute(setMirrorExclusions(excluded => [...new Set([...excluded, prefix])]))
+  await catalog.execute(
+    setMirrorExclusions(excluded => [...new Set([...excluded, prefix])]),
+    mirrorCause,
+  )
 }

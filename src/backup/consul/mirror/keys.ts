@@ -4,6 +4,7 @@ import { text } from '../../../lib/data/field-values.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
 import type { ConsulApi } from './consul-client.js'
 import { filterExisting, unlistedKey, type RoundResult } from './unlisted.js'
+import { mirrorCause } from './cause.js'
 
 export interface KeyMirrorDeps {
   readonly catalog: Catalog
@@ -30,7 +31,8 @@ export async function copyKeys(
     const existing = catalog.kv.get(key)
     return existing?.flags !== flags || !existing.value.equals(value) || !catalog.kv.isMirrored(key)
   }
-  for (const put of inBatches(pairs.filter(differs))) await catalog.execute(mirrorKeys({ put, remove: [] }))
+  for (const put of inBatches(pairs.filter(differs)))
+    await catalog.execute(mirrorKeys({ put, remove: [] }), mirrorCause)
   const present = new Set(pairs.map(({ key }) => key))
   const missing = copiesBelow(catalog, prefix).filter(({ key }) => !present.has(key) && catalog.mirror.covers(key))
   const hidden = await filterExisting(
@@ -40,7 +42,7 @@ export async function copyKeys(
   )
   const retained = new Set(hidden.map(({ name }) => name))
   for (const copies of inBatches(missing.filter(({ key }) => !retained.has(key))))
-    await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }))
+    await catalog.execute(mirrorKeys({ put: [], remove: copies.map(({ key }) => key) }), mirrorCause)
   return { counts: { objects: pairs.length, left: 0 }, hidden }
 }
 

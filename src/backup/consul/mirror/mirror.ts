@@ -7,6 +7,7 @@ import { queryConsul, keysPath, nodesPath, type ConsulApi, type ConsulResponse }
 import { copiesBelow, copyKeys, inBatches } from './keys.js'
 import { copyNodes } from './nodes.js'
 import type { RoundResult } from './unlisted.js'
+import { mirrorCause } from './cause.js'
 
 export interface MirrorDeps {
   readonly catalog: Catalog
@@ -49,8 +50,8 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
   // Take ownership of keys left by a previous mirror, so they are not deleted just because this source lacks them.
   if (catalog.mirror.get() === undefined)
     for (const copies of inBatches(copiesBelow(catalog, '')))
-      await catalog.execute(adoptKeys(copies.map(({ key }) => key)))
-  await catalog.execute(startMirror({ address: source.address, prefixes, excluded: deps.excluded }))
+      await catalog.execute(adoptKeys(copies.map(({ key }) => key)), mirrorCause)
+  await catalog.execute(startMirror({ address: source.address, prefixes, excluded: deps.excluded }), mirrorCause)
   const locked = prefixes
     .flatMap(prefix => [...catalog.kv.keysBelow(prefix)])
     .filter(key => (catalog.locks.get(key)?.session ?? '') !== '' && catalog.mirror.covers(key))
@@ -72,8 +73,8 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
 /** Stops mirroring. Removes the copies of agent nodes and retains everything else as local data. */
 export async function stopMirroring(catalog: Catalog): Promise<void> {
   for (const { node, origin } of [...catalog.nodes.all()])
-    if (origin !== undefined) await catalog.execute(releaseNode(node))
-  if (catalog.mirror.get() !== undefined) await catalog.execute(stopMirror)
+    if (origin !== undefined) await catalog.execute(releaseNode(node), mirrorCause)
+  if (catalog.mirror.get() !== undefined) await catalog.execute(stopMirror, mirrorCause)
 }
 
 async function replicate(

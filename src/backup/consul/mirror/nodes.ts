@@ -18,6 +18,7 @@ import { checkOf, serviceOf } from '../consul-objects.js'
 import { exporterOf, isExportedCopy } from '../export/mark.js'
 import { noNodesError, type ConsulApi } from './consul-client.js'
 import { filterExisting, unlistedNode, unlistedService, type RoundResult, type Unlisted } from './unlisted.js'
+import { mirrorCause } from './cause.js'
 
 interface NodeMirrorDeps {
   readonly catalog: Catalog
@@ -34,7 +35,7 @@ export async function copyNodes(deps: NodeMirrorDeps, closed: AbortSignal, body 
   onOwnCopies(copies.filter(node => exporterOf(node) === catalog.clusterId.get()).length)
   // Another muster cluster may have taken over a node that is mirrored here.
   for (const name of copies.map(({ Node }) => text(Node)))
-    if (catalog.nodes.find(name)?.origin !== undefined) await catalog.execute(releaseNode(name, true))
+    if (catalog.nodes.find(name)?.origin !== undefined) await catalog.execute(releaseNode(name, true), mirrorCause)
   const remote = listed.filter(node => !isExportedCopy(node))
   const hidden: Unlisted[] = []
   const local: string[] = []
@@ -57,7 +58,7 @@ export async function copyNodes(deps: NodeMirrorDeps, closed: AbortSignal, body 
     .filter(({ node, origin }) => origin !== undefined && !present.has(node.toLowerCase()))
     .map(({ node }) => unlistedNode(node))
   const retained = new Set(await filterExisting(source, gone, closed))
-  for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true))
+  for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true), mirrorCause)
   if (invalid !== undefined) throw invalid
   return {
     counts: { objects: remote.length - local.length, left: local.length },
@@ -88,7 +89,7 @@ async function untilOneIsReleased(catalog: CatalogReads, names: readonly string[
 }
 
 async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
-  while (!(await catalog.execute(mirrorNode(request))).result.complete) await nextTurn()
+  while (!(await catalog.execute(mirrorNode(request), mirrorCause)).result.complete) await nextTurn()
 }
 
 /**

@@ -112,6 +112,7 @@ async function createCluster(context: MemberContext): Promise<string> {
     }
   }
   record.set({ cluster, peerUrl: etcdProcess.peerUrl, joining: undefined, removed: undefined })
+  context.recordRaftChange('bootstrapped', context.self.id, { reason: 'it started a new cluster' })
   log.info('bootstrapped the cluster', { cluster })
   const unused = others.filter(({ hasCatalog }) => hasCatalog).map(({ info }) => info.name)
   if (unused.length > 0)

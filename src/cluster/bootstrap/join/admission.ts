@@ -9,12 +9,14 @@ import type { ServerInfo } from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, type RaftJoinResponse } from '../../server-messages.js'
+import type { RecordRaftChange } from '../types.js'
 
 export interface AdmissionOptions {
   readonly admin: EtcdAdmin
   readonly knownServers: KnownLanServers
   readonly rpc: Pick<RpcClient, 'call'>
   readonly log: Logger
+  readonly recordRaftChange: RecordRaftChange
 }
 
 /** A server that requests to join, with its etcd peer URL. `attemptId` is random and identifies this request. */
@@ -80,6 +82,7 @@ export class Admission {
         wait: `server ${this.#options.knownServers.get(otherLearner.name)?.name ?? otherLearner.peerUrls.join(', ')} is entering`,
       }
     const added = await admin.addLearner([peerUrl])
+    this.#options.recordRaftChange('added', server.id, { reason: 'it requested to join', address: server.address })
     log.info('a server is joining Raft', { server: server.name, id: server.id, raft: peerUrl })
     return { cluster, members: initialMembers(added.members, added.member, server.id) }
   }
@@ -95,6 +98,8 @@ export class Admission {
     // The request may be outdated because the server has since joined, so check its current state.
     if (!(await this.#isJoining(server, attemptId))) return 'it is no longer trying to join'
     await admin.remove(previous.id)
+    const cause = { reason: 'it has returned without its data, or another server has its address' }
+    this.#options.recordRaftChange('removed', previous.name, cause)
     log.warn('a server returned without its data; removed its previous Raft membership', {
       server: server.name,
       member: previous.id,

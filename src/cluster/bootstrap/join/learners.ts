@@ -3,6 +3,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import type { EtcdAdmin, EtcdMember } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { isUnreachable } from '../../rpc/index.js'
+import type { RecordRaftChange } from '../types.js'
 
 /**
  * `unstarted`, `silent`: timeouts for removing a learner whose etcd never started, and one that went silent before its
@@ -14,6 +15,7 @@ export interface LearnersOptions {
   readonly admin: EtcdAdmin
   readonly clock: Clock
   readonly log: Logger
+  readonly recordRaftChange: RecordRaftChange
   /** Returns the milliseconds since the last contact with a server, by node ID. */
   readonly msSinceContact: (id: string) => number | undefined
   /** Fetches a server's Raft status by node ID. It names no leader until that server's etcd serves clients. */
@@ -65,6 +67,7 @@ export class Learners {
   async #promote({ id, name }: EtcdMember): Promise<void> {
     try {
       await this.#options.admin.promote(id)
+      this.#options.recordRaftChange('promoted', name, { reason: 'it has caught up, and is now a voter' })
       this.#options.log.info('promoted a server to voter', { id: name })
     } catch (error) {
       this.#options.log.debug('cannot promote a server to voter yet', { id: name, reason: errorMessage(error) })
@@ -74,6 +77,7 @@ export class Learners {
   async #remove({ id, name, peerUrls }: EtcdMember): Promise<void> {
     try {
       await this.#options.admin.remove(id)
+      this.#options.recordRaftChange('removed', name, { reason: 'it never finished joining' })
       this.#options.log.warn('removed a server from Raft that never finished joining', {
         id: name,
         raft: peerUrls.join(','),

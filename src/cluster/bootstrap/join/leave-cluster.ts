@@ -6,13 +6,15 @@ import type { MemberContext } from '../member-context.js'
 import { methods } from '../../server-messages.js'
 import type { RaftOperator } from '../raft/raft-operator.js'
 
+const cause = { reason: 'it left the cluster' }
+
 /**
  * Removes this server from Raft. A leader first transfers leadership and lets the new leader remove it. If it committed
  * its own removal, it could stop before the others learn of the commit, and in a two-server cluster the other would
  * wait forever. Rejects with STORE_NO_LEADER without a quorum; the membership then remains, and so must the data.
  */
 export async function leaveCluster(
-  { self, member, knownServers, rpc, log, admin }: MemberContext,
+  { self, member, knownServers, rpc, log, admin, recordRaftChange }: MemberContext,
   raft: RaftOperator,
 ): Promise<void> {
   await member.poll()
@@ -36,7 +38,7 @@ export async function leaveCluster(
       hint: 'leave once the cluster has a leader again, or stop this server',
     })
   try {
-    await rpc.call(lanAddress(leader), methods.remove, { id: self.id }, { timeout: 10_000 })
+    await rpc.call(lanAddress(leader), methods.remove, { id: self.id, cause }, { timeout: 10_000 })
   } catch (error) {
     if (!(error instanceof MusterError)) throw error
     log.debug('failed to ask the leader to remove this server', {
@@ -44,7 +46,9 @@ export async function leaveCluster(
       reason: errorMessage(error),
     })
     // The leader's agent may be down while its etcd runs.
-    if (error.code !== 'CLUSTER_UNKNOWN_PEER') await admin.remove(localMember.id)
+    if (error.code === 'CLUSTER_UNKNOWN_PEER') return
+    await admin.remove(localMember.id)
+    recordRaftChange('removed', self.id, cause)
   }
 }
 
@@ -60,7 +64,7 @@ export async function releaseMembership({
 }: Pick<MemberContext, 'self' | 'knownServers' | 'rpc' | 'log'>): Promise<void> {
   for (const info of knownServers.others()) {
     try {
-      await rpc.call(lanAddress(info), methods.remove, { id: self.id }, { timeout: 10_000 })
+      await rpc.call(lanAddress(info), methods.remove, { id: self.id, cause }, { timeout: 10_000 })
       return
     } catch (error) {
       if (!(error instanceof MusterError)) throw error

@@ -17,6 +17,8 @@ import { methods, maxServers } from '../../server-messages.js'
 import type { LocalEtcdMember } from './local-member.js'
 import { unknownPeer } from './unknown-peer.js'
 import { isMemberStatus } from '../../../catalog/index.js'
+import type { RecordRaftChange } from '../types.js'
+import type { Cause } from '../../../model/changes.js'
 
 export interface RaftOperatorOptions {
   /** This server's node ID. */
@@ -31,6 +33,7 @@ export interface RaftOperatorOptions {
   readonly autopilotStore: ConfigurationStore
   /** How long a request waits for a leader, in milliseconds. */
   readonly holdTimeout: number
+  readonly recordRaftChange: RecordRaftChange
 }
 
 /** Implements the Raft and autopilot operator API on etcd. Leader-only operations are forwarded to the leader. */
@@ -52,20 +55,20 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /** Like {@link remove}, but also accepts a Raft address, and rejects with CLUSTER_UNKNOWN_PEER for a non-member. */
-  async removePeer(by: { readonly id: string } | { readonly address: string }): Promise<void> {
+  async removePeer(by: { readonly id: string } | { readonly address: string }, cause: Cause = {}): Promise<void> {
     await this.#catchUp()
     const { member } = this.#options
     const peer = member.raftServers().find(server => ('id' in by ? server.id === by.id : server.address === by.address))
     const description = 'id' in by ? `id "${by.id}"` : `address "${by.address}"`
     if (peer === undefined) throw unknownPeer(description)
-    await this.remove(peer.id)
+    await this.remove(peer.id, cause)
     await member.refresh()
   }
 
   /**
    * Removes a server from Raft, transferring leadership first if it is the leader. Returns false if it is not a member.
    */
-  async remove(id: string): Promise<boolean> {
+  async remove(id: string, cause: Cause = {}): Promise<boolean> {
     const { member } = this.#options
     await member.refresh()
     const target = member.members.find(({ name }) => name === id)
@@ -82,9 +85,10 @@ export class RaftOperator implements ClusterOperator {
     if (target.id === member.status?.leader) {
       await this.transferLeader(undefined)
       // Let the new leader remove it: the leaving server could stop before the others know of the removal.
-      await this.#callLeader(methods.remove, { id })
+      await this.#callLeader(methods.remove, { id, cause })
     } else {
       await this.#removeMember(target.id)
+      this.#options.recordRaftChange('removed', id, cause)
     }
     member.expectChange()
     return true

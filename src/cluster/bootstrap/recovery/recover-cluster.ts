@@ -35,6 +35,7 @@ export async function recover(
   member.start()
   if (!(await pollUntil(context, () => member.leader.isSelf)))
     throw new MusterError('CLUSTER_CLOSED', 'the server is stopping')
+  context.recordRaftChange('recovered', self.id, { reason: 'from raft/peers.json, as the only server' })
   log.warn('recovered from raft/peers.json as the only server; the others will rejoin', {
     cluster: member.status?.cluster,
   })

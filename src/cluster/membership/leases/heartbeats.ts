@@ -24,6 +24,7 @@ import { LeaseGroups } from './lease-groups.js'
 import { shouldReuseLease } from './lease-reuse.js'
 import { LostConnections, type LostConnectionsDeps } from './lost-connections.js'
 import type { Heartbeat } from '../types.js'
+import { heartbeatCause } from '../causes.js'
 
 /*
  * The server side of heartbeats. A liveness marker is a leased store key that exists while a member's heartbeats
@@ -105,7 +106,10 @@ export class HeartbeatProcessor {
   async registerWithoutLease(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
-    const { result } = await catalog.execute(this.#withoutLease({ ...beat, replaces: known?.info }))
+    const { result } = await catalog.execute(
+      this.#withoutLease({ ...beat, replaces: known?.info }),
+      heartbeatCause(beat),
+    )
     if (result) this.#logJoinOrReturn(beat, known?.state)
   }
 
@@ -155,7 +159,7 @@ export class HeartbeatProcessor {
       )
     }
     if (beat.isAddressLost === true) {
-      await catalog.execute(this.#withoutLease(beat))
+      await catalog.execute(this.#withoutLease(beat), heartbeatCause(beat))
       return ttl
     }
     const isRenewed = marker?.ttl === ttl && (await this.#renewLease(beat, marker, known))
@@ -168,7 +172,7 @@ export class HeartbeatProcessor {
       return ttl
     }
     // Throw any rejection before a lease is granted.
-    if (isRenewed || 'rejection' in plan) await catalog.execute(memberAlive(arrival))
+    if (isRenewed || 'rejection' in plan) await catalog.execute(memberAlive(arrival), heartbeatCause(beat))
     if (!isRenewed) {
       if (beat.info.server) await this.#grantOwnLease(arrival, ttl, known?.info.server === true ? marker : undefined)
       else await this.#grantSharedLease(arrival, ttl)
@@ -201,7 +205,7 @@ export class HeartbeatProcessor {
   async #grantSharedLease(arrival: MemberArrival, ttl: Duration): Promise<void> {
     const { catalog, holder } = this.#deps
     const lease = await this.#leaseGroups.add(arrival.info.id, ttl)
-    await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
+    await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }), heartbeatCause(arrival))
   }
 
   /** @param marker the marker of the lease being replaced */
@@ -209,7 +213,7 @@ export class HeartbeatProcessor {
     const { catalog, holder } = this.#deps
     const lease = await catalog.lease(timings(ttl).markerMs)
     try {
-      await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }))
+      await catalog.execute(memberAlive({ ...arrival, mark: { lease, ttl, holder } }), heartbeatCause(arrival))
     } catch (error) {
       await this.#revoke(lease, ttl)
       throw error

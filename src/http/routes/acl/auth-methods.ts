@@ -146,20 +146,24 @@ function namedInPath({ body, rest }: ApiRequest): AuthMethodRequest {
 
 async function setMethod(
   { catalog, settings }: RouteDeps,
-  { logins, request: { consul } }: AclCall,
+  { logins, request: { consul, cause } }: AclCall,
   request: AuthMethodRequest,
 ): Promise<ApiResponse> {
   if (request.tokenLocality === 'global' && isSecondary(settings()))
     throw invalidAcl("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter")
   await logins.assertReachable(readAuthMethod(catalog, request, consul.maxTokenLifetime))
-  const { result } = await catalog.execute(setAuthMethod(request, randomUUID()))
+  const { result } = await catalog.execute(setAuthMethod(request, randomUUID()), cause)
   const method = catalog.authMethods.get(result)
   if (method === undefined) throw deletedAfterWrite('auth method')
   return json(authMethodJson(method, catalog))
 }
 
-async function removeMethod({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
-  return deletedObject(consul, 'auth method', (await catalog.execute(deleteAuthMethod(required(rest, noName)))).result)
+async function removeMethod({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
+  return deletedObject(
+    consul,
+    'auth method',
+    (await catalog.execute(deleteAuthMethod(required(rest, noName)), cause)).result,
+  )
 }
 
 function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
@@ -183,7 +187,10 @@ function showRule({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<A
 async function createRule({ catalog }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const input = ruleIn(request)
   assertSameId(input.id, '')
-  const { result } = await catalog.execute(createBindingRule({ ...input, id: randomUUID() }, assertSelector))
+  const { result } = await catalog.execute(
+    createBindingRule({ ...input, id: randomUUID() }, assertSelector),
+    request.cause,
+  )
   return ruleResponse(catalog, result, request.consul)
 }
 
@@ -191,7 +198,7 @@ async function updateRule({ catalog }: RouteDeps, request: ApiRequest): Promise<
   const id = required(request.rest, noId)
   const input = ruleIn(request)
   assertSameId(input.id, id)
-  const { result } = await catalog.execute(updateBindingRule({ ...input, id }, assertSelector))
+  const { result } = await catalog.execute(updateBindingRule({ ...input, id }, assertSelector), request.cause)
   return ruleResponse(catalog, result, request.consul)
 }
 
@@ -206,8 +213,12 @@ function assertSameId(input: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: BindingRule ID in URL and payload do not match', { status: 400 })
 }
 
-async function removeRule({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
-  return deletedObject(consul, 'binding rule', (await catalog.execute(deleteBindingRule(required(rest, noId)))).result)
+async function removeRule({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
+  return deletedObject(
+    consul,
+    'binding rule',
+    (await catalog.execute(deleteBindingRule(required(rest, noId)), cause)).result,
+  )
 }
 
 function ruleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {

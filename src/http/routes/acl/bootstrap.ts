@@ -34,7 +34,7 @@ async function bootstrap({ catalog, clock, settings }: RouteDeps, { request }: A
   const resetFile = dataDir === '' ? undefined : path.join(dataDir, resetFileName)
   const written = resetFile === undefined ? undefined : readSmallFileBytes(resetFile)
   const ids = { accessor: randomUUID(), secret: secret === '' ? randomUUID() : secret }
-  const { result } = await catalog.execute(bootstrapAcl(ids, clock.now(), resetIndexIn(written)))
+  const { result } = await catalog.execute(bootstrapAcl(ids, clock.now(), resetIndexIn(written)), request.cause)
   if (resetFile !== undefined && written !== undefined) await rm(resetFile, { force: true })
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')

@@ -92,14 +92,17 @@ async function create(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse
   const [secret, now] = [newJoinSecret(), clock.now()]
   const id = joinTokenId(secret)
   const scope = { node, nodePrefix, services, ephemeral, uses, ...(ttl > 0 && { expirationTime: now + ttl }) }
-  await catalog.execute(putJoinToken({ id, hash: joinSecretHash(secret), ca, description, server, ...scope }, now))
+  await catalog.execute(
+    putJoinToken({ id, hash: joinSecretHash(secret), ca, description, server, ...scope }, now),
+    request.cause,
+  )
   const token = catalog.joinTokens.get(id)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the join token was revoked as soon as it was created')
   return json({ ...joinTokenJson(deps, token), Token: formatJoinString({ server, ca, secret, addresses }) })
 }
 
-async function revoke({ catalog }: RouteDeps, { rest }: ApiRequest): Promise<ApiResponse> {
-  if ((await catalog.execute(revokeJoinToken(required(rest, 'Missing join token ID')))).result) return json(true)
+async function revoke({ catalog }: RouteDeps, { rest, cause }: ApiRequest): Promise<ApiResponse> {
+  if ((await catalog.execute(revokeJoinToken(required(rest, 'Missing join token ID')), cause)).result) return json(true)
   throw new MusterError('JOIN_TOKEN_UNKNOWN', 'there is no join token with this ID', {
     status: 404,
     hint: '"muster join-token list" shows the IDs',

@@ -58,7 +58,7 @@ const writeRoutes = (deps: RouteDeps): readonly Route[] => [
         deps,
         'acl:write',
         async ({ request }) =>
-          json((await deps.catalog.execute(destroyLegacyToken(required(request.rest, missing)))).result),
+          json((await deps.catalog.execute(destroyLegacyToken(required(request.rest, missing)), request.cause)).result),
         'primary',
       ),
     },
@@ -111,30 +111,35 @@ const missing = 'Missing ACL'
 const isLegacyToken = ({ catalog, clock }: RouteDeps, token: Token | undefined): token is Token =>
   token !== undefined && token.type !== '' && isLive(catalog, token, clock.now())
 
-async function put(deps: RouteDeps, request: Parameters<typeof putLegacyToken>[0]): Promise<ApiResponse> {
+async function put(
+  deps: RouteDeps,
+  request: Parameters<typeof putLegacyToken>[0],
+  cause: ApiRequest['cause'],
+): Promise<ApiResponse> {
   const { catalog, clock } = deps
-  const { result } = await catalog.execute(putLegacyToken(request, randomUUID(), clock.now()))
+  const { result } = await catalog.execute(putLegacyToken(request, randomUUID(), clock.now()), cause)
   return json({ ID: result })
 }
 
-function create(deps: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+function create(deps: RouteDeps, { body, cause }: ApiRequest): Promise<ApiResponse> {
   const input = readLegacyToken(body)
-  return put(deps, { ...input, id: input.id === '' ? randomUUID() : input.id })
+  return put(deps, { ...input, id: input.id === '' ? randomUUID() : input.id }, cause)
 }
 
-function update(deps: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+function update(deps: RouteDeps, { body, cause }: ApiRequest): Promise<ApiResponse> {
   const input = readLegacyToken(body)
   if (input.id === '') throw new MusterError('ACL_ID', 'ACL ID must be set', { status: 400 })
-  return put(deps, input)
+  return put(deps, input, cause)
 }
 
-async function clone(deps: RouteDeps, { rest }: ApiRequest): Promise<ApiResponse> {
+async function clone(deps: RouteDeps, { rest, cause }: ApiRequest): Promise<ApiResponse> {
   const original = deps.catalog.tokens.withSecret(required(rest, missing))
   if (!isLegacyToken(deps, original)) throw permissionDenied()
   const { description: name, type, rules } = original
   const { catalog, clock, membership, lastContact } = deps
   const { result } = await catalog.execute(
     putLegacyToken({ id: randomUUID(), name, type, rules }, randomUUID(), clock.now()),
+    cause,
   )
   // Consul reads the token for this, so it sends the headers of a read.
   return json({ ID: result }, 200, [

@@ -31,7 +31,8 @@ export const aclLoginRoutes = (deps: RouteDeps): readonly Route[] => [
       ...aclEndpoint(
         deps,
         'token',
-        async ({ secret }) => json((await deps.catalog.execute(logout(secret, deps.clock.now()))).result),
+        async ({ secret, request }) =>
+          json((await deps.catalog.execute(logout(secret, deps.clock.now()), request.cause)).result),
         'ownToken',
       ),
     },
@@ -41,7 +42,7 @@ export const aclLoginRoutes = (deps: RouteDeps): readonly Route[] => [
 async function login({ catalog, clock }: RouteDeps, { request, logins }: AclCall): Promise<ApiResponse> {
   const bound = await logins.login(readLogin(request.body))
   const ids = { accessor: randomUUID(), secret: randomUUID() }
-  const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()))
+  const { result } = await catalog.execute(createLoginToken(bound, ids, clock.now()), request.cause)
   const token = catalog.tokens.get(result)
   if (token === undefined) throw new MusterError('ACL_GONE', 'the token was deleted immediately after it was written')
   return json(tokenJson(token, catalog, true, request.consul))

@@ -87,24 +87,24 @@ function show(
   })
 }
 
-async function create({ catalog }: RouteDeps, { body }: ApiRequest): Promise<ApiResponse> {
+async function create({ catalog }: RouteDeps, { body, cause }: ApiRequest): Promise<ApiResponse> {
   const input = readPolicy(body)
   if (input.id !== '')
     throw new MusterError('ACL_ID', 'Bad request: Cannot specify the ID when creating a new policy', { status: 400 })
-  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...input, id: randomUUID() }))).result)
+  return policyResponse(catalog, (await catalog.execute(createPolicy({ ...input, id: randomUUID() }), cause)).result)
 }
 
-async function update({ catalog }: RouteDeps, { body, rest }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
   const input = readPolicy(body)
   if (input.id !== '' && input.id !== id)
     throw new MusterError('ACL_ID', 'Bad request: Policy ID in URL and payload do not match', { status: 400 })
-  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...input, id }))).result)
+  return policyResponse(catalog, (await catalog.execute(updatePolicy({ ...input, id }), cause)).result)
 }
 
-async function remove({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing policy ID')
-  return deletedObject(consul, 'policy', (await catalog.execute(deletePolicy(id))).result)
+  return deletedObject(consul, 'policy', (await catalog.execute(deletePolicy(id), cause)).result)
 }
 
 /** Returns the written policy, with a warning header for unknown keywords in its rules. */

@@ -86,17 +86,21 @@ function show(
   })
 }
 
-async function create({ catalog }: RouteDeps, { body, consul }: ApiRequest): Promise<ApiResponse> {
+async function create({ catalog }: RouteDeps, { body, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const input = readRole(body, consul)
   assertSameId(input.id, '')
-  return roleResponse(catalog, (await catalog.execute(createRole({ ...input, id: randomUUID() }))).result, consul)
+  return roleResponse(
+    catalog,
+    (await catalog.execute(createRole({ ...input, id: randomUUID() }), cause)).result,
+    consul,
+  )
 }
 
-async function update({ catalog }: RouteDeps, { body, rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function update({ catalog }: RouteDeps, { body, rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
   const input = readRole(body, consul)
   assertSameId(input.id, id)
-  return roleResponse(catalog, (await catalog.execute(updateRole({ ...input, id }))).result, consul)
+  return roleResponse(catalog, (await catalog.execute(updateRole({ ...input, id }), cause)).result, consul)
 }
 
 function assertSameId(input: string, id: string): void {
@@ -104,9 +108,9 @@ function assertSameId(input: string, id: string): void {
     throw new MusterError('ACL_ID', 'Bad request: Role ID in URL and payload do not match', { status: 400 })
 }
 
-async function remove({ catalog }: RouteDeps, { rest, consul }: ApiRequest): Promise<ApiResponse> {
+async function remove({ catalog }: RouteDeps, { rest, consul, cause }: ApiRequest): Promise<ApiResponse> {
   const id = required(rest, 'Bad request: Missing role ID')
-  return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id))).result)
+  return deletedObject(consul, 'role', (await catalog.execute(deleteRole(id), cause)).result)
 }
 
 function roleResponse(catalog: RouteDeps['catalog'], id: string, consul: ConsulVersion): ApiResponse {

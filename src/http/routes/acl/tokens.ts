@@ -122,6 +122,7 @@ async function create({ catalog, clock, settings }: RouteDeps, { request }: AclC
   const input = readToken(request.body, request.consul, settings().datacenter)
   const { result } = await catalog.execute(
     createToken(input, newTokenIds(), clock.now(), request.consul.maxTokenLifetime),
+    request.cause,
   )
   return tokenResponse(catalog, result, request.consul)
 }
@@ -131,19 +132,26 @@ async function update({ catalog, clock, settings }: RouteDeps, { request }: AclC
   const input = readToken(request.body, request.consul, settings().datacenter)
   if (input.accessor !== '' && !sameName(input.accessor, accessor))
     throw new MusterError('ACL_ID', 'Bad request: Token Accessor ID in URL and payload do not match', { status: 400 })
-  const { result } = await catalog.execute(updateToken({ ...input, accessor }, clock.now()))
+  const { result } = await catalog.execute(updateToken({ ...input, accessor }, clock.now()), request.cause)
   return tokenResponse(catalog, result, request.consul)
 }
 
 async function clone({ catalog, clock }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {
   const description = readCloneDescription(request.body)
-  const { result } = await catalog.execute(cloneToken(request.rest, description, newTokenIds(), clock.now()))
+  const { result } = await catalog.execute(
+    cloneToken(request.rest, description, newTokenIds(), clock.now()),
+    request.cause,
+  )
   return tokenResponse(catalog, result, request.consul)
 }
 
 async function remove({ catalog }: RouteDeps, { request, secret }: AclCall): Promise<ApiResponse> {
   const accessor = required(request.rest, 'Bad request: Missing token ID')
-  return deletedObject(request.consul, 'token', (await catalog.execute(deleteToken(accessor, secret))).result)
+  return deletedObject(
+    request.consul,
+    'token',
+    (await catalog.execute(deleteToken(accessor, secret), request.cause)).result,
+  )
 }
 
 /** Returns a token that was just written, including its secret. */

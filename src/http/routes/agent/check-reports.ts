@@ -72,7 +72,7 @@ async function reportStatus(
   if (!isOwnNode(query.first('node'), settings())) return reportExternal(deps, request, status, output)
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
-  await agent.reportTtl(id, status, output)
+  await agent.reportTtl(id, status, output, request.cause())
   return empty()
 }
 

@@ -155,14 +155,14 @@ async function join({ membership }: RouteDeps, { rest, query }: ApiRequest): Pro
   return empty()
 }
 
-async function forceLeave({ membership }: RouteDeps, { rest, query, caller }: ApiRequest): Promise<ApiResponse> {
+async function forceLeave({ membership }: RouteDeps, { rest, query, caller, cause }: ApiRequest): Promise<ApiResponse> {
   const name = required(rest, 'Missing node name')
   if (query.has('wan') && !membership.wanMembers().some(member => sameName(member.name, name))) {
     throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
       hint: 'send the request to a server; `muster members -wan` lists the names of the WAN members',
     })
   }
-  await membership.forceLeave(name, query.has('prune'), caller.secret)
+  await membership.forceLeave(name, query.has('prune'), caller.secret, cause())
   return empty()
 }
 

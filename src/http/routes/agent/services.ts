@@ -275,7 +275,7 @@ function register(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { agent } = deps
   const registration = readRegistration(deps, request)
   return agent
-    .registerService(registration)
+    .registerService(registration, request.cause())
     .then(() => empty(200, warningHeader(serviceWarnings(registration.definition, agent.checks()))))
 }
 
@@ -306,12 +306,12 @@ function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistra
   return { definition, replaceExistingChecks }
 }
 
-async function deregister({ agent }: RouteDeps, { rest: id, caller, consul }: ApiRequest): Promise<ApiResponse> {
+async function deregister({ agent }: RouteDeps, { rest: id, caller, consul, cause }: ApiRequest): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
   rejectUnknownEntry(consul, 'service', id, agent.services())
   const found = agent.services().get(id)
   requireServiceWriteById(caller, agent, id)
-  await agent.deregisterService(id)
+  await agent.deregisterService(id, cause())
   return empty(
     200,
     found?.origin.source.isDeclarative === true
@@ -339,18 +339,18 @@ async function registerCheck({ agent, catalog, settings }: RouteDeps, request: A
   requireCheckOwnerWrite(caller, agent, nodeName, definition.serviceId)
   if (agent.checks().has(definition.id)) requireCheckWrite(caller, agent, nodeName, definition.id)
   requireAliasTargetRead(caller, definition, { agent, catalog, nodeName })
-  await agent.registerCheck(definition)
+  await agent.registerCheck(definition, request.cause())
   return empty(200, warningHeader(checkWarnings(definition, agent.checks())))
 }
 
 async function deregisterCheck(
   { agent, settings }: RouteDeps,
-  { rest: id, caller, consul }: ApiRequest,
+  { rest: id, caller, consul, cause }: ApiRequest,
 ): Promise<ApiResponse> {
   if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
-  await agent.deregisterCheck(id)
+  await agent.deregisterCheck(id, cause())
   return empty()
 }
 
@@ -361,7 +361,7 @@ function serviceId({ rest }: ApiRequest): string {
 
 async function setMaintenance(
   { agent }: RouteDeps,
-  { query, caller, consul }: ApiRequest,
+  { query, caller, consul, cause }: ApiRequest,
   id: string | undefined,
 ): Promise<ApiResponse> {
   if (id !== undefined && !caller.unrestricted) {
@@ -373,7 +373,7 @@ async function setMaintenance(
   const enable = parseBool(word)
   if (enable === undefined)
     throw new MusterError('HTTP_PARAMETER', `Invalid value for enable: "${word}"`, { status: 400 })
-  if (await agent.setMaintenance(id, enable, query.first('reason'))) return empty()
+  if (await agent.setMaintenance(id, enable, query.first('reason'), cause())) return empty()
   rejectUnknownEntry(consul, 'service', id ?? '', agent.services())
   return text(`No service registered with ID "${id ?? ''}"`, 404)
 }

@@ -24,6 +24,8 @@ const relayFactor: ParameterDocs = {
   'relay-factor': 'Accepts 0 to 5 but has no effect, since responses are never relayed.',
 }
 
+const details = { install: 'installed a key', use: 'changed the primary key', remove: 'removed a key' }
+
 /** `/v1/operator/keyring`: the keys that agents use to authenticate and encrypt their traffic. */
 export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
   const changing = (change: 'install' | 'use' | 'remove', summary: string): Operation => ({
@@ -32,12 +34,21 @@ export const operatorKeyringRoutes = (deps: RouteDeps): readonly Route[] => {
     body: '`Key`: the key.',
     requires: keyringWrite,
     filtersBy: 'nothing',
-    handler: async ({ query, body: bytes }) => {
+    handler: async ({ query, body: bytes, cause }) => {
       checkRelayFactor(query)
       if (isLocalOnly(query))
         throw badRequest('Invalid use of local-only: local-only can only be set for list requests')
       const { Key: key = '' } = decodeBody(bytes, body)
-      await keyringsOf(deps).change(change, key)
+      await keyringsOf(deps)
+        .change(change, key)
+        .catch((error: unknown) => {
+          deps.changeLog?.record(
+            { Kind: 'keyring', Action: 'failed', Detail: `${details[change]} on some agents at most` },
+            cause(),
+          )
+          throw error
+        })
+      deps.changeLog?.record({ Kind: 'keyring', Action: 'updated', Detail: details[change] }, cause())
       return empty()
     },
   })

@@ -8,6 +8,7 @@ import type { RouteDeps } from '../../deps.js'
 import { required } from '../../reads/selection.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { ApiRequest, Route } from '../../route.js'
+import type { Cause } from '../../../model/changes.js'
 
 export const operatorMachineRoutes = (deps: RouteDeps): readonly Route[] => [
   {
@@ -25,7 +26,7 @@ export const operatorMachineRoutes = (deps: RouteDeps): readonly Route[] => [
 ]
 
 /** The tokens go before the member, so that it cannot register again. An interrupted request can be repeated. */
-async function remove(deps: RouteDeps, { rest, caller }: ApiRequest): Promise<ApiResponse> {
+async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Promise<ApiResponse> {
   checkPermission(caller, 'acl', 'write')
   const { catalog, clock } = deps
   const settings = deps.settings()
@@ -41,14 +42,14 @@ async function remove(deps: RouteDeps, { rest, caller }: ApiRequest): Promise<Ap
     })
   for (const member of members) assertWillStayAway(member, hasTokens, settings)
   // Raft may reject a removal that would cost the quorum, and the server then needs its tokens.
-  for (const { info } of members) if (info.server) await removeFromRaft(deps, info.id)
+  for (const { info } of members) if (info.server) await removeFromRaft(deps, info.id, cause())
   const { id = '', name = node } = (members.find(({ state }) => state !== 'left') ?? members[0])?.info ?? {}
   const machine = { node: name, datacenter, isSecondary: isSecondary(settings) }
   const wasServer = members.some(({ info }) => info.server) || catalog.enrollments.get(node)?.server === true
   const { deleted = [], remaining = [] } = settings.acl.enabled
-    ? (await catalog.execute(revokeMachine(machine, id, clock.now()))).result
+    ? (await catalog.execute(revokeMachine(machine, id, clock.now()), cause)).result
     : {}
-  for (const { info } of catalog.members.named(node)) await catalog.execute(memberLeft(info.id, undefined))
+  for (const { info } of catalog.members.named(node)) await catalog.execute(memberLeft(info.id, undefined), cause)
   deps.log.info('removed a machine', { node: name, deleted: deleted.map(({ accessor }) => accessor) })
   return json({
     Node: name,
@@ -72,9 +73,9 @@ function assertWillStayAway({ info, state, absence }: MemberRecord, hasTokens: b
   )
 }
 
-async function removeFromRaft({ membership }: RouteDeps, id: string): Promise<void> {
+async function removeFromRaft({ membership }: RouteDeps, id: string, cause: Cause): Promise<void> {
   try {
-    await membership.operator?.removePeer({ id })
+    await membership.operator?.removePeer({ id }, cause)
   } catch (error) {
     if (!['CLUSTER_UNKNOWN_PEER', 'CLUSTER_NO_RAFT'].includes(errorCode(error) ?? '')) throw error
   }

@@ -96,7 +96,7 @@ async function lastIndexes(membership: Membership): Promise<ReadonlyMap<string, 
 /** The Raft protocol version of Consul servers since 1.0, which Consul clients print. */
 const raftProtocol = '3'
 
-async function removePeer({ membership }: RouteDeps, { query }: ApiRequest): Promise<ApiResponse> {
+async function removePeer({ membership }: RouteDeps, { query, cause }: ApiRequest): Promise<ApiResponse> {
   const id = query.first('id')
   const address = query.first('address')
   if (id === '' && address === '') {
@@ -108,7 +108,7 @@ async function removePeer({ membership }: RouteDeps, { query }: ApiRequest): Pro
   }
   if (id !== '' && address !== '')
     throw new MusterError('HTTP_PARAMETER', 'Bad request: Must specify only one of ?id or ?address', { status: 400 })
-  await operatorOf(membership).removePeer(id !== '' ? { id } : { address })
+  await operatorOf(membership).removePeer(id !== '' ? { id } : { address }, cause())
   return empty()
 }
 

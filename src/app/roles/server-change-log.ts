@@ -1,0 +1,43 @@
+import path from 'node:path'
+import type { Catalog } from '../../catalog/index.js'
+import { ChangeFiles, ChangeLog, ChangeRecorder, MemoryStorage } from '../../changes/index.js'
+import { lanAddress } from '../../cluster/index.js'
+import { sameName } from '../../lib/text/same-name.js'
+import type { RoleDeps, ServerChangeLog } from './role.js'
+
+/** Opens this server's change log, which records what the catalog commits from now on. */
+export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog {
+  const { settings, nodeId, rpc, secrets, clock, metrics, problems, closers } = deps
+  const { nodeName: server, dataDir } = settings
+  const log = deps.log.child('changes')
+  const storage = settings.dev ? new MemoryStorage() : new ChangeFiles(path.join(dataDir, 'changes'), clock)
+  const changeLog = new ChangeLog({ storage, settings: settings.changeLog, server, clock, log, metrics })
+  const recorder = new ChangeRecorder({ changeLog, catalog, server, secrets, clock, log })
+  if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
+  problems.add(changeLog.problems)
+  closers.add('change log', () => changeLog.close())
+  const wasServer = catalog.whenLoaded.then(
+    () => catalog.members.servers().some(({ info }) => sameName(info.name, server)),
+    () => false,
+  )
+  return {
+    record: recorder.record,
+    read: (query, signal) => changeLog.read(query, signal),
+    otherServers: () =>
+      catalog.members
+        .servers()
+        .filter(({ info, state }) => info.id !== nodeId && state !== 'left')
+        .map(({ info, state }) => ({
+          id: info.id,
+          name: info.name,
+          hasFailed: state === 'failed',
+          request: (request, signal) => rpc.client.request(lanAddress(info), request, signal),
+        })),
+    start: () => {
+      changeLog.start(wasServer)
+    },
+    update: next => {
+      changeLog.settings = next.changeLog
+    },
+  }
+}

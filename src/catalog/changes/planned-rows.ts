@@ -1,0 +1,39 @@
+import { revision, type StoreEntry } from '../../store/index.js'
+import type { CatalogReads } from '../api.js'
+import { sameData, type Fields } from '../../lib/data/plain-data.js'
+
+/** The rows that a plan writes, and the state before it. */
+export interface PlannedRows {
+  readonly state: CatalogReads
+  /** By store key. A deleted row has no value. */
+  readonly values: ReadonlyMap<string, Uint8Array | undefined>
+}
+
+export const isDeleted = ({ values }: PlannedRows, key: string): boolean =>
+  values.has(key) && values.get(key) === undefined
+
+/** Decodes the value that the plan writes to a key, if it writes one. */
+export function written<Row>(
+  { values }: PlannedRows,
+  key: string,
+  decode: (entry: StoreEntry) => Row,
+): Row | undefined {
+  const value = values.get(key)
+  return value && decode({ key, value, created: revision(0), modified: revision(0) })
+}
+
+/** The fields whose values appear in the change log. Any other may hold a secret, or be large. */
+const shownFields = new Set(['name', 'address', 'port', 'tags'])
+
+/** Describes an update, such as `changed meta, port from 80 to 81`. Returns undefined if nothing differs. */
+export function changedFields(before: object, after: object): string | undefined {
+  const [previous, next] = [before as Fields, after as Fields]
+  const changed = Object.keys({ ...previous, ...next })
+    .filter(field => field !== 'created' && field !== 'modified' && !sameData(previous[field], next[field]))
+    .map(field =>
+      shownFields.has(field)
+        ? `${field} from ${JSON.stringify(previous[field])} to ${JSON.stringify(next[field])}`
+        : field.replace(/[A-Z]/g, letter => ` ${letter.toLowerCase()}`),
+    )
+  return changed.length === 0 ? undefined : `changed ${changed.join(', ')}`
+}

@@ -1,0 +1,63 @@
+import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
+import type { Change } from '../../model/changes.js'
+import { decodeCheck, decodeNode, decodeService } from '../entry-codec.js'
+import { keyComponents, nodeKey, serviceKey } from '../keys.js'
+import { nodeNamed } from '../named-node.js'
+import type { Check } from '../types.js'
+import { actionOnMember, serviceNames } from './node-changes.js'
+import { changedFields, isDeleted, written, type PlannedRows } from './planned-rows.js'
+
+/** A service that goes with its node has no change of its own. */
+export function serviceChange(plan: PlannedRows, key: string): Change | undefined {
+  const after = written(plan, key, decodeService)
+  const [node = '', id = ''] = after === undefined ? keyComponents(key) : [after.node, after.id]
+  const before = plan.state.services.get(node, id)
+  const service = after ?? before
+  if (service === undefined || (after === undefined && isDeleted(plan, nodeKey(node)))) return undefined
+  return {
+    Kind: 'service',
+    Action: before === undefined ? 'registered' : after === undefined ? 'deregistered' : 'updated',
+    Node: service.node,
+    Service: service.name,
+    ServiceID: service.id,
+    Detail: before && after && changedFields(before, after),
+  }
+}
+
+/** Only a check's status counts, not its output or definition. */
+export function checkChange(plan: PlannedRows, key: string): Change | undefined {
+  const after = written(plan, key, decodeCheck)
+  const [node = '', id = ''] = after === undefined ? keyComponents(key) : [after.node, after.id]
+  const before = plan.state.checks.get(node, id)
+  const check = after ?? before
+  if (check === undefined || isImplied(plan, check, before === undefined)) return undefined
+  const isSameCheck = before?.serviceId === after?.serviceId
+  if (isSameCheck && before?.status === after?.status) return undefined
+  const owner =
+    check.serviceId === ''
+      ? { Node: check.node, Services: serviceNames(plan.state, check.node) }
+      : { Node: check.node, Service: check.serviceName, ServiceID: check.serviceId }
+  if (isMaintenance(id))
+    return { Kind: 'maintenance', Action: after ? 'enabled' : 'disabled', ...owner, ID: id, Detail: after?.notes }
+  return {
+    Kind: 'check',
+    Action: after?.status ?? 'deregistered',
+    ...owner,
+    ID: id,
+    Name: check.name,
+    Detail: after?.status === 'passing' ? undefined : after?.output,
+  }
+}
+
+const isMaintenance = (id: string): boolean => id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)
+
+/** Whether the change of the check's service, node or member covers it. */
+function isImplied(plan: PlannedRows, { node, id, serviceId }: Check, isNew: boolean): boolean {
+  if (isDeleted(plan, nodeKey(node))) return true
+  if (serviceId !== '') {
+    const comesWithService = isNew && plan.state.services.get(node, serviceId) === undefined
+    return comesWithService ? !isMaintenance(id) : isDeleted(plan, serviceKey(node, serviceId))
+  }
+  const owner = written(plan, nodeKey(node), decodeNode) ?? nodeNamed(plan.state, node)
+  return id === serfHealthCheckId && actionOnMember(plan, owner?.id ?? '') !== undefined
+}

@@ -1,0 +1,267 @@
+import PQueue from 'p-queue'
+import type { Clock, Timer } from '../lib/async/clock.js'
+import type { AbortSignalLike } from '../lib/async/light-signal.js'
+import { waitAtMost } from '../lib/async/wait-at-most.js'
+import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
+import type { Problem } from '../lib/problem.js'
+import type { Counter, Logger, Metrics } from '../lib/telemetry/index.js'
+import { count } from '../lib/text/count.js'
+import { compareText } from '../lib/text/text-order.js'
+import type { ChangeEntry } from '../model/changes.js'
+import { parseEntry } from './entry.js'
+import { mergeEntries } from './merge.js'
+import { Repeats } from './repeats.js'
+import type { ChangeStorage, Position, Retention } from './storage.js'
+
+export interface ChangeLogSettings extends Retention {
+  readonly enabled: boolean
+  readonly keyPrefixes: readonly string[]
+}
+
+export interface ChangeLogDeps {
+  readonly storage: ChangeStorage
+  readonly settings: ChangeLogSettings
+  /** This server's node name. */
+  readonly server: string
+  readonly clock: Clock
+  readonly log: Logger
+  readonly metrics: Pick<Metrics, 'counter'>
+}
+
+/** Times are Unix milliseconds. */
+export interface ChangeQuery {
+  readonly since: number
+  readonly until: number
+  readonly after: Position | undefined
+  readonly limit: number
+  readonly matches: (entry: ChangeEntry) => boolean
+}
+
+/** The newest entries that match, oldest first. */
+export interface ChangePage {
+  readonly entries: readonly ChangeEntry[]
+  readonly isTruncated: boolean
+  readonly end: Position
+}
+
+/** Entries wait this long, so that one write takes many of them. */
+const flushDelayMs = 250
+const retryDelayMs = 5000
+/** How long a read or a shutdown waits for the disk. */
+const diskWaitMs = 1000
+/** Characters that may wait for the disk. Later entries are dropped. */
+export const maxBufferedLength = 16 * 1024 ** 2
+/** A period of {@link Repeats} lasts at least this long, unless it has too many different changes. */
+const minPeriodMs = 600_000
+const maxDifferentChanges = 20_000
+/** A period is long enough that a flapping check, which writes about this much in one, fills a tenth of the log. */
+const flappingBytes = 9000
+/** Each read occupies one of the four threads that also write to the store. */
+const concurrentReads = 2
+export const maxWaitingReads = 32
+
+/** Entries that were lost, until the gap is written. */
+interface Loss {
+  readonly since: number
+  readonly entries: number
+  readonly cause: string
+}
+
+/** A server's own change log. Appending never waits and never throws; what cannot be written becomes a gap. */
+export class ChangeLog {
+  settings: ChangeLogSettings
+  readonly #deps: ChangeLogDeps
+  readonly #reads = new PQueue({ concurrency: concurrentReads })
+  readonly #dropped: Counter
+  #repeats = new Repeats()
+  #buffer = { lines: [] as string[], length: 0, since: 0 }
+  #loss: Loss | undefined
+  /** The work on the storage so far; undefined before the start. Never rejects. */
+  #writing: Promise<void> | undefined
+  #isFlushQueued = false
+  #flushTimer: Timer | undefined
+  #periodTimer: Timer | undefined
+  #isClosed = false
+
+  constructor(deps: ChangeLogDeps) {
+    this.#deps = deps
+    this.settings = deps.settings
+    this.#dropped = deps.metrics.counter('change_log.dropped', 'Changes that this server could not record')
+  }
+
+  /**
+   * Starts writing. Call it once the data directory is locked.
+   * @param wasServer resolves to whether this server has run before, so that an empty log is incomplete
+   */
+  start(wasServer: Promise<boolean>): void {
+    const { storage, clock } = this.#deps
+    const startedAt = clock.now()
+    this.#writing = storage.open().then(
+      ({ wasClosed, lastWriteAt }) => {
+        if (lastWriteAt !== undefined && !wasClosed)
+          this.append(this.#gap(lastWriteAt, startedAt, 'the server stopped unexpectedly, or ran without a change log'))
+        if (lastWriteAt !== undefined || wasClosed) return
+        void wasServer.then(isIncomplete => {
+          if (isIncomplete) this.append(this.#gap(0, startedAt, "the server's change log starts here"))
+        })
+      },
+      (error: unknown) => {
+        this.drop(0, failureText(error))
+      },
+    )
+    if (this.settings.enabled) this.#startPeriod()
+  }
+
+  append(entry: ChangeEntry): void {
+    if (!this.settings.enabled) return
+    const admitted = entry.Kind === 'gap' ? entry : this.#repeats.admit(entry)
+    if (admitted !== undefined) this.#enqueue(admitted)
+    if (this.#repeats.size >= maxDifferentChanges) this.#startPeriod()
+  }
+
+  /** Records that entries were lost. */
+  drop(entries: number, cause: string, since = this.#deps.clock.now()): void {
+    if (!this.settings.enabled) return
+    if (this.#loss === undefined) this.#deps.log.warn('failed to record changes', { error: cause, remedy })
+    this.#dropped.add(entries)
+    const { since: earlier = since, entries: before = 0 } = this.#loss ?? {}
+    this.#loss = { since: Math.min(since, earlier), entries: before + entries, cause }
+    this.#flushAfter(retryDelayMs)
+  }
+
+  readonly problems = (): readonly Problem[] => {
+    if (this.#loss === undefined) return []
+    return [
+      { code: 'change-log-gap', subject: 'change log', cause: lossText(this.#loss), remedy, since: this.#loss.since },
+    ]
+  }
+
+  /** @throws MusterError CHANGES_BUSY (429), or the storage's error */
+  async read(query: ChangeQuery, signal: AbortSignalLike): Promise<ChangePage> {
+    const { storage, clock } = this.#deps
+    const { after, limit } = query
+    if (this.#reads.size >= maxWaitingReads)
+      throw new MusterError('CHANGES_BUSY', 'too many requests are reading the change log', {
+        status: 429,
+        hint: 'try again in a few seconds',
+      })
+    const now = clock.now()
+    if (!this.settings.enabled) {
+      const entries = after === undefined ? [this.#gap(0, now, 'change_log.enabled is false on this server')] : []
+      return { entries, isTruncated: false, end: { file: 0, offset: 0 } }
+    }
+    const since = Math.max(query.since, now - this.settings.maxAge)
+    const matches = (entry: ChangeEntry): boolean =>
+      Date.parse(entry.Time) >= since && Date.parse(entry.Since ?? entry.Time) <= query.until && query.matches(entry)
+    if (this.#buffer.length > 0) await waitAtMost(clock, diskWaitMs, this.#flush())
+    const found: ChangeEntry[] = []
+    const { end, deletedBefore } = await this.#reads.add(() =>
+      storage.scan({ after, since, retention: this.settings }, line => {
+        const entry = parseEntry(line)
+        if (entry !== undefined && matches(entry)) found.push(entry)
+        return found.length <= limit && !signal.aborted
+      }),
+    )
+    if (deletedBefore !== undefined)
+      found.push(this.#gap(0, deletedBefore, 'earlier changes were deleted because of change_log.max_bytes'))
+    found.reverse()
+    // A reader that follows the log gets these when they are written.
+    const unwritten = after === undefined ? [...this.#repeats.summaries(), ...this.#lossEntry()].filter(matches) : []
+    const isLate = ({ Skipped }: ChangeEntry): boolean => Skipped !== undefined
+    const late = [...found.filter(isLate), ...unwritten].sort((a, b) => compareText(a.Time, b.Time))
+    const entries = mergeEntries([found.filter(entry => !isLate(entry)), late])
+    return { entries: entries.slice(-limit), isTruncated: entries.length > limit, end }
+  }
+
+  async close(): Promise<void> {
+    if (this.#writing === undefined || !this.settings.enabled) return
+    this.#endPeriod()
+    this.#isClosed = true
+    this.#flushTimer?.cancel()
+    const closing = this.#flush().then(() => (this.#loss === undefined ? this.#deps.storage.close() : undefined))
+    // Without the marker, the next start records a gap.
+    await waitAtMost(this.#deps.clock, diskWaitMs, closing).catch(() => undefined)
+  }
+
+  #enqueue(entry: ChangeEntry): void {
+    const buffer = this.#buffer
+    if (buffer.length >= maxBufferedLength) {
+      this.drop(1, 'the disk is too slow')
+      return
+    }
+    const line = JSON.stringify(entry)
+    if (buffer.length === 0) buffer.since = Date.parse(entry.Time)
+    buffer.lines.push(line)
+    buffer.length += line.length
+    this.#flushAfter(flushDelayMs)
+  }
+
+  /** Also deletes expired files, in a log to which nothing is appended. */
+  #startPeriod(): void {
+    this.#endPeriod()
+    const { maxAge, maxBytes } = this.settings
+    const periodMs = Math.max(minPeriodMs, (maxAge * flappingBytes * 10) / maxBytes)
+    this.#periodTimer = this.#deps.clock.after(periodMs, () => {
+      this.#startPeriod()
+    })
+    this.#flushAfter(flushDelayMs)
+  }
+
+  #endPeriod(): void {
+    this.#periodTimer?.cancel()
+    for (const summary of this.#repeats.summaries()) this.#enqueue(summary)
+    this.#repeats = new Repeats()
+  }
+
+  #flushAfter(ms: number): void {
+    if (this.#isClosed) return
+    this.#flushTimer ??= this.#deps.clock.after(ms, () => {
+      this.#flushTimer = undefined
+      void this.#flush()
+    })
+  }
+
+  /** Resolves when all entries so far have been written or dropped. */
+  #flush(): Promise<void> {
+    if (this.#writing === undefined || this.#isFlushQueued) return this.#writing ?? Promise.resolve()
+    this.#isFlushQueued = true
+    return (this.#writing = this.#writing.then(() => this.#write()))
+  }
+
+  async #write(): Promise<void> {
+    this.#isFlushQueued = false
+    const { lines, since } = this.#buffer
+    this.#buffer = { lines: [], length: 0, since: 0 }
+    const loss = this.#loss
+    const gap = this.#lossEntry().map(entry => JSON.stringify(entry))
+    try {
+      await this.#deps.storage.append(gap.concat(lines), this.settings)
+    } catch (error) {
+      this.drop(lines.length, failureText(error), lines.length > 0 ? since : undefined)
+      return
+    }
+    if (loss === undefined) return
+    this.#deps.log.warn('the change log has a gap', { since: new Date(loss.since), dropped: loss.entries })
+    // More may have been dropped during the write.
+    const later = this.#loss === loss ? undefined : this.#loss
+    this.#loss = later && { ...later, entries: later.entries - loss.entries }
+  }
+
+  #lossEntry(): readonly ChangeEntry[] {
+    return this.#loss === undefined ? [] : [this.#gap(this.#loss.since, this.#deps.clock.now(), lossText(this.#loss))]
+  }
+
+  #gap(since: number, until: number, reason: string): ChangeEntry {
+    const [Since, Time] = [new Date(since).toISOString(), new Date(until).toISOString()]
+    return { Time, Server: this.#deps.server, Kind: 'gap', Action: 'gap', Since, Reason: reason }
+  }
+}
+
+const remedy = 'check the space, speed and permissions of the directory "changes" in the data directory'
+
+const lossText = ({ entries, cause }: Loss): string =>
+  `${entries === 0 ? 'changes' : count(entries, 'change')} could not be recorded: ${cause}`
+
+/** Omits the path, since every token may read a gap. */
+const failureText = (error: unknown): string =>
+  error instanceof MusterError ? errorMessage(error) : `writing failed with ${errorCode(error) ?? 'an error'}`

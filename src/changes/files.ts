@@ -1,0 +1,144 @@
+import fs from 'node:fs/promises'
+import path from 'node:path'
+import type { Clock } from '../lib/async/clock.js'
+import { errorCode, MusterError } from '../lib/errors.js'
+import { printableLines } from '../lib/text/printable.js'
+import { readLinesBackward } from './read-backward.js'
+import type { ChangeStorage, Position, Retention, Scan } from './storage.js'
+
+/** A file gets this share of the retention, in bytes and in age. */
+const fileShare = 0.1
+/** Nothing is written to a disk with less free space than this, or than a tenth of its size if that is less. */
+export const reservedBytes = 256 * 1024 ** 2
+/** An empty file that exists only while the log is complete. */
+const closedMarker = 'closed'
+
+interface LogFile {
+  /** When it was started. Later files have higher values, whatever the clock does. */
+  readonly id: number
+  size: number
+  modifiedAt: number
+}
+
+/**
+ * Stores the change log as `changes-TIME.jsonl`. Files are only appended to and deleted, never renamed, so a log
+ * shipper can follow them. Writes are not flushed to the disk.
+ */
+export class ChangeFiles implements ChangeStorage {
+  readonly #directory: string
+  readonly #clock: Clock
+  /** Oldest first. Undefined until the first write, and after one has failed. */
+  #files: LogFile[] | undefined
+
+  constructor(directory: string, clock: Clock) {
+    this.#directory = directory
+    this.#clock = clock
+  }
+
+  async open(): ReturnType<ChangeStorage['open']> {
+    const wasClosed = await unlessMissing(fs.unlink(path.join(this.#directory, closedMarker)).then(() => true))
+    return { wasClosed: wasClosed === true, lastWriteAt: (await this.#list()).at(-1)?.modifiedAt }
+  }
+
+  async append(lines: readonly string[], retention: Retention): Promise<void> {
+    const files = this.#files ?? (await this.#resume())
+    this.#files = undefined
+    await this.#prune(files, retention)
+    if (lines.length > 0) await this.#assertSpace()
+    for (let at = 0; at < lines.length;) {
+      const file = this.#fileToWrite(files, retention)
+      const start = at
+      for (let size = file.size; at < lines.length && size < retention.maxBytes * fileShare; at++)
+        size += Buffer.byteLength(lines[at] ?? '') + 1
+      // JSON leaves some control characters unescaped, and the files are read in terminals.
+      const bytes = Buffer.from(`${printableLines(lines.slice(start, at).join('\n'))}\n`)
+      file.size += bytes.length
+      file.modifiedAt = this.#clock.now()
+      await this.#prune(files, retention)
+      await fs.appendFile(this.#pathOf(file), bytes, { mode: 0o600 })
+    }
+    this.#files = files
+  }
+
+  async scan(
+    { after, since, retention }: Parameters<ChangeStorage['scan']>[0],
+    visit: (line: string) => boolean,
+  ): Promise<Scan> {
+    const files = await this.#list()
+    let end: Position | undefined
+    for (const file of files.toReversed()) {
+      if (end !== undefined && (file.id < (after?.file ?? 0) || file.modifiedAt < since)) return { end }
+      const from = file.id === after?.file ? after.offset : 0
+      const read = await unlessMissing(readLinesBackward(this.#pathOf(file), from, visit))
+      end ??= { file: file.id, offset: read?.end ?? from }
+      if (read?.isStopped === true || file.id === after?.file) return { end }
+    }
+    const isFull = totalSize(files) > retention.maxBytes * (1 - 2 * fileShare)
+    const oldest = files[0]?.id ?? 0
+    return { end: end ?? { file: 0, offset: 0 }, deletedBefore: isFull && oldest > since ? oldest : undefined }
+  }
+
+  async close(): Promise<void> {
+    await unlessMissing(fs.writeFile(path.join(this.#directory, closedMarker), '', { mode: 0o600 }))
+  }
+
+  #pathOf({ id }: LogFile): string {
+    return path.join(this.#directory, `changes-${id}.jsonl`)
+  }
+
+  async #list(): Promise<LogFile[]> {
+    const files: LogFile[] = []
+    for (const name of (await unlessMissing(fs.readdir(this.#directory))) ?? []) {
+      const id = /^changes-([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1]
+      const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
+      if (stats?.isFile() === true) files.push({ id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
+    }
+    return files.sort((a, b) => a.id - b.id)
+  }
+
+  /** Lists the files, and ends a line that a crash or a failed write has left incomplete. */
+  async #resume(): Promise<LogFile[]> {
+    await fs.mkdir(this.#directory, 0o700).catch((error: unknown) => {
+      if (errorCode(error) !== 'EEXIST') throw error
+    })
+    const files = await this.#list()
+    const last = files.at(-1)
+    if (last !== undefined && (await readLinesBackward(this.#pathOf(last), 0, () => false)).end < last.size) {
+      await fs.appendFile(this.#pathOf(last), '\n')
+      last.size++
+    }
+    return files
+  }
+
+  #fileToWrite(files: LogFile[], { maxBytes, maxAge }: Retention): LogFile {
+    const now = Math.floor(this.#clock.now())
+    const last = files.at(-1)
+    if (last !== undefined && last.size < maxBytes * fileShare && now - last.id < maxAge * fileShare) return last
+    const next = { id: Math.max(now, (last?.id ?? 0) + 1), size: 0, modifiedAt: now }
+    files.push(next)
+    return next
+  }
+
+  async #prune(files: LogFile[], { maxBytes, maxAge }: Retention): Promise<void> {
+    const expiredBefore = this.#clock.now() - maxAge
+    for (let oldest = files[0]; oldest !== undefined; oldest = files[0]) {
+      if (totalSize(files) <= maxBytes && oldest.modifiedAt >= expiredBefore) return
+      await fs.rm(this.#pathOf(oldest), { force: true })
+      files.shift()
+    }
+  }
+
+  async #assertSpace(): Promise<void> {
+    const { bsize, blocks, bavail } = await fs.statfs(this.#directory)
+    if (bavail * bsize < Math.min(reservedBytes, (blocks * bsize) / 10))
+      throw new MusterError('CHANGES_NO_SPACE', 'the disk is nearly full, and the rest is left to the store')
+  }
+}
+
+const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)
+
+const unlessMissing = <Result>(work: Promise<Result>): Promise<Result | undefined> =>
+  work.catch((error: unknown) => {
+    if (errorCode(error) === 'ENOENT') return undefined
+    throw error
+  })

@@ -1,0 +1,6 @@
+export { ChangeLog, type ChangeLogSettings, type ChangeQuery } from './change-log.js'
+export { ChangeFiles } from './files.js'
+export { MemoryStorage } from './memory.js'
+export { mergeEntries } from './merge.js'
+export { ChangeRecorder } from './recorder.js'
+export { isChangeEntry } from './entry.js'

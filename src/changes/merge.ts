@@ -1,0 +1,17 @@
+import type { ChangeEntry } from '../model/changes.js'
+
+/** Revisions order the writes of different servers exactly, even if their clocks differ. */
+const isBefore = (a: ChangeEntry, b: ChangeEntry): boolean =>
+  a.Index !== undefined && b.Index !== undefined && a.Index !== b.Index ? a.Index < b.Index : a.Time < b.Time
+
+/** Merges lists that are each in order, oldest first. */
+export const mergeEntries = (lists: readonly (readonly ChangeEntry[])[]): readonly ChangeEntry[] =>
+  lists.reduce((left, right) => {
+    const merged: ChangeEntry[] = []
+    let at = 0
+    for (const entry of left) {
+      for (let next = right[at]; next !== undefined && isBefore(next, entry); next = right[++at]) merged.push(next)
+      merged.push(entry)
+    }
+    return merged.concat(right.slice(at))
+  }, [])

@@ -1,0 +1,133 @@
+import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
+import { commandClock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { printable, printableLines } from '../../lib/text/printable.js'
+import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
+import { clientFlags, serverFlags } from '../api/client-settings.js'
+import { reportEmpty, whyHidden } from '../api/hidden-results.js'
+import type { CliCommand } from '../command.js'
+import { formatFlag, wantsJson } from '../output/format.js'
+import type { Io } from '../output/io.js'
+import { table } from '../output/table.js'
+import { localTime, timeParameter } from './local-time.js'
+import type { ChangeReport } from './report.js'
+
+const pollMs = 1000
+/** The most that the servers return. */
+const followLimit = '10000'
+
+export const command: CliCommand = {
+  usage: 'changes [options]',
+  description:
+    'Lists what has changed in the datacenter, with who or what caused it, oldest first. It merges the change logs of all servers, and warns if one does not respond. It shows only what the token may read, and who made a change only with `acl:read`.',
+  examples: [
+    ['muster changes -service web -since 2h', 'what happened to web and its nodes'],
+    ['muster changes -since 03:10 -until 03:15', 'everything around an incident'],
+    ['muster changes -follow -format=json', 'one JSON object per line, as changes happen'],
+  ],
+  flags: [
+    { name: 'service', type: 'string', placeholder: 'NAME', help: 'only this service, and the nodes that had it' },
+    { name: 'node', type: 'string', placeholder: 'NAME', help: 'only this node, and what is on it' },
+    {
+      name: 'key',
+      type: 'string',
+      placeholder: 'PREFIX',
+      help: 'only keys with this prefix, if `change_log.key_prefixes` covers them',
+    },
+    {
+      name: 'accessor',
+      type: 'string',
+      placeholder: 'ID',
+      help: 'only changes by or of the token with this accessor ID or ID prefix',
+    },
+    {
+      name: 'since',
+      type: 'string',
+      placeholder: 'TIME',
+      help: 'only later changes: an age (`2h`), or a local time (`03:12`, `2026-01-31 03:12`)',
+    },
+    { name: 'until', type: 'string', placeholder: 'TIME', help: 'only earlier changes, in the same forms' },
+    { name: 'limit', type: 'string', placeholder: 'N', help: 'show the newest N changes (default 100, at most 10000)' },
+    { name: 'follow', type: 'bool', help: 'keep printing new changes until Ctrl-C' },
+    formatFlag,
+    ...clientFlags,
+    ...serverFlags.filter(({ name }) => name === 'datacenter'),
+  ],
+  rejectsArguments: 'select changes with -service, -node, -key or -accessor',
+  async run(flags, io) {
+    const [isJson, isFollowing] = [wantsJson(flags), flagIsSet(flags, 'follow')]
+    const client = await ApiClient.connect(flags, io)
+    const query = queryOf(flags)
+    const { report, hidden } = await fetchChanges(client, query)
+    if (isJson && !isFollowing) io.out(printableLines(`${JSON.stringify(report, undefined, '  ')}\n`))
+    else printChanges(io, report, isJson)
+    if (report.Truncated) io.err('Earlier changes are not shown; narrow the selection, or raise -limit.\n')
+    io.err(missingServers(report))
+    if (isFollowing) await follow(client, query, report, io, isJson)
+    else if (report.Changes.length === 0 && !isJson) reportEmpty(io, hidden, noChanges(flags))
+    return 0
+  },
+}
+
+function queryOf(flags: ParsedFlags): ApiQuery {
+  const now = new Date()
+  if (flagIsSet(flags, 'follow') && flagValue(flags, 'until') !== undefined)
+    throw new MusterError('USAGE', '-follow and -until cannot be combined')
+  return {
+    ...Object.fromEntries(['service', 'node', 'key', 'accessor', 'limit'].map(name => [name, flagValue(flags, name)])),
+    since: timeParameter('since', flagValue(flags, 'since'), now),
+    until: timeParameter('until', flagValue(flags, 'until'), now),
+  }
+}
+
+const noChanges = (flags: ParsedFlags): string =>
+  flagValue(flags, 'key') === undefined
+    ? 'No changes match.'
+    : 'No changes match. Servers record only the keys under change_log.key_prefixes.'
+
+async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSignal) {
+  const response = await client.request('GET', '/v1/changes', query, undefined, signal)
+  if (response.status === 404 || isUnknownToOlderServer(response))
+    throw new MusterError('CLI_ANSWER', 'the agent or its server has no change log', {
+      hint: 'it requires muster 0.4.0 or later on both',
+    })
+  if (response.status !== 200) throw unexpected(response)
+  return { report: JSON.parse(response.body) as ChangeReport, hidden: whyHidden(response) }
+}
+
+function printChanges(io: Io, { Changes }: ChangeReport, isJson: boolean): void {
+  const now = new Date()
+  if (isJson) io.out(Changes.map(change => `${printable(JSON.stringify(change))}\n`).join(''))
+  else
+    io.out(table(Changes.map(({ Time, Subject, Action, Message }) => [localTime(Time, now), Subject, Action, Message])))
+}
+
+const missingServers = ({ Unresponsive }: ChangeReport): string =>
+  Unresponsive.length === 0
+    ? ''
+    : `Warning: the changes that ${printable(Unresponsive.join(', '))} recorded are missing: no response.\n`
+
+/** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
+async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
+  let [after, warning] = [first.Cursor, missingServers(first)]
+  const warn = (text: string): void => {
+    if (text !== warning) io.err(text)
+    warning = text
+  }
+  for (;;) {
+    await pause(commandClock, pollMs, io.interrupted)
+    try {
+      const { report } = await fetchChanges(client, { ...query, after, limit: followLimit }, io.interrupted)
+      if (report.Truncated) io.err('Warning: some changes are not shown, because there were too many at once.\n')
+      printChanges(io, report, isJson)
+      warn(missingServers(report))
+      after = report.Cursor
+    } catch (error) {
+      if (io.interrupted.aborted) return
+      if (!(error instanceof MusterError) || error.status === 403) throw error
+      warn(`Warning: ${printable(errorMessage(error))}; retrying\n`)
+    }
+  }
+}

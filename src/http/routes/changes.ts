@@ -1,0 +1,148 @@
+import { isChangeEntry, mergeEntries } from '../../changes/index.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
+import { list, text } from '../../lib/data/field-values.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import { errorCode, errorMessage, MusterError } from '../../lib/errors.js'
+import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
+import type { ChangeEntry } from '../../model/changes.js'
+import { checkPermission } from '../../policy/index.js'
+import { ChangeFilter, changeResources } from '../access/change-filter.js'
+import type { ChangeLogs, RouteDeps } from '../deps.js'
+import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
+import { readChangeSelection } from '../request/change-query.js'
+import { json, type ApiResponse } from '../response/api-response.js'
+import type { ApiRequest, Route } from '../route.js'
+import { changeJson } from '../serializers/change-json.js'
+
+const parameters = {
+  service: 'Only the changes of this service, and of the nodes that had it.',
+  node: 'Only the changes on this node.',
+  key: 'Only the changes of the keys with this prefix.',
+  accessor: 'Only the changes by or of the token whose accessor ID starts with this. Requires `acl:read`.',
+  since: 'Only later changes: an age such as `2h`, or a time in RFC 3339.',
+  until: 'Only earlier changes, in the same forms.',
+  limit: 'How many of the newest changes to return. Default: 100.',
+  after: 'The `Cursor` of an earlier response, to get only the changes since then.',
+}
+
+/** `/v1/changes`: the change logs of all servers. Not in Consul. */
+export const changeRoutes = (deps: RouteDeps): readonly Route[] => [
+  {
+    path: '/v1/changes',
+    accepts: 'forwarded',
+    GET: {
+      summary: 'List recent changes',
+      details:
+        '`Changes` has the [entries](../change-log.md), oldest first. `Unresponsive` names the servers whose entries are missing, and `Truncated` is true if more than `limit` match.',
+      parameters: { ...parameters, local: "Only this server's own entries." },
+      requires: { checkedByHandler: '`acl:read` to see who made a change' },
+      filtersBy: changeResources,
+      handler: request => changes(deps, request),
+    },
+  },
+]
+
+/** How long a server may take to search its log, in milliseconds. */
+const timeoutMs = 5000
+
+/** One server's share of a response. Its cursor is `SERVER.FILE.OFFSET`. */
+interface ServerChanges {
+  readonly entries: readonly ChangeEntry[]
+  readonly isTruncated: boolean
+  readonly isFiltered: boolean
+  readonly cursor: string
+}
+
+async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { changeLog, agent, settings, clock, log } = deps
+  const { query, caller } = request
+  if (changeLog === undefined) throw new MusterError('CHANGES_UNAVAILABLE', 'only a server has a change log')
+  if (query.first('accessor') !== '') checkPermission(caller, 'acl', 'read')
+  const { limit } = readChangeSelection(query, clock.now())
+  const others = query.has('local') ? [] : changeLog.otherServers()
+  const own = { id: agent.nodeId, name: settings().nodeName }
+  const done = new AbortController()
+  const attempt = (read: Promise<ServerChanges>): Promise<ServerChanges | undefined> =>
+    waitAtMost(clock, timeoutMs, read).catch((error: unknown) => {
+      if (errorCode(error) === 'CHANGES_BUSY') throw error
+      log.debug("failed to read a server's change log", { error: errorMessage(error) })
+      return undefined
+    })
+  const results = await Promise.all([
+    attempt(readOwn(deps, changeLog, request, done.signal)),
+    ...others.map(async server => (server.hasFailed ? undefined : attempt(readOther(server, request, done.signal)))),
+  ]).finally(() => {
+    done.abort()
+  })
+  const servers = [own, ...others]
+  const entries = mergeEntries(results.map(result => result?.entries ?? []))
+  const filter = new ChangeFilter(caller)
+  const body = {
+    Changes: entries.slice(-limit).map(changeJson),
+    Truncated: entries.length > limit || results.some(result => result?.isTruncated),
+    Unresponsive: servers.flatMap(({ name }, at) => (results[at] === undefined ? filter.serverName(name) : [])).sort(),
+    Cursor: servers.flatMap(({ id }, at) => results[at]?.cursor ?? cursorOf(request, id) ?? []).join(','),
+  }
+  const leftOut = results.some(result => result?.isFiltered)
+  return json(body, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, changeResources))
+}
+
+/** The end of a node ID is unique among a few servers, and identifies no node to the caller. */
+const cursorPrefix = (id: string): string => `${id.slice(-6)}.`
+
+const cursorOf = ({ query }: ApiRequest, id: string): string | undefined =>
+  query
+    .first('after')
+    .split(',')
+    .find(part => part.startsWith(cursorPrefix(id)) && /^[^.]+\.\d{1,15}\.\d{1,15}$/.test(part))
+
+async function readOwn(
+  { agent, clock }: RouteDeps,
+  changeLog: ChangeLogs,
+  request: ApiRequest,
+  signal: AbortSignal,
+): Promise<ServerChanges> {
+  const selection = readChangeSelection(request.query, clock.now())
+  const filter = new ChangeFilter(request.caller)
+  const [, file, offset] = cursorOf(request, agent.nodeId)?.split('.') ?? []
+  const { entries, isTruncated, end } = await changeLog.read(
+    {
+      ...selection,
+      after: file === undefined ? undefined : { file: Number(file), offset: Number(offset) },
+      // What is redacted must not select an entry either.
+      matches: entry => selection.matches(entry) && filter.canRead(entry) && selection.matches(filter.redact(entry)),
+    },
+    signal,
+  )
+  return {
+    entries: entries.map(entry => filter.redact(entry)),
+    isTruncated,
+    isFiltered: filter.hasFiltered,
+    cursor: `${cursorPrefix(agent.nodeId)}${end.file}.${end.offset}`,
+  }
+}
+
+/** The other server filters by the caller's token itself. */
+async function readOther(
+  server: ReturnType<ChangeLogs['otherServers']>[number],
+  { query, caller }: ApiRequest,
+  signal: AbortSignal,
+): Promise<ServerChanges> {
+  const forwarded = [...query.entries()].filter(([name]) => Object.hasOwn(parameters, name))
+  const search = new URLSearchParams(forwarded.map(([name, value]): [string, string] => [name, value]))
+  // The recovery token has no accessor, and must not leave this agent.
+  const headers = caller.token === undefined || caller.secret === '' ? [] : [tokenHeader, tokenForHeader(caller.secret)]
+  const response = await server.request(
+    { method: 'GET', target: `/v1/changes?local&${search.toString()}`, headers },
+    signal,
+  )
+  const { Changes, Truncated, Unresponsive, Cursor } = fieldsOf(response.status === 200 && JSON.parse(response.body))
+  if (!Array.isArray(Changes) || list(Unresponsive).length > 0)
+    throw new Error(`${server.name} responded with ${response.status}, and without its changes`)
+  return {
+    entries: Changes.filter(isChangeEntry),
+    isTruncated: Truncated === true,
+    isFiltered: response.isFiltered === true,
+    cursor: text(Cursor),
+  }
+}

@@ -1,0 +1,209 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { ChangeFiles, MemoryStorage, mergeEntries } from '../../src/changes/index.js'
+import type { ChangeStorage } from '../../src/changes/storage.js'
+import { deferred } from '../../src/lib/async/deferred.js'
+import { systemClock, type Clock } from '../../src/lib/async/clock.js'
+import type { ChangeEntry } from '../../src/model/changes.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+import { startChangeLog } from './support.js'
+
+const entry = (clock: Clock, ServiceID: string, more: Partial<ChangeEntry> = {}): ChangeEntry => ({
+  Time: new Date(clock.now()).toISOString(),
+  Server: 'n1',
+  Kind: 'service',
+  Action: 'registered',
+  ServiceID,
+  ...more,
+})
+const names = (entries: readonly ChangeEntry[]) => entries.map(({ ServiceID, Reason }) => ServiceID ?? Reason)
+
+function onDisk(t: Test) {
+  const directory = path.join(temporaryDirectory(t), 'changes')
+  const start = (options: Parameters<typeof startChangeLog>[0] = {}) =>
+    startChangeLog({ storage: new ChangeFiles(directory, options.clock ?? systemClock), ...options })
+  const files = () =>
+    fs.readdirSync(directory).flatMap(name => (name.endsWith('.jsonl') ? path.join(directory, name) : []))
+  return { directory, start, files }
+}
+
+/** A storage in memory whose writes first wait for `before`. */
+function storageWith(before: () => Promise<void>): ChangeStorage {
+  const storage = new MemoryStorage()
+  const append = storage.append.bind(storage)
+  return Object.assign(storage, { append: (lines: readonly string[]) => before().then(() => append(lines)) })
+}
+
+t.test('entries survive a clean restart without a gap, in private files of JSON lines', async t => {
+  const { directory, start, files } = onDisk(t)
+  const first = start()
+  first.changeLog.append(entry(systemClock, 'a\u009b2J\u202e\n'))
+  await first.changeLog.close()
+  const second = start({ wasServer: true })
+  second.changeLog.append(entry(systemClock, 'b'))
+  t.strictSame(names(await second.entries()), ['a\u009b2J\u202e\n', 'b'])
+  await second.changeLog.close()
+  const [file = ''] = files()
+  t.match(fs.readFileSync(file, 'utf8'), /^(\{[ -~]+\}\n){2}$/, 'control characters are escaped')
+  if (process.platform !== 'win32')
+    t.strictSame([fs.statSync(directory).mode & 0o777, fs.statSync(file).mode & 0o777], [0o700, 0o600])
+})
+
+for (const how of ['a crash', 'a run with the log disabled'])
+  t.test(`${how} is recorded as a gap, and an incomplete line damages no other`, async t => {
+    const { start, files } = onDisk(t)
+    const first = start()
+    first.changeLog.append(entry(systemClock, 'a'))
+    await first.changeLog.close()
+    const second = start({ enabled: how === 'a crash' })
+    if (how !== 'a crash') await second.changeLog.close()
+    else second.changeLog.append(entry(systemClock, 'lost', { Time: 'never' }))
+    await second.entries()
+    fs.appendFileSync(files()[0] ?? '', '{"Time":"20')
+    const third = start()
+    third.changeLog.append(entry(systemClock, 'b'))
+    await third.changeLog.close()
+    t.strictSame(names(await third.entries()).sort(), [
+      'a',
+      'b',
+      'the server stopped unexpectedly, or ran without a change log',
+    ])
+  })
+
+t.test('an empty log has a gap only on a server that has run before', async t => {
+  for (const wasServer of [true, false]) {
+    const { changeLog, entries } = onDisk(t).start({ wasServer })
+    changeLog.append(entry(systemClock, 'a'))
+    await entries()
+    t.equal(names(await entries()).includes("the server's change log starts here"), wasServer)
+    await changeLog.close()
+  }
+})
+
+t.test('the files stay within max_bytes, and a reader learns that earlier changes were deleted', async t => {
+  const { start, files } = onDisk(t)
+  const { changeLog, entries, read } = start({ maxBytes: 1_000_000 })
+  for (let i = 0; i < 6000; i++) changeLog.append(entry(systemClock, `s${i}`, { Detail: 'é'.repeat(100) }))
+  const [first, ...rest] = names(await entries())
+  t.match(first, /deleted because of change_log.max_bytes/)
+  t.strictSame(
+    rest,
+    Array.from({ length: rest.length }, (_, i) => `s${6000 - rest.length + i}`),
+  )
+  const size = files().reduce((sum, file) => sum + fs.statSync(file).size, 0)
+  t.ok(size > 800_000 && size <= 1_000_000, `${size} bytes`)
+  const page = await read({ limit: 2 })
+  t.strictSame([names(page.entries), page.isTruncated], [['s5998', 's5999'], true])
+  await changeLog.close()
+})
+
+t.test('entries older than max_age are deleted, and other files are not', async t => {
+  const { directory, files } = onDisk(t)
+  const clock = new FakeClock()
+  const storage = new ChangeFiles(directory, clock)
+  const retention = { maxBytes: 1_000_000, maxAge: 60_000 }
+  await storage.append(['old'], retention)
+  fs.writeFileSync(path.join(directory, 'changes-1.jsonl.gz'), '')
+  clock.jump(50_000)
+  await storage.append(['new'], retention)
+  t.equal(files().length, 2)
+  clock.jump(20_000)
+  await storage.append([], retention)
+  t.strictSame(
+    files().map(file => fs.readFileSync(file, 'utf8')),
+    ['new\n'],
+  )
+  t.ok(fs.existsSync(path.join(directory, 'changes-1.jsonl.gz')))
+})
+
+for (const kind of ['files', 'memory'])
+  t.test(`a reader that follows a log in ${kind} gets each entry once`, async t => {
+    const { changeLog, read } = kind === 'files' ? onDisk(t).start({ maxBytes: 1_000_000 }) : startChangeLog()
+    let { end } = await read()
+    for (const count of [1, 0, 1500, 3]) {
+      const expected = Array.from({ length: count }, (_, i) => `${count}-${i}`)
+      for (const id of expected) changeLog.append(entry(systemClock, id, { Detail: 'x'.repeat(99) }))
+      const page = await read({ after: end })
+      t.strictSame(names(page.entries), expected)
+      end = page.end
+    }
+    await changeLog.close()
+  })
+
+t.test('a flapping check is summarized, and its last change is never lost', async t => {
+  const clock = new FakeClock()
+  const { changeLog, entries } = startChangeLog({ clock })
+  for (let i = 0; i < 1000; i++) {
+    changeLog.append(entry(clock, 'web', { Kind: 'check', ID: 'http', Action: i % 2 ? 'critical' : 'passing' }))
+    if (i === 500) changeLog.append(entry(clock, 'api'))
+    clock.jump(1)
+  }
+  const summary = async () => (await entries()).slice(18).map(one => [one.Action, one.Frequent, one.Skipped])
+  const expected = [
+    ['passing', true, undefined],
+    ['critical', true, undefined],
+    ['registered', undefined, undefined],
+    ['passing', undefined, 489],
+    ['critical', undefined, 489],
+  ]
+  t.strictSame(await summary(), expected, 'before the summaries are written')
+  await clock.advance(601_000)
+  t.strictSame(await summary(), expected, 'and after')
+  changeLog.append(entry(clock, 'web', { Kind: 'check', ID: 'http', Action: 'passing' }))
+  t.strictSame((await summary()).at(-1), ['passing', undefined, undefined], 'the next period starts again')
+})
+
+t.test('a check that flaps all week takes a small share of the smallest log', async t => {
+  const clock = new FakeClock()
+  const { changeLog, entries } = startChangeLog({ clock, maxBytes: 1_000_000 })
+  for (let minute = 0; minute < 7 * 24 * 60; minute += 10) {
+    for (let i = 0; i < 30; i++) changeLog.append(entry(clock, 'web', { Action: i % 2 ? 'critical' : 'passing' }))
+    await clock.advance(600_000)
+  }
+  t.ok((await entries()).length * 450 < 120_000)
+})
+
+t.test('a failing disk is a problem until the gap has been written', async t => {
+  const clock = new FakeClock()
+  let isFull = true
+  const error = Object.assign(new Error('ENOSPC: /var/lib/private'), { code: 'ENOSPC' })
+  const storage = storageWith(() => (isFull ? Promise.reject(error) : Promise.resolve()))
+  const { changeLog, entries, metrics, log } = startChangeLog({ clock, storage })
+  for (const id of ['a', 'b']) changeLog.append(entry(clock, id))
+  await clock.advance(20_000)
+  const cause = '2 changes could not be recorded: writing failed with ENOSPC'
+  t.match(changeLog.problems(), [{ code: 'change-log-gap', cause }])
+  t.strictSame(names(await entries()), [cause])
+  t.strictSame(log.messages('warn'), ['failed to record changes'])
+  isFull = false
+  await clock.advance(5000)
+  changeLog.append(entry(clock, 'c'))
+  t.strictSame(changeLog.problems(), [])
+  t.strictSame(names(await entries()), [cause, 'c'])
+  t.equal(metrics.values.get('change_log.dropped'), 2)
+})
+
+t.test('a disk that hangs takes a bounded amount of memory, and delays no shutdown', async t => {
+  const clock = new FakeClock()
+  const disk = deferred()
+  const storage = storageWith(() => disk.promise)
+  let isMarkedComplete = false
+  storage.close = () => Promise.resolve(void (isMarkedComplete = true))
+  const { changeLog, entries } = startChangeLog({ clock, storage })
+  await clock.advance(1000)
+  for (let i = 0; i < 20; i++) changeLog.append(entry(clock, `s${i}`, { Detail: 'x'.repeat(1024 ** 2) }))
+  t.match(changeLog.problems(), [{ cause: '4 changes could not be recorded: the disk is too slow' }])
+  await Promise.all([changeLog.close(), clock.advance(1000)])
+  t.equal(isMarkedComplete, false)
+  disk.resolve()
+  t.equal((await entries()).length, 17)
+})
+
+t.test('the logs of several servers are merged by index, even if their clocks differ', async t => {
+  const at = (Index: number | undefined, minute: number) =>
+    entry(systemClock, `${Index}`, { Index, Time: `2026-01-01T00:0${minute}:00.000Z` })
+  const merged = mergeEntries([[at(1, 5), at(4, 6)], [at(2, 1), at(3, 2)], [at(undefined, 9)]])
+  t.strictSame(names(merged), ['1', '2', '3', '4', 'undefined'])
+})

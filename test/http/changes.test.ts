@@ -1,0 +1,152 @@
+import t from 'tap'
+import { createPolicy } from '../../src/acl/store/index.js'
+import { register } from '../../src/catalog/index.js'
+import type { ChangeReport } from '../../src/cli/changes/report.js'
+import { ChangeFilter } from '../../src/http/access/change-filter.js'
+import type { ChangeLogs } from '../../src/http/index.js'
+import { requestCause } from '../../src/http/server/request-cause.js'
+import type { ApiExchange } from '../../src/http/server/exchange.js'
+import type { ChangeEntry } from '../../src/model/changes.js'
+import { addToken } from '../acl/store/requests.js'
+import { callerAllowed } from '../support/caller.js'
+import { serve, type Served } from './support/serve.js'
+
+const changes = async ({ get }: Served, query = '', token = ''): Promise<ChangeReport> =>
+  JSON.parse((await get(`/v1/changes?${query}`, { headers: { 'X-Consul-Token': token } })).body) as ChangeReport
+const lines = ({ Changes }: ChangeReport) => Changes.map(({ Subject, Action }) => `${Subject} ${Action}`)
+const service = (Node: string, Service: string) => ({ Node, Address: '10.0.0.1', Service: { Service } })
+
+async function tokenWith({ catalog }: Served, name: string, rules: string) {
+  const id = crypto.randomUUID()
+  await catalog.execute(createPolicy({ id, name, description: '', rules, datacenters: [] }))
+  return addToken(catalog, { description: name, policies: [{ id, name }] })
+}
+
+t.test('changes are selected by service, node, key prefix and time', async t => {
+  const served = await serve(t)
+  await served.put('/v1/catalog/register', service('a', 'web'))
+  await served.put('/v1/catalog/register', service('b', 'db'))
+  await served.put('/v1/catalog/deregister', { Node: 'a' })
+  await served.put('/v1/kv/config/x', '1')
+  for (const [query, expected] of Object.entries({
+    'service=WEB': ['web on a registered', 'a deregistered'],
+    'node=B': ['b registered', 'db on b registered'],
+    'key=conf': ['key "config/x" created'],
+    'key=x': [],
+    'since=1h&limit=1': ['key "config/x" created'],
+    'until=1h': [],
+    'since=2999-01-01T00:00:00%2B01:00': [],
+  }))
+    t.strictSame(lines(await changes(served, query)), expected, query)
+  t.equal((await changes(served, 'limit=1')).Truncated, true)
+  t.equal((await changes(served)).Truncated, false)
+  for (const query of ['since=yesterday', 'until=-1h', 'since=2026-13-01T00:00:00Z', 'limit=0', 'limit=10001'])
+    t.match(await served.get(`/v1/changes?${query}`), { status: 400, body: /^Invalid value for/ }, query)
+})
+
+t.test('a token sees only the changes that it may read, and the actor only with acl:read', async t => {
+  const served = await serve(t, {}, { acl: true })
+  const write = 'node_prefix "" { policy = "write" } service_prefix "" { policy = "write" }'
+  const deploy = await tokenWith(served, 'deploy', `${write} acl = "read"`)
+  const reader = await tokenWith(served, 'reader', 'node "a" { policy = "read" } service "web" { policy = "read" }')
+  const headers = { 'X-Consul-Token': deploy.secret }
+  for (const name of ['web', 'db']) await served.put('/v1/catalog/register', service('a', name), { headers })
+  await served.put('/v1/catalog/deregister', { Node: 'a' }, { headers })
+  const visible = await changes(served, '', reader.secret)
+  t.strictSame(lines(visible), ['a registered', 'web on a registered', 'a deregistered'])
+  t.notMatch(JSON.stringify(visible.Changes), /"db"|deploy|127\.0\.0\.1|n1/)
+  t.strictSame(lines(await changes(served, 'service=db', reader.secret)), [], 'nor which node had another service')
+  t.equal((await changes(served, 'limit=3', reader.secret)).Truncated, false)
+  t.equal((await served.get(`/v1/changes?accessor=1&token=${reader.secret}`)).status, 403)
+  const byToken = await changes(served, `accessor=${deploy.accessor.slice(0, 8)}`, deploy.secret)
+  t.equal(byToken.Changes.length, 5)
+  t.equal(
+    byToken.Changes.at(-1)?.Message,
+    `by the token "deploy" (${deploy.accessor.slice(0, 8)}) from 127.0.0.1, PUT /v1/catalog/deregister`,
+  )
+})
+
+t.test('each kind of change requires the permission to read its object', async t => {
+  const table: readonly (readonly [Partial<ChangeEntry>, ...string[]])[] = [
+    [{ Kind: 'node' }, 'node:read:n'],
+    [{ Kind: 'service', Service: 'web' }, 'node:read:n', 'service:read:web'],
+    [{ Kind: 'check', Service: 'web' }, 'node:read:n', 'service:read:web'],
+    [{ Kind: 'maintenance', Service: 'web' }, 'node:read:n', 'service:read:web'],
+    [{ Kind: 'session' }, 'session:read:n'],
+    [{ Kind: 'key', Name: 'k' }, 'key:read:k'],
+    [{ Kind: 'query', Name: 'k' }, 'query:read:*'],
+    [{ Kind: 'query' }, 'acl:write'],
+    [{ Kind: 'keyring' }, 'keyring:read'],
+    [{ Kind: 'raft' }, 'operator:read'],
+    [{ Kind: 'of a later release' as 'gap' }, 'acl:write'],
+    ...(['token', 'policy', 'role', 'auth-method', 'binding-rule', 'join-token', 'enrollment'] as const).map(
+      Kind => [{ Kind }, 'acl:read'] as const,
+    ),
+  ]
+  const reads = [...new Set(table.flatMap(([, ...permissions]) => permissions))].filter(one => one !== 'acl:write')
+  for (const [fields, ...required] of table) {
+    const entry: ChangeEntry = { Time: '', Server: '', Kind: 'gap', Action: '', Node: 'n', ...fields }
+    const canRead = (permissions: readonly string[]) => new ChangeFilter(callerAllowed(...permissions)).canRead(entry)
+    t.ok(canRead(required), entry.Kind)
+    for (const one of required) t.notOk(canRead(reads.filter(other => other !== one)), `${entry.Kind} without ${one}`)
+  }
+})
+
+t.test('the logs of the other servers are merged, and those that do not respond are named', async t => {
+  const other = await serve(t, { nodeName: 's2' })
+  Object.assign(other.agent, { nodeId: 'second' })
+  let isDown = false
+  const otherServers: ChangeLogs['otherServers'] = () => [
+    {
+      id: 'second',
+      name: 's2',
+      hasFailed: false,
+      request: ({ target }, signal) => (isDown ? Promise.reject(new Error('down')) : other.server.get(target, signal)),
+    },
+    { id: '3', name: 'old', hasFailed: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
+    { id: '4', name: 'failed', hasFailed: true, request: () => Promise.reject(t.fail('a failed server is skipped')) },
+  ]
+  const served = await serve(t, {}, { otherServers })
+  await other.catalog.execute(register({ node: 'a', address: '10.0.0.1' }))
+  const first = await changes(served)
+  t.strictSame([lines(first), first.Unresponsive], [['a registered'], ['failed', 'old']])
+  await other.catalog.execute(register({ node: 'b', address: '10.0.0.1' }))
+  await served.catalog.execute(register({ node: 'c', address: '10.0.0.1' }))
+  isDown = true
+  const second = await changes(served, `after=${first.Cursor}`)
+  t.strictSame([lines(second), second.Unresponsive], [['c registered'], ['failed', 'old', 's2']])
+  isDown = false
+  t.strictSame(lines(await changes(served, `after=${second.Cursor}`)), ['b registered'], 'nothing is lost or repeated')
+})
+
+t.test("the caller's token goes to the other servers, but the recovery token does not", async t => {
+  const sent: unknown[] = []
+  const request = ({ target, headers }: { target: string; headers?: readonly string[] }) => {
+    sent.push([target, headers])
+    return Promise.reject(new Error('down'))
+  }
+  const { acl } = (await serve(t)).settings
+  const served = await serve(
+    t,
+    { acl: { ...acl, tokens: { ...acl.tokens, agentRecovery: 'recovery' } } },
+    { acl: true, otherServers: () => [{ id: '2', name: 's2', hasFailed: false, request }] },
+  )
+  const { secret } = await addToken(served.catalog, {})
+  t.strictSame((await changes(served, `node=a&token=${secret}`)).Unresponsive, ['a server'])
+  await changes(served, '', 'recovery')
+  t.strictSame(sent, [
+    ['/v1/changes?local&node=a', ['x-consul-token', secret]],
+    ['/v1/changes?local&', []],
+  ])
+})
+
+t.test('a client cannot choose the address that is recorded', async t => {
+  const addressOf = (headers: Record<string, string>) =>
+    requestCause(
+      { method: 'PUT', client: '10.0.0.2', header: name => headers[name] } as ApiExchange,
+      '',
+      callerAllowed(),
+    ).address
+  t.equal(addressOf({ 'x-forwarded-for': '6.6.6.6' }), '10.0.0.2')
+  t.equal(addressOf({ 'x-forwarded-for': '6.6.6.6, 10.0.0.9', 'muster-agent': 'c1' }), '10.0.0.9')
+})
