@@ -54,6 +54,15 @@ export const texts = {
   units: { second: 's', minute: 'min', hour: 'h', day: 'd' },
   status: { passing: 'passing', warning: 'warning', critical: 'critical' },
   count,
+  changes: {
+    title: 'Changes in the last 24 hours',
+    table: 'Changes, newest first',
+    columns: ['When', 'What', 'Change', 'Cause'],
+    none: 'Nothing has changed.',
+    more: 'For earlier changes, run muster changes.',
+    unavailable: 'The change log is not available.',
+    unresponsive: (servers: string) => `The changes that ${servers} recorded are missing: no response.`,
+  },
   sync: {
     denied: (kind: string, id: string, permission: string) =>
       `The ${kind} ${id} is not synced to the catalog, which requires ${permission}`,

@@ -7,6 +7,7 @@ import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
 import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
+import { Changes } from './changes.js'
 import { Checks } from './checks.js'
 
 const { nodes: words } = texts
@@ -66,6 +67,7 @@ export function NodePage({ name }: { readonly name: string }) {
           </>
         )}
       </LoadedData>
+      <Changes kind="node" name={name} subject={live} />
     </>
   )
 }

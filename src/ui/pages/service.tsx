@@ -6,6 +6,7 @@ import { Copyable } from '../components/copy.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { InstanceJson, MemberJson, AgentSelfJson } from '../types.js'
+import { Changes } from './changes.js'
 import { InstanceDetails } from './instance.js'
 
 const { service: words } = texts
@@ -27,6 +28,7 @@ export function ServicePage({ name }: { readonly name: string }) {
           </div>
         )}
       </LoadedList>
+      <Changes kind="service" name={name} subject={live} />
     </>
   )
 }

@@ -90,7 +90,10 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   // The list is still loading. A click or a key press takes two steps, and is lost if the link moves between them.
   await page.getByRole('link', { name: /Node mail has failed/ }).dispatchEvent('click')
   await page.getByText('Agent not live or unreachable').waitFor()
+  await page.getByRole('row', { name: /mail failed no heartbeat, and its port refuses connections/ }).waitFor()
   await page.setViewportSize(wide)
+  await go('#/services/db')
+  await page.getByRole('row', { name: /db on rds registered from conf\/nodes\.json5:1/ }).waitFor()
 
   await go('#/services?dc=dc1')
   await page.waitForURL(/#\/services$/)
