@@ -6,6 +6,7 @@ import { Drill } from './drill.js'
 import type { Fault } from './fault.js'
 import { selectedFaults } from './faults.js'
 import { costsOf, violationsOf } from './rules.js'
+import { changeViolations, readChanges } from './change-rules.js'
 
 interface Options {
   readonly product?: Product
@@ -21,6 +22,8 @@ export const checkRounds = (t: Test, rounds: readonly (readonly Fault[])[], opti
   Drill.with(options.product ?? {}, async drill => {
     for (const faults of rounds) {
       const logged = drill.deployment.cluster.agents.map(({ output }) => output.length)
+      const { deployment } = drill
+      const before = deployment.hasDeclarations ? await readChanges(deployment) : undefined
       const round = await drill.run(faults, options.seconds)
       const name = faults.map(fault => fault.name).join(', and ')
       const logs = drill.deployment.cluster.agents.map(
@@ -30,6 +33,11 @@ export const checkRounds = (t: Test, rounds: readonly (readonly Fault[])[], opti
         `${name}: ${JSON.stringify(costsOf(round), (_key, value: unknown) => (typeof value === 'number' ? Math.round(value) : value))}`,
       )
       if (!t.strictSame(violationsOf(round, options.slack ?? defaultSlack), [], name)) t.comment(logs.join('\n'))
+      if (before === undefined) continue
+      const after = await readChanges(deployment)
+      const shown = after.slice(before.length).filter(({ Node }) => Node !== 'clock')
+      for (const { Subject, Action, Message } of shown) t.comment(`${Subject} ${Action}: ${Message}`)
+      t.strictSame(changeViolations(round, before, after), [], `${name}: the change log`)
     }
   })
 

@@ -75,6 +75,7 @@ export class Drill {
       },
       ...(await this.#checkSessions()),
       samples: [...this.#observers.samples],
+      addressChanges: this.#observers.acknowledgedSince('address', startedAt),
       upSince: new Map(deployment.upSince),
     }
   }

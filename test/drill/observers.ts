@@ -68,6 +68,10 @@ export class Observers {
     await Promise.all(this.#loops)
   }
 
+  acknowledgedSince(counter: Counter, since: number): number {
+    return this.#acknowledged.get(counter)?.filter(({ at }) => at >= since).length ?? 0
+  }
+
   #observeClient(name: string): void {
     const count = async (counter: Counter, dnsName: string): Promise<Reading> => ({
       count: [counter, countOf((await this.#dns(name, dnsName))[0])],

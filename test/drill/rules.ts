@@ -14,6 +14,8 @@ export interface Round {
   /** The nodes whose sessions were destroyed, and the destroyed sessions that exist again. */
   readonly lostSessions: readonly string[]
   readonly returnedSessions: readonly string[]
+  /** How many changes of an address the servers have acknowledged. */
+  readonly addressChanges: number
 }
 
 /** The limits of the rules, in ms. */
