@@ -192,8 +192,7 @@ t.test('the script of the hook downloads the release for macOS', async t => {
 
 t.test('the CI examples in docs/validate.md use existing action inputs and hook IDs', async t => {
   const page = fs.readFileSync('docs/validate.md', 'utf8')
-  const section = page.slice(page.indexOf('## Validate in CI'))
-  const examples = fencedBlocks(section, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))
+  const examples = fencedBlocks(page, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))
   t.equal(examples.length, 3)
   const given = examples.flatMap(text =>
     [...text.matchAll(/"uses":"OWNER\/muster@.*?"with":(\{.*?\})/g)].map(([, inputs = '']) => inputs),
