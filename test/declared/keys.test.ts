@@ -25,6 +25,7 @@ import { encodeKv } from '../../src/catalog/kv/kv-codec.js'
 import { derivedUuid } from '../../src/lib/text/uuid.js'
 import { milliseconds } from '../../src/lib/time/duration.js'
 import { callerAllowed } from '../support/caller.js'
+import { failOn } from '../support/failing-fs.js'
 import { needsSymlinks } from '../support/needs.js'
 import { kv, openDatacenter, type Datacenter, type Files } from './datacenter.js'
 
@@ -366,3 +367,18 @@ t.test('a plan lists the keys that would change and that the caller may read, an
   await dc.run(3000)
   t.strictSame(dc.keys, keys)
 })
+
+for (const method of ['readdirSync', 'lstatSync'] as const)
+  t.test(
+    `the keys at any depth below a subdirectory stay if ${method} fails for it, and others are deleted`,
+    async t => {
+      const dc = await openDatacenter(t)
+      const files = { 'values/a': '1', 'values/gone': '1', 'values/sub/b': '2', 'values/sub/deep/c': '3' }
+      const server = await dc.start({ ...entries(directory), ...files })
+      failOn(t, method, path.join(server.directory, 'values/sub'))
+      server.write({ 'values/gone': undefined })
+      await dc.run(5000)
+      t.strictSame(dc.keys, { 'config/a': '1', 'config/sub/b': '2', 'config/sub/deep/c': '3' })
+      t.match(server.problems(), [/^declared-unreadable .*cannot read values.sub: EACCES/])
+    },
+  )

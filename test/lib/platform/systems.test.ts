@@ -6,6 +6,7 @@ import { linux } from '../../../src/lib/platform/linux.js'
 import { macos } from '../../../src/lib/platform/macos.js'
 import { allowsOrdinaryUsers } from '../../../src/lib/platform/windows-files.js'
 import { defaultAddress, windows } from '../../../src/lib/platform/windows.js'
+import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const spawnOnWindows = ([program = '', ...args]: readonly string[], stdio: 'pipe' | 'inherit' = 'pipe') =>
@@ -122,4 +123,20 @@ void t.test('a crash is distinguished from a kill', async t => {
     ['SIGBUS', 'SIGKILL'].map(signal => macos.processes.isCrash({ signal })),
     [true, false],
   )
+})
+
+void t.test('a POSIX file is shared if its group or others have any permission', needs('file modes'), async t => {
+  const file = path.join(temporaryDirectory(t), 'secret')
+  fs.writeFileSync(file, '')
+  const [own, shared] = [
+    [0o400, 0o600, 0o700],
+    [0o640, 0o620, 0o610, 0o604, 0o602, 0o601],
+  ]
+  for (const { files } of [linux, macos]) {
+    const isShared = (mode: number): boolean => {
+      fs.chmodSync(file, mode)
+      return files.isShared(file)
+    }
+    t.strictSame([...own, ...shared].filter(isShared), shared)
+  }
 })
