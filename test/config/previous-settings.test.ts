@@ -81,6 +81,7 @@ const securityChanges = {
   acl,
   'encrypt': { encrypt: key },
   'tls': { tls: { defaults: { tls_min_version: 'TLSv1_3' } } },
+  'verify_incoming': { verify_incoming: false },
   'store.etcd.ca_file': { store: { etcd: { ca_file: 'ca.pem' } } },
 }
 for (const [name, change] of Object.entries(securityChanges))
@@ -195,3 +196,12 @@ void t.test(
     t.strictSame([...outcomes].sort(), ['applied', 'held', 'rejected'])
   },
 )
+
+void t.test('a broken file that replaces a good one blocks new settings if it shows a security block', async t => {
+  for (const block of ['acl', 'encrypt', 'tls', 'join_token_file']) {
+    const conf = openConf(t, { 'web.json': web })
+    conf.source.load()
+    const load = conf.change({ 'web.json': `{"${block}": {`, 'a.json': { client_addr: '0.0.0.0' } })
+    t.strictSame(load.settings?.addresses.http, ['127.0.0.1'], block)
+  }
+})
