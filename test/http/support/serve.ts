@@ -47,6 +47,7 @@ export async function serve(
       | 'datacenters'
       | 'keyrings'
       | 'unreadLimits'
+      | 'problems'
     >
   > & {
     readonly otherServers?: ChangeLogs['otherServers']
@@ -86,6 +87,7 @@ export async function serve(
     datacenters: options.datacenters,
     keyrings: options.keyrings,
     unreadLimits: options.unreadLimits,
+    problems: options.problems,
     ...(options.forward && { forward: options.forward }),
     ...(options.lastContact && { lastContact: options.lastContact }),
   })
