@@ -130,3 +130,19 @@ void t.test('a client agent that becomes a server moves from a shared liveness l
   await x.stop()
   await s1.stop()
 })
+
+void t.test('a server does not delete the liveness marker of a client agent that has moved to another', async t => {
+  const fake = new FakeClock()
+  const memory = openMemoryStore({ clock: fake })
+  const given = { memory, fake, network: fakeRpcNetwork(), store: 'external-etcd' as const, expect: 0 }
+  const s1 = await startServer(t, serverInfo('s1', 'a', { address: '127.0.0.1' }), given)
+  const s2 = await startServer(t, serverInfo('s2', 'b', { address: '127.0.0.2' }), given)
+  await Promise.all([speakUp(s1, 'c1', 'c'), pass(fake, 10)])
+  await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 10)])
+  const moved = s2.catalog.livenessMarkers.get(uuid('c'))
+  t.equal(moved?.holder, uuid('b'))
+  for (let heartbeat = 0; heartbeat < 5; heartbeat++) await Promise.all([speakUp(s2, 'c1', 'c'), pass(fake, 2000)])
+  t.strictSame(s2.catalog.livenessMarkers.get(uuid('c')), moved, 'it was neither deleted nor written again')
+  await s1.stop()
+  await s2.stop()
+})
