@@ -1,12 +1,24 @@
 import t, { type Test } from 'tap'
-import { authorizeDeregister, authorizeRegister } from '../../src/catalog/acl/authorize-registration.js'
+import {
+  authorizeDeregister,
+  authorizeNodeWrite,
+  authorizeRegister,
+} from '../../src/catalog/acl/authorize-registration.js'
 import { SyncAuthorizer } from '../../src/catalog/commands/sync-authorizer.js'
-import { nodeContents, pushNode, register, type RegisterRequest, type TxnOp } from '../../src/catalog/index.js'
-import { denialOf } from '../../src/catalog/txn/authorize.js'
+import {
+  nodeContents,
+  pushNode,
+  register,
+  runTransaction,
+  type RegisterRequest,
+  type TxnOp,
+} from '../../src/catalog/index.js'
+import { denialOf, isResultVisible } from '../../src/catalog/txn/authorize.js'
 import { errorCode } from '../../src/lib/errors.js'
 import type { Caller } from '../../src/model/acl/access.js'
-import { callerAllowed } from '../support/caller.js'
-import { checkData, nodeData, openCatalog, serviceData, uuid } from './samples.js'
+import { AclFilter } from '../../src/policy/index.js'
+import { callerAllowed, callerBoundTo } from '../support/caller.js'
+import { checkData, kvData, nodeData, openCatalog, serviceData, uuid } from './samples.js'
 
 const address = '192.0.2.1'
 const [node, web, db] = ['node:write:n1', 'service:write:web', 'service:write:db']
@@ -229,4 +241,54 @@ t.test('anti-entropy reads only the services and checks its token may see, flagg
   t.strictSame(read(node, web), ['n1', 'disk,web-up,web1', true])
   t.strictSame(read(node, db), ['n1', 'db,disk', true])
   t.strictSame(read(web, db), [undefined, '', true])
+})
+
+t.test('a bound token writes only entries of its own node, and cannot add the service consul', async t => {
+  const catalog = await setup(t)
+  const allows = (bound: string, name: string): readonly boolean[] => {
+    const [caller, service] = [callerBoundTo(bound), { name }]
+    return [
+      passes(() => {
+        authorizeRegister(caller, catalog, { node: 'n1', address, service })
+      }),
+      denialOf(caller, { kind: 'service', verb: 'set', node: 'n1', service, index: 0 }, catalog) === undefined,
+    ]
+  }
+  t.strictSame(allows('n1', 'web'), [true, true])
+  t.strictSame(allows('n2', 'web'), [false, false])
+  t.strictSame(allows('n1', 'Consul'), [false, false])
+  await catalog.execute(register({ node: 'n1', address, service: { name: 'consul' } }))
+  t.strictSame(allows('n1', 'consul'), [true, true], 'a server has it already')
+  const check = { node: 'n1', id: 'web-up', serviceId: 'web1' }
+  t.ok(denialOf(callerBoundTo('n2'), { kind: 'check', verb: 'delete', check, index: 0 }, catalog))
+  t.throws(() => {
+    authorizeDeregister(callerBoundTo('n2'), catalog, { node: 'n1', serviceId: 'web1' })
+  }, /Permission denied/)
+})
+
+t.test("a write to a node or its sessions requires permission on the node's registered spelling", async t => {
+  const catalog = await setup(t)
+  for (const resource of ['node', 'session'] as const) {
+    const allows = (name: string) =>
+      passes(() => {
+        authorizeNodeWrite(callerAllowed(`${resource}:write:${name}`), catalog, 'N1', resource)
+      })
+    t.strictSame(['n1', 'N1'].map(allows), [true, false], resource)
+  }
+})
+
+t.test('each result of a transaction is visible only with read permission on its key, node or service', async t => {
+  const catalog = await setup(t)
+  const ops: readonly TxnOp[] = [
+    { kind: 'kv', verb: 'set', data: kvData('k'), index: 0, session: '' },
+    { kind: 'node', verb: 'get', node: nodeData({ node: 'n1' }), index: 0 },
+    { kind: 'service', verb: 'get', node: 'n1', service: { id: 'web1' }, index: 0 },
+    ...['disk', 'web-up'].map(id => ({ kind: 'check', verb: 'get', check: { node: 'n1', id }, index: 0 }) as const),
+  ]
+  const outcome = await runTransaction(catalog, ops)
+  const visibleWith = (permission: string) => {
+    const filter = AclFilter.of(callerAllowed(permission), ['key', 'node', 'service'])
+    return ('results' in outcome ? outcome.results : []).flatMap((one, at) => (isResultVisible(one, filter) ? at : []))
+  }
+  t.strictSame(['key:read:k', 'node:read:n1', 'service:read:web'].map(visibleWith), [[0], [1, 3], [2, 4]])
 })

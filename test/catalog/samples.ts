@@ -1,7 +1,9 @@
 import { systemClock } from '../../src/lib/async/clock.js'
 import type { Clock } from '../../src/lib/async/clock.js'
-import { Catalog } from '../../src/catalog/index.js'
-import type { CatalogReads, CheckData, NodeData, ServiceData } from '../../src/catalog/index.js'
+import { Catalog, createSession, register } from '../../src/catalog/index.js'
+import type { CatalogCommand, CatalogReads, CheckData, KvData, NodeData, ServiceData } from '../../src/catalog/index.js'
+import { errorCode } from '../../src/lib/errors.js'
+import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import type { Store } from '../../src/store/index.js'
 
@@ -67,4 +69,34 @@ export function contents(catalog: CatalogReads): unknown {
     services: catalog.services.ofNode(node.node).map(bare),
     checks: catalog.checks.ofNode(node.node).map(bare),
   }))
+}
+
+/**
+ * Executes a command as a server does that has not seen a concurrent write yet: its first plan is from before that
+ * write. Resolves to its result, or to the code of its rejection.
+ */
+export async function raceWith<Result>(
+  catalog: Catalog,
+  command: CatalogCommand<Result>,
+  concurrent: CatalogCommand<unknown>,
+): Promise<Result | string | undefined> {
+  const stale = [command(catalog)]
+  await catalog.execute(concurrent)
+  return outcomeOf(catalog, state => stale.pop() ?? command(state))
+}
+
+/** Resolves to the result of a command, or to the code of its rejection. */
+export const outcomeOf = <Result>(
+  catalog: Catalog,
+  command: CatalogCommand<Result>,
+): Promise<Result | string | undefined> => catalog.execute(command).then(({ result }) => result, errorCode)
+
+export const kvData = (key: string, value = 'x'): KvData => ({ key, flags: 0n, value: Buffer.from(value) })
+
+/** Creates a session on the node n1, which it registers, and returns its ID. */
+export async function addSession(catalog: Catalog, id = uuid('5'), behavior = 'release'): Promise<string> {
+  const request = { id, node: 'n1', name: '', behavior, ttl: '', lockDelay: milliseconds(0) }
+  await catalog.execute(register({ node: 'n1', address: '192.0.2.1' }))
+  await catalog.execute(createSession({ ...request, nodeChecks: [], serviceChecks: [], checks: [] }, seconds(10)))
+  return id
 }
