@@ -30,3 +30,17 @@ void t.test('tokens with the same policies share their reads, but not their bind
   t.equal(new Set(all.map(one => one.fingerprint)).size, 4)
   t.equal(new Set(all.map(one => one.view('node'))).size, 1)
 })
+
+void t.test('a bound token writes services only in its datacenter, and nothing that concerns the cluster', async t => {
+  const named = ['node', 'service', 'key', 'event', 'query'].map(one => `${one}_prefix "" { policy = "write" }`)
+  const rules = sources([...named, 'acl = "write" keyring = "write" operator = "write" mesh = "write"'].join('\n'))
+  const resources = ['service', 'key', 'acl', 'event', 'keyring', 'mesh', 'operator', 'query'] as const
+  const allowed = (access: 'read' | 'write', isLocal: boolean) => {
+    const authorizer = new AuthorizerCache('deny').get(rules, { ...binding, isLocal })
+    return resources.filter(resource => authorizer.allows(resource, access, 'a'))
+  }
+  t.strictSame(allowed('write', true), ['service', 'key'])
+  t.strictSame(allowed('write', false), ['key'])
+  t.strictSame(allowed('read', false), resources)
+  t.equal(new AuthorizerCache('deny').get(rules, binding).allowsAll('node', 'write'), false)
+})

@@ -19,6 +19,7 @@ import {
   setAuthMethod,
   updatePolicy,
 } from '../../../src/acl/store/index.js'
+import { readListed } from '../../../src/acl/replication/replicated-objects.js'
 import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
 import { openCatalog, uuid } from '../../catalog/samples.js'
 import {
@@ -189,4 +190,30 @@ void t.test('concurrent updates of the policy, role and token replication indexe
     replicatedKinds.map((kind, i) => run(catalog, updateReplicationState('dc1', { copiedTo: { [kind]: i + 1 } }))),
   )
   t.strictSame(catalog.aclReplication.get('dc1')?.copiedTo, { policies: 1, roles: 2, tokens: 3 })
+})
+
+void t.test('a local or expired token is not handed out, even if another datacenter requests its ID', async t => {
+  const { catalog } = await openCatalog(t)
+  const tokens = [await addToken(catalog, { local: true }), await addToken(catalog, { expirationTime: now + 60_000 })]
+  const accessors = tokens.map(({ accessor }) => accessor)
+  t.strictSame(encodeReplicated(catalog, 'tokens', accessors, now + 60_000), [])
+})
+
+void t.test(
+  'replication neither overwrites nor deletes a local token that has the accessor ID of a global',
+  async t => {
+    const [{ catalog: from }, { catalog: to }] = await Promise.all([openCatalog(t), openCatalog(t)])
+    const { accessor, secret } = await addToken(to, { local: true })
+    await addToken(from, { accessor })
+    t.strictSame(await copy('tokens', from, to), [accessor])
+    await run(to, replicateObjects.tokens({ upserts: [], deletes: [accessor] }))
+    t.match(to.tokens.get(accessor), { secret, local: true })
+  },
+)
+
+void t.test('a damaged response of the primary is an error, and not a list without objects', async t => {
+  const unreadable = { code: 'ACL_COPY_UNREADABLE' }
+  for (const body of ['', '{}', '<html>', '[1]', '[["id"]]', '[[1, "hash"]]'])
+    t.throws(() => readListed(body), unreadable, body)
+  t.throws(() => decodeReplicated('policies', '["{}"]'), unreadable)
 })

@@ -1,10 +1,27 @@
+import assert from 'node:assert'
 import t from 'tap'
 import { maxJoinTokens } from '../../../src/acl/store/commands/join-token.js'
-import { putJoinToken, revokeJoinToken, revokeMachine, updatePolicy } from '../../../src/acl/store/index.js'
-import { memberLeft, membersFailed, putDeclaredNode, type Catalog } from '../../../src/catalog/index.js'
+import { forgetEnrollment } from '../../../src/acl/store/commands/remove-machine.js'
+import {
+  enroll,
+  joinTokenStatus,
+  putJoinToken,
+  revokeJoinToken,
+  revokeMachine,
+  updatePolicy,
+} from '../../../src/acl/store/index.js'
+import {
+  memberAlive,
+  memberLeft,
+  membersFailed,
+  putDeclaredNode,
+  register,
+  type Catalog,
+} from '../../../src/catalog/index.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { declaredNodeId } from '../../../src/model/catalog/declared.js'
-import { nodeData, openCatalog } from '../../catalog/samples.js'
+import { nodeData, openCatalog, raceWith } from '../../catalog/samples.js'
+import { agentInfo } from '../../cluster/membership/samples.js'
 import { EmptyArray } from '../../support/empty.js'
 import {
   addJoinToken,
@@ -255,5 +272,58 @@ void t.test('expired join tokens are deleted after a week, or when there is no r
     putJoinToken(joinTokenRequest(), later),
     'there are 1000 valid join tokens already',
     409,
+  )
+})
+
+void t.test('a machine cannot enroll with the name of a node that was registered through the API', async t => {
+  const { catalog } = await openCatalog(t)
+  await run(catalog, register({ node: 'db', address: '192.0.2.9' }))
+  t.equal(await tryEnroll(catalog, newMachine('db'), await addJoinToken(catalog)), 'ENROLL_NAME_IN_USE')
+})
+
+void t.test('the node ID of a member without a probe key proves nothing while that member runs', async t => {
+  const { catalog } = await openCatalog(t)
+  const [machine, token] = [newMachine('old'), await addJoinToken(catalog)]
+  await run(catalog, memberAlive({ info: agentInfo('old', '1', { id: machine.nodeId }), tags: {} }))
+  t.equal(await tryEnroll(catalog, machine, token), 'ENROLL_NAME_IN_USE')
+  await run(catalog, memberLeft(machine.nodeId, hours(1)))
+  t.equal(await tryEnroll(catalog, machine, token), 'new')
+})
+
+void t.test('an enrollment loses a race for the last use, for the name, or against a revocation', async t => {
+  const { catalog } = await openCatalog(t)
+  const enrollWith = ({ hash }: { readonly hash: string }, node: string) =>
+    enroll({ ...newMachine(node), hash, server: false }, { ca: 'the CA', isSecondary: false, now })
+  const services = ['web']
+  const [once, first, second] = [
+    await addJoinToken(catalog, { services, uses: 1 }),
+    await addJoinToken(catalog, { services }),
+    await addJoinToken(catalog, { services }),
+  ]
+  t.equal(await raceWith(catalog, enrollWith(once, 'a'), enrollWith(once, 'b')), 'JOIN_TOKEN_USED')
+  t.equal(await raceWith(catalog, enrollWith(first, 'c'), enrollWith(second, 'c')), 'ENROLL_NAME_IN_USE')
+  t.equal(await raceWith(catalog, enrollWith(first, 'd'), revokeJoinToken(first.id)), 'JOIN_TOKEN_UNKNOWN')
+  const removal = revokeMachine({ node: 'e', datacenter: 'dc1', isSecondary: false }, '', now)
+  t.match(await raceWith(catalog, removal, enrollWith(second, 'e')), { deleted: { length: 3 } })
+})
+
+void t.test('an enrollment is not forgotten if its machine is a member or has enrolled again', async t => {
+  const { catalog } = await openCatalog(t)
+  const token = await addJoinToken(catalog, { node: 'a' })
+  const [first, second] = [newMachine('a'), newMachine('a')]
+  const forget = () => forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail())
+  await tryEnroll(catalog, first, token)
+  const again = enroll({ ...second, hash: token.hash, server: false }, { ca: 'the CA', isSecondary: false, now })
+  t.equal(await raceWith(catalog, forget(), again), false)
+  await addMember(catalog, second)
+  t.equal(await run(catalog, forget()), false)
+  t.ok(hasTokens(catalog, second))
+})
+
+void t.test('a join token for an earlier encryption key is listed as rotated', async t => {
+  const token = { ...joinTokenRequest(), used: 0, createTime: now }
+  t.strictSame(
+    [token.ca, 'a newer CA'].map(ca => joinTokenStatus(token, ca, now)),
+    ['valid', 'key-rotated'],
   )
 })

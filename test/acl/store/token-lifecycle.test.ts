@@ -1,0 +1,101 @@
+import t from 'tap'
+import { reapTokens } from '../../../src/acl/store/commands/token.js'
+import {
+  bootstrapAcl,
+  cloneToken,
+  createBindingRule,
+  createLoginToken,
+  createToken,
+  deleteAuthMethod,
+  logout,
+  setAuthMethod,
+  updateToken,
+} from '../../../src/acl/store/index.js'
+import type { Catalog } from '../../../src/catalog/index.js'
+import { hours } from '../../../src/lib/time/duration.js'
+import { EmptyArray } from '../../support/empty.js'
+import { openCatalog, outcomeOf, raceWith } from '../../catalog/samples.js'
+import { addToken, assertRejected, ids, methodRequest, now, ruleRequest, run, tokenRequest } from './requests.js'
+
+const grants = { roles: [], policies: [], nodeIdentities: [], templatedPolicies: [] }
+const loginTo = (method: string, made = ids()) =>
+  createLoginToken(
+    { method, description: '', ...grants, serviceIdentities: [{ service: 'web', datacenters: [] }] },
+    made,
+    now,
+  )
+
+async function addLogin(catalog: Catalog, method: string) {
+  const made = ids()
+  await run(catalog, setAuthMethod(methodRequest({ name: method, maxTokenTtl: hours(1) }), method))
+  await run(catalog, loginTo(method, made))
+  return made
+}
+
+void t.test('deleting an auth method deletes its own tokens and no others', async t => {
+  const { catalog } = await openCatalog(t)
+  const tokens = [await addLogin(catalog, 'a'), await addLogin(catalog, 'b'), await addToken(catalog)]
+  await run(catalog, deleteAuthMethod('a'))
+  t.strictSame(
+    tokens.map(({ accessor }) => catalog.tokens.get(accessor) !== undefined),
+    [false, true, true],
+  )
+})
+
+void t.test('no token or binding rule is left of an auth method that is deleted at the same time', async t => {
+  const { catalog } = await openCatalog(t)
+  const addRule = createBindingRule(ruleRequest({}), () => undefined)
+  for (const [command, concurrent] of [
+    [loginTo('m'), deleteAuthMethod('m')],
+    [addRule, deleteAuthMethod('m')],
+    [deleteAuthMethod('m'), addRule],
+  ] as const) {
+    await run(catalog, setAuthMethod(methodRequest(), 'first'))
+    await raceWith<unknown>(catalog, command, concurrent)
+    t.match([catalog.tokens.all(), catalog.bindingRules.all()], [EmptyArray, EmptyArray])
+  }
+})
+
+void t.test('a login token cannot be cloned, and is unknown once it has expired', async t => {
+  const { catalog } = await openCatalog(t)
+  const { accessor, secret } = await addLogin(catalog, 'a')
+  await assertRejected(
+    catalog,
+    cloneToken(accessor, '', ids(), now),
+    'Cannot clone a token created from an auth method',
+  )
+  t.equal(await outcomeOf(catalog, logout(secret, now + hours(1))), 'ACL_NOT_FOUND')
+})
+
+void t.test('only tokens that are invalid at the time of the write are reaped', async t => {
+  const { catalog } = await openCatalog(t)
+  await addLogin(catalog, 'a')
+  t.equal(await run(catalog, reapTokens(catalog.tokens.all(), now)), 0)
+  t.equal(await run(catalog, reapTokens(catalog.tokens.all(), now + hours(1))), 1)
+})
+
+void t.test("an update may repeat a token's binding, but not change or drop it", async t => {
+  const { catalog } = await openCatalog(t)
+  const binding = { node: 'web', datacenter: 'dc1' }
+  const { accessor } = await addToken(catalog, { binding })
+  for (const other of [{ node: 'db' }, { datacenter: 'dc2' }]) {
+    const update = updateToken(tokenRequest({ accessor, binding: { ...binding, ...other } }), now)
+    await assertRejected(
+      catalog,
+      update,
+      `Cannot change BoundNode or BoundDatacenter of ${accessor}: create another token`,
+    )
+  }
+  await run(catalog, updateToken(tokenRequest({ accessor, binding }), now))
+  await run(catalog, updateToken(tokenRequest({ accessor, description: 'new' }), now))
+  t.match(catalog.tokens.get(accessor), { description: 'new', boundNode: 'web', boundDatacenter: 'dc1' })
+})
+
+void t.test('of two concurrent requests for one secret or for the bootstrap, only the first succeeds', async t => {
+  const { catalog } = await openCatalog(t)
+  const { secret } = ids()
+  const create = () => createToken(tokenRequest({ secret }), ids(), now)
+  t.equal(await raceWith(catalog, create(), create()), 'ACL_INVALID')
+  const bootstrap = () => bootstrapAcl(ids(), now)
+  t.equal(await raceWith(catalog, bootstrap(), bootstrap()), 'ACL_DENIED')
+})
