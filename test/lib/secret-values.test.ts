@@ -110,3 +110,12 @@ t.test('secrets in log lines and displayed config files are masked before the te
   fs.writeFileSync(file, `${'\n'.repeat(256 * 1024 - 20)}a = "http://u:${secret}@host"`)
   t.equal((await readRedactedFile({ path: file, format: 'json' }))?.text.trim(), 'a = "http://u:******')
 })
+
+t.test('a short secret is masked as a whole value, and a number only on request, at any depth', async t => {
+  const known = secretsOf(secret, '4711')
+  const value = { list: [`a ${secret}`, { pin: '4711' }], port: 4711, other: 80, flag: true, none: null }
+  const masked = { ...value, list: ['a <hidden>', { pin: '<hidden>' }] }
+  t.strictSame(known.maskAll(value), masked)
+  t.strictSame(known.maskAll([value], { numbers: true }), [{ ...masked, port: '<hidden>' }])
+  t.equal(secretsOf('ab').mask(' ab\n'), '<hidden>')
+})

@@ -4,6 +4,7 @@ import t from 'tap'
 import {
   flushFolder,
   flushFolderSync,
+  moveAsideSync,
   openToAppend,
   removeFileSync,
   removeTemporaries,
@@ -12,6 +13,7 @@ import {
   replaceVerified,
 } from '../../../src/lib/fs/durable-files.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
+import { recordFlushes } from '../../support/flushes.js'
 import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
@@ -149,4 +151,33 @@ t.test('removeTemporaries deletes only files whose names end in "tmp" and pass t
   t.strictSame(removeTemporaries(folder), [path.join(folder, 'b.tmp')])
   t.strictSame(fs.readdirSync(folder).sort(), ['folder.tmp', 'kept', 'tmp.json'])
   t.strictSame(removeTemporaries(path.join(folder, 'absent')), [])
+})
+
+for (const [way, replace] of ways) {
+  t.test(`${way} flushes the content before the rename, and then the directory`, needs('Linux'), async t => {
+    const folder = temporaryDirectory(t)
+    const flushed = await recordFlushes(t, folder)
+    await replace(path.join(folder, 'file'), 'one')
+    t.strictSame(flushed, ['file.tmp', '.'])
+  })
+}
+
+t.test('creating, moving and removing a file each flush its directory', needs('Linux'), async t => {
+  const folder = temporaryDirectory(t)
+  const flushed = await recordFlushes(t, folder)
+  await (await openToAppend(path.join(folder, 'file'))).close()
+  t.strictSame(flushed.splice(0), ['.'])
+  const moved = moveAsideSync(path.join(folder, 'file'), path.join(folder, 'old'))
+  t.strictSame(flushed.splice(0), ['.'])
+  removeFileSync(moved)
+  t.strictSame(flushed, ['.'])
+})
+
+t.test('moveAsideSync never overwrites what was moved aside before', async t => {
+  const folder = t.testdir({ 'file': 'third', 'old': 'first', 'old-2': 'second' })
+  t.equal(moveAsideSync(path.join(folder, 'file'), path.join(folder, 'old')), path.join(folder, 'old-3'))
+  t.strictSame(
+    ['old', 'old-2', 'old-3'].map(name => fs.readFileSync(path.join(folder, name), 'utf8')),
+    ['first', 'second', 'third'],
+  )
 })

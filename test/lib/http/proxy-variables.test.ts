@@ -39,3 +39,14 @@ void t.test('an unusable variable fails the requests that need it, and is not qu
     t.equal(proxyFor({ HTTP_PROXY }, 'http://localhost'), undefined)
   }
 })
+
+void t.test("a proxy's password, or its user if it has none, is a secret in both its forms", async t => {
+  for (const [credentials, secret] of [
+    ['me:hunter2-hunter2', 'hunter2-hunter2'],
+    ['a-token-as-the-user:', 'a-token-as-the-user'],
+  ] as const) {
+    const secrets = new SecretValues()
+    const proxy = new WebProxies({ HTTP_PROXY: `http://${credentials}@a:1` }, secrets).proxyFor(target('http://x.test'))
+    t.equal(secrets.mask(`${secret}, ${proxy?.headers['proxy-authorization'] ?? ''}`), '<hidden>, Basic <hidden>')
+  }
+})
