@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import t from 'tap'
 import { agentFlags, type ConfigLoad } from '../../src/config/index.js'
 import { parseFlags } from '../../src/lib/process/flags.js'
+import { failOn } from '../support/failing-fs.js'
 import { needsSymlinks } from '../support/needs.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { seeded } from '../support/seeded.js'
@@ -204,4 +205,35 @@ void t.test('a broken file that replaces a good one blocks new settings if it sh
     const load = conf.change({ 'web.json': `{"${block}": {`, 'a.json': { client_addr: '0.0.0.0' } })
     t.strictSame(load.settings?.addresses.http, ['127.0.0.1'], block)
   }
+})
+
+void t.test('the agent does not start with previous settings whose references no longer resolve', async t => {
+  const config = { acl: { enabled: true, tokens: { agent: '${TOKEN}' } } }
+  const conf = openConf(t, { 'agent.json': config }, [], { expandFrom: { TOKEN: 'a' } })
+  t.ok(conf.source.load().mayStart)
+  conf.write('agent.json', '{a b}')
+  t.equal(conf.restart({ expandFrom: {} }).load().settings, undefined)
+})
+
+void t.test('while settings are held, acl.declared applies only if it is valid and revokes something', async t => {
+  const declare = (...policies: readonly object[]) => ({ acl: { enabled: true, declared: { policies } } })
+  const [a, b, c] = ['a', 'b', 'c'].map(name => ({ name, rules: '' })) as [object, object, object]
+  const conf = openConf(t, { 'acl.json': declare(a, b) })
+  conf.source.load()
+  const namesAfter = (content: object) =>
+    Array.from(conf.change({ 'acl.json': content }).declared.access.values(), ({ definition }) => definition.name)
+  conf.change({ 'broken.json': '{acl: {' })
+  t.strictSame(namesAfter(declare(a, b, c)), ['a', 'b'], 'an addition waits')
+  t.strictSame(namesAfter(declare(a, { name: 'b', rules: 'nonsense' })), ['a', 'b'], 'an error revokes nothing')
+  t.strictSame(namesAfter(declare(a)), ['a'])
+})
+
+void t.test('a config directory that cannot be listed prevents a start, and removes nothing at a reload', async t => {
+  const conf = openConf(t, { 'web.json': web })
+  conf.source.load()
+  failOn(t, 'readdirSync', conf.folder)
+  conf.remove('web.json')
+  t.strictSame([...conf.source.load().declared.services.keys()], ['web'])
+  t.equal(conf.restart().load().mayStart, false)
+  t.ok(conf.remembered.has(conf.path('web.json')), 'the last good content is retained')
 })

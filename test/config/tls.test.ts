@@ -127,3 +127,14 @@ for (const [value, key, message, byValidate] of invalidSettings) {
     t.end()
   })
 }
+
+t.test('each verify_* key turns verification on, and is an error without the files that it needs', async t => {
+  const errorsOf = (value: Record<string, unknown>) => attempt(value).found.map(({ message }) => message)
+  t.match(attempt({ ...pair, verify_outgoing: true }).tls, { internalRpc: { verifyOutgoing: true } })
+  for (const key of ['verify_incoming', 'verify_incoming_https', 'verify_incoming_rpc']) {
+    t.match(errorsOf({ ...pair, ca_file: '', [key]: true }), [/no CA certificates/], key)
+    t.match(errorsOf({ ca_file: 'ca', [key]: true }), [/requires either a Cert and Key pair/], key)
+    t.strictSame(errorsOf({ ...pair, ca_file: '', ca_path: 'cas', [key]: true }), [], key)
+  }
+  t.match(errorsOf({ server: false, auto_encrypt: { tls: true } }).join(), /no CA certificate provided/)
+})
