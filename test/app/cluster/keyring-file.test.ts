@@ -1,11 +1,12 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { openKeyring } from '../../../src/app/cluster/keyring-file.js'
+import { openKeyring, removeForeignKeyring } from '../../../src/app/cluster/keyring-file.js'
 import { readEncryptionKey } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { testKeys } from '../../support/identity.js'
+import { needs } from '../../support/needs.js'
 import { RecordingLog } from '../../support/recording-log.js'
 
 const { one, other } = testKeys
@@ -47,4 +48,20 @@ t.test('the "encrypt" setting initializes the keyring file, which takes preceden
   }
   fs.writeFileSync(file, `[${one}]`)
   t.throws(() => open(one), { message: /cannot be used: it is not valid JSON$/ }, 'the error does not quote a key')
+})
+
+t.test('an enrollment removes the keyring file only if that lacks its key', async t => {
+  const settings = settingsWith({ dataDir: t.testdir({ serf: { 'local.keyring': JSON.stringify([other, one]) } }) })
+  const file = path.join(settings.dataDir, 'serf', 'local.keyring')
+  removeForeignKeyring(settings, one)
+  t.ok(fs.existsSync(file))
+  removeForeignKeyring(settings, readEncryptionKey(one).joinKey)
+  t.notOk(fs.existsSync(file))
+})
+
+t.test('only the agent can enter the directory of the keyring file', needs('file modes'), async t => {
+  const encryption = { ...settingsWith().encryption, encrypt: one }
+  const settings = settingsWith({ dataDir: t.testdir(), encryption })
+  openKeyring(settings, new RecordingLog())
+  t.equal(fs.statSync(path.join(settings.dataDir, 'serf')).mode & 0o777, 0o700)
 })

@@ -1,0 +1,58 @@
+import t, { type Test } from 'tap'
+import { preflight } from '../../../src/app/enrollment/preflight.js'
+import { createQuery, kvPut, register, type CatalogCommand } from '../../../src/catalog/index.js'
+import { errorMessage } from '../../../src/lib/errors.js'
+import { readEncryptionKey } from '../../../src/lib/tls/encryption-key.js'
+import { queryData, queryId } from '../../catalog/queries/samples.js'
+import { kvData, openCatalog } from '../../catalog/samples.js'
+import type { Files } from '../../declared/datacenter.js'
+import { testKeys } from '../../support/identity.js'
+import { needs } from '../../support/needs.js'
+import { etcdData, startConfig } from '../start-config.js'
+
+interface Machine {
+  readonly written?: object
+  readonly data?: Files
+  readonly stored?: CatalogCommand<unknown>
+  readonly server?: boolean
+  readonly isOwnCluster?: boolean
+}
+
+const ca = readEncryptionKey(testKeys.one).servers.publicKey
+
+/** Returns `fit`, or why the machine cannot enroll. */
+async function check(t: Test, { written = {}, data, stored, server = false, isOwnCluster = false }: Machine) {
+  const { catalog } = await openCatalog(t)
+  if (stored !== undefined) await catalog.execute(stored)
+  const config = startConfig(t, written, data)
+  return preflight({ server, ca, secret: '', addresses: [] }, { config, catalog, isOwnCluster }).then(
+    () => 'fit',
+    errorMessage,
+  )
+}
+
+void t.test('a single server does not enroll if that would lose its keys, other nodes or queries', async t => {
+  const address = '192.0.2.1'
+  t.equal(await check(t, { stored: register({ node: 'Web', address }) }), 'fit')
+  t.match(await check(t, { stored: kvPut(kvData('a')) }), 'holds 1 keys that would be lost')
+  t.match(await check(t, { stored: register({ node: 'db', address }) }), 'holds 1 other nodes that')
+  t.match(await check(t, { stored: createQuery(queryData({ id: queryId(1), name: 'q' })) }), 'holds 1 prepared')
+})
+
+void t.test('a server with etcd data enrolls only as a server of its own cluster', needs('Linux'), async t => {
+  const hasData = /has the data of a server/
+  t.match(await check(t, { data: etcdData, server: true }), hasData)
+  t.match(await check(t, { data: etcdData, isOwnCluster: true }), hasData)
+  t.match(await check(t, { data: { 'store/move-to-etcd': '' } }), hasData)
+  const written = { encrypt: testKeys.other }
+  t.match(await check(t, { written, data: etcdData, server: true, isOwnCluster: true }), /is not the key/)
+})
+
+void t.test('a machine does not enroll with a role, a key or a token that would override the result', async t => {
+  t.equal(await check(t, { written: { encrypt: testKeys.one } }), 'fit')
+  t.match(await check(t, { written: { encrypt: testKeys.other } }), /is not the key/)
+  t.match(await check(t, { written: { acl: { tokens: { agent: 'own' } } } }), /has tokens already/)
+  t.match(await check(t, { data: { 'acl-tokens.json': { agent: 'own' } } }), /has tokens already/)
+  t.match(await check(t, { written: { server: true } }), /contradicts/)
+  t.match(await check(t, { written: { server: false }, server: true }), /contradicts/)
+})
