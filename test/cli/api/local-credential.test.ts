@@ -10,6 +10,7 @@ import {
   localConnectionName,
   localCredentialProof,
 } from '../../../src/model/acl/local-credential.js'
+import { needsSymlinks } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const secret = 'a'.repeat(64)
@@ -68,4 +69,12 @@ t.test('an agent never forwards the local credential', t => {
   for (const headers of [forwardedHeaders(request, []), batchedHeaders(request, [])])
     t.strictSame([headers.includes('forwarded'), headers.includes(secret)], [true, false])
   t.end()
+})
+
+t.test('the CLI does not follow a link that has the name of the credential file', needsSymlinks, async t => {
+  const directory = temporaryDirectory(t)
+  const File = path.join(directory, 'local-credential')
+  fs.writeFileSync(path.join(directory, 'other'), secret)
+  fs.symlinkSync('other', File)
+  t.equal(await lookUp(t, proof => ({ File, Proofs: [proof] })), undefined)
 })

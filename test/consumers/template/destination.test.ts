@@ -1,0 +1,43 @@
+// @requires posix
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import type { TemplateDefinition } from '../../../src/config/index.js'
+import { TemplateDestination } from '../../../src/consumers/template/destination.js'
+import { assertPrivateMode } from '../../support/file-mode.js'
+import { recordFlushes } from '../../support/flushes.js'
+import { needs } from '../../support/needs.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
+
+/** A destination that exists, with the content `old`. */
+function open(t: Test, oldMode: number, more: Partial<TemplateDefinition> = {}) {
+  const folder = temporaryDirectory(t)
+  const file = path.join(folder, 'out')
+  fs.writeFileSync(file, 'old', { mode: oldMode })
+  const definition = { destination: file, user: '', group: '', command: [], ...more } as TemplateDefinition
+  return { folder, file, destination: new TemplateDestination(definition) }
+}
+
+void t.test('a stricter mode applies even if the content is unchanged', async t => {
+  const { file, destination } = open(t, 0o644, { mode: 0o600 })
+  t.equal(await destination.stage(Buffer.from('old')), false)
+  assertPrivateMode(t, file)
+})
+
+void t.test('a private destination stays private, and is not staged through a link', async t => {
+  const { folder, file, destination } = open(t, 0o600)
+  fs.writeFileSync(path.join(folder, 'other'), 'other')
+  fs.symlinkSync('other', destination.staged)
+  await destination.stage(Buffer.from('secret'))
+  await destination.commit()
+  assertPrivateMode(t, file)
+  t.equal(fs.readFileSync(path.join(folder, 'other'), 'utf8'), 'other')
+})
+
+void t.test('the content and the pending command are flushed before the file is replaced', needs('Linux'), async t => {
+  const { folder, destination } = open(t, 0o644, { command: ['true'] })
+  const flushed = await recordFlushes(t, folder)
+  await destination.stage(Buffer.from('new'))
+  await destination.commit()
+  t.strictSame(flushed, ['.out.muster-new', '.'])
+})
