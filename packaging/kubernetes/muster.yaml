@@ -135,6 +135,7 @@ spec:
             - -node=$(NAME)
             - -advertise=$(ADDRESS)
             - -client=0.0.0.0
+            - -hcl=snapshots{directory="/var/lib/muster/snapshots"}
             - -config-dir=/etc/muster
             - -data-dir=/var/lib/muster
           env:

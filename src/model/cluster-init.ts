@@ -16,6 +16,10 @@ export interface InitPlan {
   readonly Bind: string
   /** Whether the file has to enable the web UI. It does not if the operator has decided that. */
   readonly SetsUi: boolean
+  /** Where the agent saves snapshots with the file; '' if the operator has turned them off. */
+  readonly SnapshotDirectory: string
+  /** Whether the file has to name that directory. It does not if the operator has decided that. */
+  readonly SetsSnapshots: boolean
   /** The address that the agent advertises with the file. */
   readonly Address: string
   /** The user and group that must be able to read the file; -1 on Windows. */

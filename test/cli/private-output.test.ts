@@ -15,7 +15,19 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const [Uid, Gid] = [process.geteuid?.() ?? -1, process.getegid?.() ?? -1]
 const initPlan = (File: string) =>
-  ({ File, Uid, Gid, State: 'missing', Address: '', Bind: '', SetsUi: false, Warnings: [], Proof: '' }) as const
+  ({
+    File,
+    Uid,
+    Gid,
+    State: 'missing',
+    Address: '',
+    Bind: '',
+    SetsUi: false,
+    SnapshotDirectory: '',
+    SetsSnapshots: false,
+    Warnings: [],
+    Proof: '',
+  }) as const
 
 void t.test("init's file is private and durable, and never replaces one", needs('Linux'), async t => {
   const folder = temporaryDirectory(t)

@@ -113,16 +113,18 @@ t.test('the agent still starts after the machine has got a second network', t =>
   onMachine(t, script('start && init && stop && ip address add 172.17.0.1/16 dev eth0 && start'), isSecured),
 )
 
-t.test("it retains the operator's address and UI setting, and warns about what needs a token", t =>
+t.test("it retains the operator's address, UI and snapshot settings, and warns about what needs a token", t =>
   onMachine(
     t,
     script(`
 echo '{ bind_addr: "127.0.0.1", ui_config: { enabled: false }, store: { etcd: { program: "/no/etcd" } } }' > conf/0.json5
+echo '{ snapshots: { directory: "" } }' > conf/1.json5
 echo '{ service: { name: "job", check: { ttl: "1m" } }, watches: [{ type: "nodes", args: ["true"] }] }' > conf/job.json5
 start && muster services register -name=api && init`),
-    session(`$ cat code; grep -cE 'bind_addr|ui_config' conf/10-init.json5; grep ^Warning err
+    session(`$ cat code; grep -cE 'bind_addr|ui_config|snapshots:' conf/10-init.json5; grep ^Back out; grep ^Warning err
 0
 0
+Back up that file, and the data with "muster snapshot save".
 Warning: only agents on this machine can join 127.0.0.1
 Warning: client agents can join this server, but no second server: ...
 Warning: these services were registered through the API. ...: api

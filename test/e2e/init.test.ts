@@ -9,7 +9,7 @@ t.test('muster init secures an agent, which retains its data and its services', 
 0
 This agent is now a server at 10.0.0.1, with encryption and ACLs that deny by default.
 Its settings, the encryption key and the management token are in .../conf/10-init.json5.
-Back up that file, and the data with "muster snapshot save".
+Back up that file, and the scheduled snapshots in .../data/snapshots.
 Your commands to this agent use the copy of that token in .../.config/muster/tokens/....token.
 
 To add 2 more servers, run one of these lines on each, before ... UTC:
@@ -21,6 +21,8 @@ To add client agents, run this line on each, before ... UTC:
 
 For more join tokens, run "muster join-token create", with -server for a server.
 10.0.0.1
+$ timeout 60 sh -c 'until ls data/snapshots/*.snap; do sleep 0.1; done' 2> /dev/null
+data/snapshots/...Z_n1_..._1.snap
 $ muster kv get color
 blue
 $ curl -s 127.0.0.1:8500/v1/kv/color
@@ -29,7 +31,7 @@ $ stat -c %a conf/10-init.json5 .config/muster/tokens/*; ls -A conf | xargs
 600
 600
 10-init.json5 web.json5
-$ grep -oE '"[^"]{36,}"' conf/10-init.json5 | tr -d '"' > secrets; wc -l < secrets; cat log out err | grep -cFf secrets
+$ grep -oE '"[^"]{36,}"' conf/10-init.json5 | grep -v snapshots | tr -d '"' > secrets; wc -l < secrets; cat log out err | grep -cFf secrets
 5
 0`),
   ),

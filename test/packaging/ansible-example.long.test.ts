@@ -14,5 +14,7 @@ t.test('the Ansible playbook in the documentation installs a whole cluster in on
   s1.write('/root/hosts', '[servers]\n10.0.0.[1:3]\n[clients]\n10.0.0.4\n')
   await s1.get('cd && LC_ALL=C.UTF-8 ANSIBLE_PIPELINING=1 ansible-playbook -i hosts --become-method=su play.yml')
   await until('the client resolves all instances', async () => (await lookup(client, 'web')) === allAddresses)
+  await until('a server saves a snapshot', () => s1.get('ls /var/backups/muster/*.snap'))
+  t.notMatch(await client.get('cat /etc/muster/00-agent.json5'), 'snapshots')
   t.equal((await client.sh(`grep -rlF -e ${management} -e ${key} /etc /root /tmp /var/lib /var/log`)).out, '')
 })

@@ -4,6 +4,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { startKubeApiServer, type KubeApiServer } from '../support/kube-apiserver.js'
 import { Network } from '../support/net.js'
+import { readText } from '../support/read-text.js'
 import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
@@ -192,6 +193,13 @@ t.test('the Kubernetes manifest installs three servers and a client agent with A
     t.match(await muster(client, 'kv put color red'), /Permission denied/)
     t.match(await muster(servers[0], 'kv put color red'), /Success/)
     t.equal((await muster(servers[0], 'members')).match(/ alive /g)?.length, 4)
+  })
+
+  await t.test('the documented command prints the newest scheduled snapshot of a server', async t => {
+    const [, command = ''] = /sh -c '(.*)' > latest\.snap/.exec(readText('docs/kubernetes-and-ansible.md')) ?? []
+    const inspect = () =>
+      pod(servers[0]).exec('sh', '-c', `${command} > /tmp/snap && muster snapshot inspect /tmp/snap`)
+    t.match(await until('there is one', async () => (await inspect()).out), /Index +\d+/)
   })
 
   await t.test('a client agent pod gets neither the encryption key nor a management token', async t => {

@@ -48,7 +48,7 @@ t.test('the commands in docs/cluster-by-hand.md set up and restore a cluster by 
   await runOnMachines(t, byHand('Replace one of its servers'), fleet)
   await isHealthy('the replacement')
 
-  await loseServers(t, fleet, deb)
+  await loseServers(t, fleet, deb, '/root')
   await runOnMachines(t, byHand('Restore its servers'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')

@@ -33,13 +33,24 @@ export async function reinstall(t: Test, fleet: FleetMachine[], deb: string, ind
   await runOnMachines(t, section('Install'), indexes.map(at))
 }
 
-/** Loses all servers, and gives the new `server1` the latest backup. */
-export async function loseServers(t: Test, fleet: FleetMachine[], deb: string): Promise<void> {
+/** Resolves with the newest scheduled snapshot of `server2` in base64, as a backup system would copy it. */
+const scheduledSnapshot = (fleet: readonly FleetMachine[]): Promise<string> =>
+  until('server2 has saved a snapshot', () =>
+    (fleet[1] ?? assert.fail()).get('file=$(ls /var/backups/muster/*.snap | tail -1) && base64 -w0 "$file"'),
+  )
+
+/**
+ * Loses all servers, and gives the new `server1` the backups.
+ * @param parent the directory of `server1` that contains `muster` with its secrets
+ */
+export async function loseServers(t: Test, fleet: FleetMachine[], deb: string, parent: string): Promise<void> {
   const first = () => fleet[0] ?? assert.fail()
-  const backup = await first().get('base64 -w0 $(ls /var/backups/muster/*.tar.gz | tail -1)')
+  const files = await first().get(`tar -cz -C ${parent} muster | base64 -w0`)
+  const snapshot = await scheduledSnapshot(fleet)
   await reinstall(t, fleet, deb, [0, 1, 2])
-  first().write('/root/backup', backup)
-  await first().get('base64 -d /root/backup > /root/backup.tar.gz')
+  first().write('/root/files', files)
+  first().write('/root/snapshot', snapshot)
+  await first().get('cd /root && base64 -d files | tar -xz && base64 -d snapshot > latest.snap')
 }
 
 /** Returns what the probe has logged since the previous call. */

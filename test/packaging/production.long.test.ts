@@ -62,8 +62,9 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await runOnMachines(t, section(...setup, 'Monitor the fleet'), fleet)
   await startProbe(client)
   await admin('muster kv put greeting hello')
+  t.match(await admin('ls /var/backups/muster'), /_server1_.*\.snap$/, 'muster init has scheduled snapshots')
   await runOnMachines(t, section('Back up'), fleet)
-  t.match(await admin('env -i PATH=/usr/bin:/bin /etc/cron.daily/muster-backup'), /^Saved/, 'the job needs no login')
+  t.equal(await admin('stat -c %U:%a /var/backups/muster /var/backups/muster/*.snap'), 'muster:700\nmuster:600')
   await isHealthy('the installation')
 
   t.match(await admin('muster doctor'), /\bok\b/)
@@ -103,7 +104,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await runOnMachines(t, section('Replace a server'), fleet)
   await isHealthy('the replacement')
 
-  await loseServers(t, fleet, deb)
+  await loseServers(t, fleet, deb, '/etc')
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await isHealthy('the restore')

@@ -5,6 +5,7 @@ import type { AgentApi } from '../../agent/index.js'
 import type { Membership } from '../../cluster/index.js'
 import { machineInterfaces, type AgentHistory, type Settings } from '../../config/index.js'
 import type { HttpServerOptions } from '../../http/index.js'
+import { assertWritable } from '../../lib/fs/folder.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { isWildcard } from '../../lib/net/listen.js'
 import { initFileName, initProof, type InitPlan } from '../../model/cluster-init.js'
@@ -33,6 +34,8 @@ interface ClusterInitDeps
 /** Time for the response to be sent before the agent restarts. */
 const responseDelayMs = 100
 
+const packagedSnapshotDirectory = '/var/backups/muster'
+
 const anyAddress = '0.0.0.0'
 
 const singleServer: AgentHistory = { etcd: false, role: undefined }
@@ -57,7 +60,13 @@ export class ClusterInit {
     if (activeFile !== undefined) {
       assertStillDenies(settings)
       assertHasBind(settings, bind)
-      return { ...(await this.#describe(activeFile, settings)), State: 'active', Bind: '', SetsUi: false }
+      return {
+        ...(await this.#describe(activeFile, settings)),
+        State: 'active',
+        Bind: '',
+        SetsUi: false,
+        SetsSnapshots: false,
+      }
     }
     assertIsUnsecuredAndAlone({ settings, isEncrypted: identities.agent.keyring !== undefined, others: this.#others })
     const load = config.preview(singleServer)
@@ -69,8 +78,14 @@ export class ClusterInit {
     assertHasBind(next, bind)
     await this.#assertCanRestart(next)
     const { Warnings, ...described } = await this.#describe(file, next)
+    const setsSnapshots =
+      ownFile === undefined
+      && next.snapshots.directory === ''
+      && load.settingOrigin('snapshots.directory') === undefined
     return {
       ...described,
+      ...(setsSnapshots && { SnapshotDirectory: newSnapshotDirectory(next.dataDir) }),
+      SetsSnapshots: setsSnapshots,
       State: ownFile === undefined ? 'missing' : 'written',
       Bind: newBind,
       SetsUi: load.settingOrigin('ui_config.enabled') === undefined,
@@ -94,13 +109,17 @@ export class ClusterInit {
     return plan
   }
 
-  async #describe(file: string, next: Settings): Promise<Omit<InitPlan, 'State' | 'Bind' | 'SetsUi'>> {
+  async #describe(
+    file: string,
+    next: Settings,
+  ): Promise<Omit<InitPlan, 'State' | 'Bind' | 'SetsUi' | 'SetsSnapshots'>> {
     const { access, config } = this.#deps
     const localCredential = access?.localCredential?.secret
     const { initialManagement } = config.settings.acl.tokens
     return {
       File: path.resolve(file),
       Address: next.advertiseAddr,
+      SnapshotDirectory: next.snapshots.directory,
       Uid: process.geteuid?.() ?? -1,
       Gid: process.getegid?.() ?? -1,
       Warnings: [...addressWarnings(next), ...(await etcdWarnings(next))],
@@ -164,6 +183,16 @@ export class ClusterInit {
             `use an address of this machine, and stop the program that has the port or change ports.${key}`,
           )
       }
+  }
+}
+
+/** Prefers the directory that the package creates, if this agent can write there. */
+function newSnapshotDirectory(dataDir: string): string {
+  try {
+    assertWritable(packagedSnapshotDirectory)
+    return packagedSnapshotDirectory
+  } catch {
+    return path.resolve(dataDir, 'snapshots')
   }
 }
 

@@ -2,6 +2,7 @@
 muster_package: muster_0.4.0_amd64.deb
 # The agent's own settings, as in /etc/muster/00-agent.json5. A server of three also has server and bootstrap_expect.
 # Without data_dir, a machine keeps the one that it has, which is /var/lib/muster at first.
+# Without snapshots.directory, a server saves its snapshots in /var/backups/muster.
 muster_settings: {}
 # Whether to install etcd. Servers of a cluster need it, unless their settings name other endpoints or another program.
 muster_install_etcd: >-

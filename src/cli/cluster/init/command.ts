@@ -23,7 +23,7 @@ export const command: CliCommand = {
   usage: 'init [options]',
   description:
     'Turns the agent on this machine into the first server of a cluster with encryption and ACLs that deny by default, and prints the commands that add other machines. '
-    + 'It writes the settings and secrets to 10-init.json5 in the configuration directory and restarts the agent, which keeps its data. '
+    + 'It writes the settings and secrets to 10-init.json5 in the configuration directory and restarts the agent, which keeps its data and saves a snapshot every hour. '
     + 'Your later commands to this agent use the management token. Repeating it completes an interrupted run, and prints new join tokens.',
   examples: [
     ['muster init', 'as root, or as the user who owns the agent and its configuration'],
@@ -118,10 +118,10 @@ async function untilRestarted(client: ApiClient, { File }: InitPlan, management:
   }
 }
 
-const summary = ({ State, Address, File }: InitPlan): string => `\
+const summary = ({ State, Address, File, SnapshotDirectory }: InitPlan): string => `\
 This agent ${State === 'active' ? 'already is' : 'is now'} a server at ${Address}, with encryption and ACLs that deny by default.
 Its settings, the encryption key and the management token are in ${File}.
-Back up that file, and the data with "muster snapshot save".
+Back up that file, and ${SnapshotDirectory === '' ? 'the data with "muster snapshot save"' : `the scheduled snapshots in ${SnapshotDirectory}`}.
 `
 
 /** Returns a line for the summary. The cluster works without the copy, so a failure is only a warning. */

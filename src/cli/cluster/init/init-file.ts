@@ -20,13 +20,18 @@ const uiLines = `
   ui_config: { enabled: true },
 `
 
+const snapshotLines = (directory: string): string => `
+  // By default one every hour, for two days. Have your backup system copy them off the machine.
+  snapshots: { directory: ${JSON.stringify(directory)} },
+`
+
 /** Returns the file, with new secrets. */
-const newText = ({ Bind, SetsUi }: InitPlan): string => `\
+const newText = ({ Bind, SetsUi, SetsSnapshots, SnapshotDirectory }: InitPlan): string => `\
 // Written by "muster init", which never changes it again. You can edit it.
 // Back it up: a snapshot is not enough to restore the cluster. Its secrets give full control, so do not share it.
 {
   server: true,
-${Bind === '' ? '' : bindLines(Bind)}${SetsUi ? uiLines : ''}
+${Bind === '' ? '' : bindLines(Bind)}${SetsUi ? uiLines : ''}${SetsSnapshots ? snapshotLines(SnapshotDirectory) : ''}
   // Encrypts and authenticates the traffic between agents. Update it after you rotate the key with "muster keyring".
   encrypt: "${randomBytes(32).toString('base64')}",
 
