@@ -176,12 +176,13 @@ function unmountBelow(directory: string): void {
   }
 }
 
-/** Kills the processes and removes the directories that killed test runs left behind. */
+/** Kills the processes and removes the directories that this user's killed test runs left behind. */
 function removeStale(): void {
   for (const name of fs.readdirSync(os.tmpdir())) {
     const pid = Number(/^muster-cluster-(\d+)-/.exec(name)?.[1] ?? process.pid)
     if (isRunning(pid)) continue
     const directory = path.join(os.tmpdir(), name)
+    if (fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.geteuid?.()) continue
     killAll(processesOf([directory]))
     unmountBelow(directory)
     fs.rmSync(directory, { recursive: true, force: true })

@@ -1,6 +1,5 @@
 // @requires coreutils
 import fs from 'node:fs'
-import os from 'node:os'
 import path from 'node:path'
 import fc from 'fast-check'
 import t, { type Test } from 'tap'
@@ -83,6 +82,7 @@ t.test('a remote exec job runs a shell command, program or script, and reports o
     [{ Args: ['/no/such/program'] }, /^cannot be started: .*ENOENT/, '255'],
     [{ Command: 'kill -9 $$' }, /^$/, '137'],
   ]
+  const folders: string[] = []
   for (const [job, output, exit] of cases) {
     const kv = new Kv({ Wait: 2e9, ...job })
     start(t, kv)
@@ -90,8 +90,10 @@ t.test('a remote exec job runs a shell command, program or script, and reports o
     t.equal(kv.keys.get('n1/exit'), exit, JSON.stringify(job))
     t.match(kv.output, output)
     t.equal([...kv.keys.keys()][0], 'n1/ack')
+    folders.push(...(/^from (.*)\/script$/m.exec(kv.output)?.slice(1) ?? []))
   }
-  await until('no script is left', () => !fs.readdirSync(os.tmpdir()).some(name => name.startsWith('muster-exec-')))
+  t.equal(folders.length, 1)
+  await until('no script is left', () => !folders.some(folder => fs.existsSync(folder)))
 })
 
 t.test('a silent remote exec job sends heartbeats, and its processes are killed when its session ends', async t => {
