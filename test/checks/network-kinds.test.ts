@@ -158,7 +158,7 @@ void t.test('a UDP check passes on a reply or on silence, and is critical if the
     output: `dial udp 127.0.0.1:${closed.port}: connect: connection refused`,
   })
   t.match(await check('nowhere'), { status: 'critical', output: /not an address/ })
-  t.match(await check('nowhere.invalid:1'), { status: 'critical', output: /no such host|temporary failure/ })
+  t.match(await check('nowhere..invalid:1'), { status: 'critical', output: /no such host/ })
 })
 
 void t.test('an h2ping check passes only if an HTTP/2 server acknowledges the ping', async t => {

@@ -268,9 +268,10 @@ void t.test('an HTTP request that cannot be sent makes the check critical instea
     output: /bad name/,
   })
   t.match(await check('http://127.0.0.1:1/', { method: 'B D' }), { status: 'critical', output: /Method/ })
-  t.match(await check('http://nowhere.invalid/'), {
+  // A name with an empty label fails without a query, so the result does not depend on the network.
+  t.match(await check('http://nowhere..invalid/'), {
     status: 'critical',
-    output: /dial tcp nowhere.invalid:80: (no such host|temporary failure)/,
+    output: /dial tcp nowhere..invalid:80: no such host/,
   })
 })
 
