@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
+import { loopbackAddress } from './loopback-address.js'
 import { temporaryDirectory } from './temporary-directory.js'
 import { until } from './until.js'
 
@@ -46,7 +47,9 @@ export async function scrape<Job extends string>(
   }
   // JSON is valid YAML.
   fs.writeFileSync(path.join(folder, 'prometheus.yml'), JSON.stringify(settings))
-  const args = ['--config.file=prometheus.yml', '--web.listen-address=127.0.0.1:0', '--storage.tsdb.path=data']
+  // Each version logs a port that it has chosen in another way, or not at all.
+  const address = `${await loopbackAddress()}:9090`
+  const args = ['--config.file=prometheus.yml', `--web.listen-address=${address}`, '--storage.tsdb.path=data']
   const prometheus = spawn('prometheus', args, { cwd: folder, stdio: ['ignore', 'ignore', 'pipe'] })
   const exited = new Promise(resolve => prometheus.once('exit', resolve))
   let stderr = ''
@@ -54,8 +57,8 @@ export async function scrape<Job extends string>(
     stderr += String(chunk)
   })
   try {
-    const address = await until('Prometheus listens', () => /msg="Listening on" address=(\S+)/.exec(stderr)?.[1])
     return await until('Prometheus has scraped', async () => {
+      if (prometheus.exitCode !== null) throw new Error(`Prometheus has exited: ${stderr}`)
       const { data } = (await (await fetch(`http://${address}/api/v1/targets`)).json()) as Targets
       const outcomes = data.activeTargets.map(({ labels, health, lastError }): [string, string] => [
         labels.job,
