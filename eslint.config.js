@@ -151,6 +151,22 @@ export default tseslint.config(
     },
   },
   {
+    // A commit passes or fails by itself. Only addresses must differ between the processes of a run.
+    files: ['test/**/*.ts'],
+    ignores: ['test/support/{fast-check,loopback-address}.ts'],
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        { name: 'fast-check', message: 'Import test/support/fast-check.ts, which sets the seed.' },
+        { name: 'node:crypto', importNames: ['randomInt'], message: 'Use newRandom of test/support/seeded.ts.' },
+      ],
+      'no-restricted-properties': [
+        'error',
+        { object: 'Math', property: 'random', message: 'Use newRandom of test/support/seeded.ts.' },
+      ],
+    },
+  },
+  {
     files: ['{tools,site}/**/*.{mjs,cjs}', '*.js', '*.cjs'],
     languageOptions: {
       globals: {

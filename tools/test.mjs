@@ -5,9 +5,10 @@
 //   node tools/test.mjs                     unit and system tests
 //   node tools/test.mjs test/dns            only these files and folders
 //   node tools/test.mjs --unit              only unit tests
-//   node tools/test.mjs --long              the long tests as well
+//   node tools/test.mjs --long              the long tests as well, and all with a new seed
 //   node tools/test.mjs --record [...]      also updates tools/test/durations.json
 //   node tools/test.mjs --update-surface    lets test/compat/surface.test.ts add to surface.txt
+import { randomInt } from 'node:crypto'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -39,6 +40,8 @@ if (args.includes('--long')) {
   process.env.HISTORY_SECONDS ??= '120'
   process.env.LEAK_SECONDS ??= '60'
   process.env.PROPERTY_RUNS ??= '1'
+  process.env.TEST_SEED ??= String(randomInt(2, 2 ** 31))
+  console.log(howToRepeat())
 }
 if (args.includes('--update-surface')) process.env.UPDATE_SURFACE = '1'
 
@@ -73,6 +76,10 @@ await runPool(systemTasks, Math.ceil(cores * 2.5))
 await Promise.all([runPool(drills, 1), runPool(unitTasks, cores)])
 if (args.includes('--record')) saveDurations()
 printSummary()
+
+function howToRepeat() {
+  return `To repeat the random choices of this run: TEST_SEED=${process.env.TEST_SEED} npm run test:long -- FILE`
+}
 
 /** Runs tasks in order, at most `jobs` at a time. */
 function runPool(queue, jobs) {
@@ -128,6 +135,7 @@ function printSummary() {
   if (skips.length > 0) console.log(`\nskipped${skipsFail ? ', which is a failure in CI' : ''}:\n${skips.join('\n')}`)
   if (missing.size > 0) console.log(`\n${remedies([...missing]).join('\n')}`)
   if (failures.length > 0) console.log(`\nfailed:\n${failures.join('\n')}`)
+  if (failures.length > 0 && args.includes('--long')) console.log(`\n${howToRepeat()}`)
   const total = count => results.reduce((sum, result) => sum + count(result), 0)
   const passed = total(result => result.passed)
   // A file that fails outside of its tests counts as one failed test.

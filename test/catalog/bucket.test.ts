@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
 import t from 'tap'
 import { Index, type TableRow } from '../../src/catalog/bucket.js'
+import fc from '../support/fast-check.js'
 
 interface Value {
   readonly name: string | undefined

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { CommitOrder, type CommitPosition } from '../../src/catalog/commit-order.js'
 import { nextTurn } from '../../src/lib/async/next-turn.js'
+import fc from '../support/fast-check.js'
 
 interface Keys {
   readonly reads: readonly string[]

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Catalog, deregister, nearestFirst, register, removeNode, updateCoordinates } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../src/model/catalog/coordinate.js'
 import { openMemoryStore } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 
 const at = (x: number): Coordinate => ({
   ...startCoordinate,

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { canonicalAddress, checkKey, nodeKey, serviceKey } from '../../src/catalog/index.js'
 import { compareText } from '../../src/lib/text/text-order.js'
@@ -14,6 +13,7 @@ import { storedCheckFields } from '../../src/model/catalog/check-fields.js'
 import { serviceFields } from '../../src/model/catalog/service-fields.js'
 import { pair } from '../../src/catalog/order.js'
 import { revision } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 import { checkData, nodeData, serviceData } from './samples.js'
 
 const text = fc.oneof(

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { MusterError } from '../../src/lib/errors.js'
 import { Catalog, deregister, pushNode, register, syncNode } from '../../src/catalog/index.js'
@@ -7,6 +6,7 @@ import type { CatalogReads, CatalogCommand, RegisterRequest, SyncRequest, Topic 
 import { systemClock } from '../../src/lib/async/clock.js'
 import { openMemoryStore } from '../../src/store/index.js'
 import { countCommits, engines, type CountedStore, type TestEngine } from '../support/engines.js'
+import fc from '../support/fast-check.js'
 import { Model } from './model.js'
 import { checkData, nodeData, serviceData, uuid } from './samples.js'
 

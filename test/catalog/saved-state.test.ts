@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Catalog, createSession, initializeClusterId, kvPut, memberAlive, register } from '../../src/catalog/index.js'
 import { encodeNode, decodeNode } from '../../src/catalog/entry-codec.js'
@@ -7,6 +6,7 @@ import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state
 import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, revision, type StoreEntry } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 import { agentInfo, uuid } from '../cluster/membership/samples.js'
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']

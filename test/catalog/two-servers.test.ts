@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import {
   Catalog,
@@ -18,6 +17,7 @@ import { MusterError } from '../../src/lib/errors.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, type Store } from '../../src/store/index.js'
 import { FakeClock } from '../support/fake-clock.js'
+import fc from '../support/fast-check.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { laggingStore } from './kv/lagging-store.js'
 import { contents, uuid } from './samples.js'

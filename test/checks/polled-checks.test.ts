@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import type { CheckResult } from '../../src/checks/index.js'
 import { PolledChecks } from '../../src/checks/polled-checks.js'
 import type { CheckDefinition } from '../../src/config/index.js'
 import { FakeClock } from '../support/fake-clock.js'
+import fc from '../support/fast-check.js'
 import { definition, plainTls, someTcp } from './definition.js'
 
 interface Setup {

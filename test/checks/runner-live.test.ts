@@ -4,6 +4,7 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { startWebServer } from '../support/web-server.js'
 import { until } from '../support/until.js'
 import { definition, plainTls } from './definition.js'
+import { newRandom } from '../support/seeded.js'
 
 /** A runner on the machine's clock and the last report of each check. */
 function live(): { runner: CheckRunner; last: Map<string, string>; reports: () => number } {
@@ -11,7 +12,7 @@ function live(): { runner: CheckRunner; last: Map<string, string>; reports: () =
   let reports = 0
   const runner = createCheckRunner({
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
     concurrency: 50,
     tls: plainTls,
     reports: {

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Schedule } from '../../src/checks/schedule.js'
 import { FakeClock } from '../support/fake-clock.js'
+import fc from '../support/fast-check.js'
 
 interface Item {
   due: number

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { applyThresholds, initialCounts } from '../../src/checks/thresholds.js'
 import type { CheckResult } from '../../src/checks/index.js'
+import fc from '../support/fast-check.js'
 
 const results: Readonly<Record<string, CheckResult>> = {
   p: { status: 'passing', output: '' },

@@ -1,10 +1,10 @@
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import type { DnsExplanation } from '../../src/cli/explain/explanation.js'
 import { startAgent, type AgentProcess } from '../support/agent-process.js'
 import { commandLine } from '../support/command-line.js'
+import fc from '../support/fast-check.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { run } from '../support/run.js'
 

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { delayToSlot } from '../../src/cluster/heartbeat-slots.js'
+import fc from '../support/fast-check.js'
 
 void t.test(
   'heartbeats are aligned to time slots in large clusters, and the slots narrow as the cluster grows',

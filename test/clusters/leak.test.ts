@@ -1,14 +1,14 @@
 import t from 'tap'
 import { queryDns as askDns } from '../dns/support/dns-client.js'
 import { admitTenants, queryDnsAs, manageBy, sharedAccess } from '../http/access/admit-tenants.js'
-import { leakRun, leakSeconds, checkForLeaks } from '../http/access/leaks.js'
+import { leakSeconds, checkForLeaks } from '../http/access/leaks.js'
 import { sendRequest, type TestRequestOptions } from '../http/support/send-request.js'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
 t.setTimeout((leakSeconds + 240) * 1000)
 
-void t.test(`no data leaks between ACL tokens through a client agent (${leakRun})`, async t => {
+void t.test(`no data leaks between ACL tokens through a client agent (${leakSeconds} s)`, async t => {
   const cluster = newCluster(t)
   const conf = { 'acl.json': sharedAccess }
   const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()

@@ -53,7 +53,7 @@ t.test('a cluster recovers from restarts of its agents and their etcd processes'
 
   await t.test('a cluster recovers its data and members after all servers restart without join flags', async t => {
     for (const server of cluster.servers) await ledger.write(server)
-    for (const signal of someOf(['SIGTERM', 'SIGKILL'])) {
+    for (const signal of someOf(['SIGKILL', 'SIGTERM'])) {
       await Promise.all(cluster.servers.map(server => (signal === 'SIGKILL' ? server.crash() : server.stop(signal))))
       // Without join flags, the servers must find each other from their persisted state.
       for (const server of cluster.servers) server.flags = []

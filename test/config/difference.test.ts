@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { difference } from '../../src/config/index.js'
 import type {
@@ -9,6 +8,7 @@ import type {
   DeclaredService,
   ServiceDefinition,
 } from '../../src/config/index.js'
+import fc from '../support/fast-check.js'
 
 const check = (id: string, ttl: number): CheckDefinition => ({
   id,

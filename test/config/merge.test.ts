@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { merge } from '../../src/config/combine/merge.js'
 import type { SettingsSource } from '../../src/config/combine/merge.js'
+import fc from '../support/fast-check.js'
 
 const source = (file: string, value: Record<string, unknown>): SettingsSource => ({
   value,

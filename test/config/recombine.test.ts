@@ -1,5 +1,4 @@
 import t from 'tap'
-import fc from 'fast-check'
 import { combine } from '../../src/config/combine/combine.js'
 import type { CombineRules } from '../../src/config/combine/combine.js'
 import { readContent } from '../../src/config/read/content.js'
@@ -8,6 +7,7 @@ import type { Contribution } from '../../src/config/combine/contribution.js'
 import { entriesOf } from '../../src/config/complete/entries.js'
 import { ReplacedMap, recombine } from '../../src/config/combine/recombine.js'
 import type { Combination } from '../../src/config/combine/recombine.js'
+import fc from '../support/fast-check.js'
 
 const rules: CombineRules = {
   scriptsAllowed: true,

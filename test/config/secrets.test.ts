@@ -3,9 +3,7 @@ import { report, reporters, type ReportFormat } from '../../src/config/report/in
 import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
 import { validateText } from '../../src/config/validate.js'
 import { propertyRuns } from '../support/property-runs.js'
-import { seeded } from '../support/seeded.js'
-
-const seed = Number(process.env.SECRETS_SEED ?? Math.floor(Math.random() * 2 ** 31))
+import { newRandom } from '../support/seeded.js'
 
 const secrets = {
   uuid: '5c9f0a7e-1b2d-4c3e-8f4a-6d5b7c8e9f01',
@@ -82,8 +80,8 @@ function outputs(text: string, format: 'json' | 'hcl'): string {
 }
 
 for (const [name, format, text] of files)
-  void t.test(`no typo in a config file (${name}) makes an error reveal a secret (SECRETS_SEED=${seed})`, async t => {
-    const random = seeded(seed)
+  void t.test(`no typo in a config file (${name}) makes an error reveal a secret`, async t => {
+    const random = newRandom()
     const unquoted = Object.values(secrets).map(secret => text.replace(`"${secret}"`, () => secret))
     const damaged = Array.from(text, (_, at) => corruptions(text, at, random)).flat()
     const leaks = [text, ...unquoted, ...damaged].flatMap(source => {

@@ -1,9 +1,9 @@
 import path from 'node:path'
-import fc from 'fast-check'
 import t from 'tap'
 import { kvPut } from '../../src/catalog/index.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
+import fc from '../support/fast-check.js'
 import { propertyRuns } from '../support/property-runs.js'
 import { kv, openDatacenter, writeFiles, type Datacenter, type Files } from './datacenter.js'
 

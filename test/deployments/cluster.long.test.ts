@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import t from 'tap'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { startCluster } from '../support/cluster.js'
-import { seeded } from '../support/seeded.js'
+import { newRandom } from '../support/seeded.js'
 import { until } from '../support/until.js'
 import {
   editedOutFirst,
@@ -134,7 +134,7 @@ function violationsIn(
 }
 
 t.test('deployments to three servers lose and reset nothing that both versions declare', async t => {
-  const files = new RandomFiles(seeded(Number(process.env.SEED ?? 1)))
+  const files = new RandomFiles(newRandom())
   const conf = { 'values.json': { kv: [{ prefix: 'dir/', directory: 'values' }] } }
   const { servers } = await startCluster(t, { servers: 3, conf })
   const [observer] = servers as [ClusterAgent]

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Catalog, deregister, register } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
 import type { Responder } from '../../src/dns/responder.js'
 import { openMemoryStore } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 import { encodeQuestion, readReply, type Question } from './support/dns-client.js'
 import { responderOn } from './support/responder.js'
 

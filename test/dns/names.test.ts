@@ -1,8 +1,8 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { formatAddress } from '../../src/dns/records/addresses.js'
 import { isDomainName, parseName } from '../../src/dns/names.js'
 import { recordType } from '../../src/dns/wire/protocol.js'
+import fc from '../support/fast-check.js'
 
 const zones = { domain: 'consul', altDomain: 'test.example' }
 const read = (name: string, type: keyof typeof recordType = 'A'): string => {

@@ -4,6 +4,7 @@ import { queryData, queryId } from '../catalog/queries/samples.js'
 import { openCatalog, startDns } from './support/fixture.js'
 import { localityOf, shortAnswer, web, type Sample } from './support/instances.js'
 import type { DnsChanges } from './support/settings.js'
+import { newRandom } from '../support/seeded.js'
 
 /** The answering agent is n1 in eu/a. */
 const agent = (dns: DnsChanges['dns'] = {}, at = 'eu/a'): DnsChanges => ({
@@ -70,7 +71,7 @@ void t.test('there is no preference in another datacenter, nor in a prepared que
   const catalog = await openCatalog(t, fleet())
   await catalog.execute(createQuery(queryData({ id: queryId(1), name: 'plain' })))
   await catalog.execute(createQuery(queryData({ id: queryId(2), name: 'sorted', service: { near: 'n4' } })))
-  const queries = preparedQueries({ catalog, datacenter: 'dc1', nodeName: 'n1', random: Math.random })
+  const queries = preparedQueries({ catalog, datacenter: 'dc1', nodeName: 'n1', random: newRandom() })
   const dns = await startDns(t, { settings: agent(zone), remote: () => catalog, queries })
   t.equal(shortAnswer(await dns.query(question('web.service.dc2'))), '1 2 3 4 5')
   t.equal(shortAnswer(await dns.query(question('plain.query'))), '1 2')

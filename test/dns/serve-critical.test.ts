@@ -5,6 +5,7 @@ import { unrestrictedCaller } from '../../src/policy/index.js'
 import { queryData, queryId } from '../catalog/queries/samples.js'
 import { callerAllowed } from '../support/caller.js'
 import { FakeClock } from '../support/fake-clock.js'
+import { newRandom } from '../support/seeded.js'
 import { openCatalog, startDns, type DnsFixture } from './support/fixture.js'
 import { shortAnswer, web, type Sample } from './support/instances.js'
 import type { DnsChanges } from './support/settings.js'
@@ -133,7 +134,7 @@ async function withQuery(t: Test, samples: readonly Sample[], service: Partial<S
   await catalog.execute(createQuery(queryData({ id: queryId(1), name, service: { failover, ...service } })))
   const far: { instances: readonly Instance[] | undefined } = { instances: [] }
   const queries = preparedQueries({
-    ...{ catalog, datacenter: 'dc1', nodeName: 'n1', random: Math.random },
+    ...{ catalog, datacenter: 'dc1', nodeName: 'n1', random: newRandom() },
     sees: (_, { node }) => node.node !== 'n9',
     others: { clock: new FakeClock(), nearest: () => ['dc2'], remote: async () => far.instances },
   })

@@ -2,7 +2,6 @@ import { spawnSync } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { connect } from 'node:net'
 import packet from 'dns-packet'
-import fc from 'fast-check'
 import t from 'tap'
 import { aclNotFound, type RegisterRequest } from '../../src/catalog/index.js'
 import { systemClock } from '../../src/lib/async/clock.js'
@@ -11,6 +10,8 @@ import { RecordingLog } from '../support/recording-log.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { dig } from '../support/dig.js'
 import { EmptyArray } from '../support/empty.js'
+import fc from '../support/fast-check.js'
+import { newRandom } from '../support/seeded.js'
 import { until } from '../support/until.js'
 import { encodeQuestion, exchangeTcp, exchangeUdp, framed, readReply } from './support/dns-client.js'
 import { openCatalog, startDns } from './support/fixture.js'
@@ -291,7 +292,7 @@ void t.test('if its port is in use, the DNS server fails to start with a hint an
       log: new RecordingLog(),
       metrics: new RecordingMetrics(),
       clock: systemClock,
-      random: Math.random,
+      random: newRandom(),
       ready: () => true,
     })
   await t.rejects(make(first.port).start(), {

@@ -10,6 +10,7 @@ import { RecordingLog } from '../support/recording-log.js'
 import { testSelector } from '../support/selector.js'
 import { RecordingMetrics } from '../support/recording-metrics.js'
 import { testRpcServer } from '../support/rpc-server.js'
+import { newRandom } from '../support/seeded.js'
 import { until } from '../support/until.js'
 import { seconds } from '../../src/lib/time/duration.js'
 import { queryDns, type Question, type Reply } from './support/dns-client.js'
@@ -41,7 +42,7 @@ async function start(t: Test, deps: Partial<DnsServerDeps> = {}) {
     log,
     metrics,
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
     views: {
       partial: () => true,
       ready: (_datacenter, kind, name) => views.ready(kind, name),

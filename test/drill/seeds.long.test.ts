@@ -1,8 +1,9 @@
 import t from 'tap'
 import { checkRounds } from './check-rounds.js'
 import { drawRounds } from './drill.js'
+import { testSeed } from '../support/seeded.js'
 
-const seeds = process.env.DRILL_SEEDS?.split(',').map(Number) ?? [1 + Math.floor(Math.random() * 1e6)]
+const seeds = process.env.DRILL_SEEDS?.split(',').map(Number) ?? [testSeed]
 
 for (const seed of seeds)
   void t.test(

@@ -1,5 +1,5 @@
-import fc from 'fast-check'
 import t from 'tap'
+import fc from '../support/fast-check.js'
 import { seeded } from '../support/seeded.js'
 import { propertyRuns, someOf } from '../support/property-runs.js'
 import { hasValidOrder, SequentialKey } from './brute-force.js'

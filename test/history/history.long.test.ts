@@ -1,8 +1,8 @@
 import t from 'tap'
-import { seed, assertLinearizable, defaultSeconds as seconds } from './linearizability.js'
+import { assertLinearizable, defaultSeconds as seconds } from './linearizability.js'
 
 t.setTimeout((seconds + 150) * 1000)
 
-t.test(`KV operations on three servers stay linearizable under ${seconds} s of failures (HISTORY_SEED=${seed})`, t =>
+t.test(`KV operations on three servers stay linearizable under ${seconds} s of failures`, t =>
   assertLinearizable(t, { seconds }),
 )

@@ -4,15 +4,12 @@ import path from 'node:path'
 import type { Test } from 'tap'
 import { startCluster } from '../support/cluster.js'
 import { startNetwork } from '../support/net.js'
-import { seeded } from '../support/seeded.js'
+import { newRandom, seeded, testSeed } from '../support/seeded.js'
 import { until } from '../support/until.js'
 import { check } from './checker.js'
 import { injectFaults } from './faults.js'
 import { staleReadViolations } from './stale-reads.js'
 import { readOnce, runClient, runStaleClient, type Workload, type Recording } from './workers.js'
-
-/** Selects the faults: `HISTORY_SEED`, or a seed from the clock. */
-export const seed = Number(process.env.HISTORY_SEED ?? Date.now() % 1_000_000)
 
 /** The length of the recording: `HISTORY_SECONDS`. */
 export const defaultSeconds = Number(process.env.HISTORY_SECONDS ?? 20)
@@ -51,7 +48,7 @@ export async function assertLinearizable(
 
   const startedAt = performance.now()
   const recording: Recording = { operations: [], stale: [], written: new Set(), errors: new Map() }
-  const random = seeded(seed)
+  const random = newRandom()
   const workload: Workload = {
     sessions,
     random,
@@ -64,7 +61,7 @@ export async function assertLinearizable(
         .concat(random() < 0.05 ? ['history/long/0', 'history/long/1'] : [])
     },
   }
-  const injecting = injectFaults(cluster, network, { random: seeded(seed + 1), running: workload.running })
+  const injecting = injectFaults(cluster, network, { random: seeded(testSeed + 1), running: workload.running })
   await Promise.all([
     ...Array.from({ length: 9 }, (_, number) =>
       runClient(`c${number}`, cluster.servers[number % 3]?.address ?? '', workload, recording),
@@ -106,13 +103,19 @@ export async function assertLinearizable(
   t.ok(known > 50, 'enough operations completed')
   t.ok(recording.stale.length > 10)
   if (!t.passing()) {
-    const file = path.join(os.tmpdir(), `muster-history-${seed}.json`)
+    const file = path.join(os.tmpdir(), `muster-history-${testSeed}.json`)
     fs.writeFileSync(
       file,
-      JSON.stringify({ seed, seconds, harmed: faultLog, operations: recording.operations, stale: recording.stale }),
+      JSON.stringify({
+        seed: testSeed,
+        seconds,
+        harmed: faultLog,
+        operations: recording.operations,
+        stale: recording.stale,
+      }),
     )
     t.comment(
-      `the history is in ${file}; HISTORY_SEED=${seed} HISTORY_SECONDS=${defaultSeconds} repeats the same faults`,
+      `the history is in ${file}; TEST_SEED=${testSeed} HISTORY_SECONDS=${defaultSeconds} repeats the same faults`,
     )
   }
 }

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { packTar } from '../../src/backup/snapshot/index.js'
 import { gzipSync } from 'node:zlib'
+import fc from '../support/fast-check.js'
 import { sendRequest, type Reply } from './support/send-request.js'
 import { operatorIds, FakeOperator } from './support/fake-operator.js'
 import { serve, type Served } from './support/serve.js'

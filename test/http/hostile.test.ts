@@ -1,7 +1,7 @@
 import net from 'node:net'
-import fc from 'fast-check'
 import t from 'tap'
 import { readRequestPath } from '../../src/http/request/request-path.js'
+import fc from '../support/fast-check.js'
 import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
 import { propertyRuns } from '../support/property-runs.js'

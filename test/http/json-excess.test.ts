@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { jsonExcess } from '../../src/http/request/json-limits.js'
+import fc from '../support/fast-check.js'
 
 t.test('the limits on JSON nesting depth and value count ignore the contents of strings', async t => {
   const deep = 'it is nested more than 100 deep'

@@ -1,5 +1,4 @@
 import { unfiltered } from '../../src/policy/index.js'
-import fc from 'fast-check'
 import t from 'tap'
 import { gunzipSync } from 'node:zlib'
 import type { Topic } from '../../src/catalog/index.js'
@@ -11,6 +10,7 @@ import { contentKey } from '../../src/http/reads/reads.js'
 import { ResponseCache } from '../../src/http/reads/response-cache.js'
 import { serve, type Served } from './support/serve.js'
 import { consulVersions } from '../../src/consul-version.js'
+import fc from '../support/fast-check.js'
 
 interface MovingTopic extends Topic {
   index: Topic['index']

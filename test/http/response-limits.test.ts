@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { kvPut, register } from '../../src/catalog/index.js'
 import { BodySerializer, jsonList } from '../../src/http/response/body-serializer.js'
 import { layoutJson } from '../../src/http/response/json-layout.js'
 import { StreamMemory } from '../../src/http/response/stream-memory.js'
+import fc from '../support/fast-check.js'
 import { until } from '../support/until.js'
 import { openStream } from './support/open-stream.js'
 import { serve, type Served } from './support/serve.js'
@@ -96,7 +96,7 @@ void t.test('?pretty output matches that of JSON.stringify', async t => {
     },
   )
   t.doesNotThrow(() => {
-    fc.assert(property, { seed: 1, numRuns: 300 })
+    fc.assert(property, { numRuns: 300 })
   })
 })
 

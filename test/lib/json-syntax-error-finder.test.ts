@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import JSON5 from 'json5'
 import t from 'tap'
 import { LineMap } from '../../src/lib/syntax/line-map.js'
 import { json5File, jsonBody } from '../../src/lib/json/dialects.js'
 import { findJsonSyntaxError } from '../../src/lib/json/syntax-error-finder.js'
+import fc from '../support/fast-check.js'
 
 const isAccepted = (parse: (text: string) => unknown, text: string): boolean => {
   try {

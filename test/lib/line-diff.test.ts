@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { lineDiff } from '../../src/lib/text/line-diff.js'
+import fc from '../support/fast-check.js'
 
 const lines = (letters: string): string => [...letters].map(letter => `${letter}\n`).join('')
 
@@ -24,6 +24,6 @@ t.test('applying the unified diff of two random strings to the first yields the 
     return result.join('') === after
   })
   t.doesNotThrow(() => {
-    fc.assert(applies, { seed: 1 })
+    fc.assert(applies)
   })
 })

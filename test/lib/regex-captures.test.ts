@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { compileRegex } from '../../src/lib/text/regex.js'
+import fc from '../support/fast-check.js'
 
 const compileCaptures = (expression: string) => {
   const regex = compileRegex(expression)

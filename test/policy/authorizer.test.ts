@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer } from '../../src/policy/authorizer.js'
 import type { DefaultPolicy } from '../../src/policy/authorizer.js'
@@ -11,6 +10,7 @@ import { readRules } from '../../src/policy/rules/read-rules.js'
 import type { Level, NamedRule, Rule, WholeRule } from '../../src/policy/rules/types.js'
 import { nodeRules, serviceRules } from '../../src/policy/identities/identities.js'
 import type { Access, NamedResource, Resource } from '../../src/model/acl/access.js'
+import fc from '../support/fast-check.js'
 import { propertyRuns } from '../support/property-runs.js'
 
 const authorizer = (texts: readonly string[], otherwise: DefaultPolicy = 'deny'): Authorizer =>

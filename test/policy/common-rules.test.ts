@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer, commonRules, readRules, ruleText } from '../../src/policy/index.js'
+import fc from '../support/fast-check.js'
 
 const [read, write] = ['key_prefix "" { policy = "read" } # all', 'key_prefix "" { policy = "write" }']
 const deny = 'key "a" { policy = "deny" }'

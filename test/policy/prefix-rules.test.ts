@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { callerAllowed } from '../support/caller.js'
+import fc from '../support/fast-check.js'
 
 const name = fc.string({ unit: fc.constantFrom('a', 'b'), maxLength: 5 })
 
@@ -10,7 +10,7 @@ t.test('write access to a whole key prefix is denied if and only if a deny rule 
     const overlaps = denied.some(one => one.startsWith(prefix) || prefix.startsWith(one))
     return authorizer.allowsAll('key', 'write', `x${prefix}`) === !overlaps
   })
-  t.equal(fc.check(property, { seed: 1, numRuns: 500 }).counterexample, null)
+  t.equal(fc.check(property, { numRuns: 500 }).counterexample, null)
 })
 
 t.test('the fingerprint of a set of ACL rules changes with the resource, name, match and level of a rule', async t => {

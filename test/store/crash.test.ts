@@ -8,6 +8,7 @@ import t from 'tap'
 import { openLmdbStore } from '../../src/store/index.js'
 import { builtProgram } from '../support/built-program.js'
 import { propertyRuns } from '../support/property-runs.js'
+import { newRandom } from '../support/seeded.js'
 import { always, put } from './suite.js'
 
 const writer = builtProgram('test/store/crash-writer')
@@ -33,8 +34,9 @@ void t.test('LMDB writes that were acknowledged before a SIGKILL survive it', as
     rmSync(directory, { recursive: true, force: true })
   })
   const all = new Map<string, number>()
+  const random = newRandom()
   for (let round = 0; round < propertyRuns(6); round++) {
-    const acknowledged = await runAndKill(directory, round, 1 + Math.floor(Math.random() * 3000))
+    const acknowledged = await runAndKill(directory, round, 1 + Math.floor(random() * 3000))
     for (const [name, revision] of acknowledged) all.set(name, revision)
     const newest = Math.max(...acknowledged.values())
 

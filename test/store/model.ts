@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import { revision } from '../../src/store/index.js'
 import type { ChangeBatch, Committed, Condition, StoreEntry, Transaction, StoreWrite } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 
 /** The reference model of a store: a map and a revision counter. */
 export class StoreModel {

@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import type { Test } from 'tap'
 import { seconds } from '../../src/lib/time/duration.js'
 import { revision } from '../../src/store/index.js'
 import type { ChangeBatch, Store, Transaction, StoreWrite } from '../../src/store/index.js'
+import fc from '../support/fast-check.js'
 import { until } from '../support/until.js'
 import { Follower, StoreModel, concrete, draft, plain } from './model.js'
 

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { replicatedKinds, type Catalog, type ReplicatedKind } from '../../../src/catalog/index.js'
 import {
@@ -21,6 +20,7 @@ import {
 } from '../../../src/acl/store/index.js'
 import { readListed } from '../../../src/acl/replication/replicated-objects.js'
 import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
+import fc from '../../support/fast-check.js'
 import { openCatalog, uuid } from '../../catalog/samples.js'
 import {
   addPolicy,

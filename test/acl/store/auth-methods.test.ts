@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
 import t from 'tap'
 import { bindName } from '../../../src/policy/index.js'
 import {
@@ -17,6 +16,7 @@ import type { Catalog } from '../../../src/catalog/index.js'
 import { hours, minutes, seconds } from '../../../src/lib/time/duration.js'
 import { MusterError } from '../../../src/lib/errors.js'
 import { testCertificate } from '../../support/certificate.js'
+import fc from '../../support/fast-check.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { addRole, addToken, ids, jwtConfig, methodRequest, now, assertRejected, ruleRequest, run } from './requests.js'
 

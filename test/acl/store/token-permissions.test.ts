@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer, nodeRules, readRules, serviceRules } from '../../../src/policy/index.js'
 import type { DefaultPolicy } from '../../../src/policy/index.js'
@@ -16,6 +15,7 @@ import {
 } from '../../../src/acl/store/index.js'
 import type { Catalog } from '../../../src/catalog/index.js'
 import { minutes } from '../../../src/lib/time/duration.js'
+import fc from '../../support/fast-check.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { addPolicy, addRole, addToken, byId, now, policyData, roleRequest, run, tokenRequest } from './requests.js'
 

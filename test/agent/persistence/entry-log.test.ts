@@ -1,10 +1,10 @@
 import fs from 'node:fs'
-import fc from 'fast-check'
 import t from 'tap'
 import { EntryLog } from '../../../src/agent/persistence/entry-log.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 

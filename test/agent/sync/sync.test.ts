@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { fileKind } from '../../../src/agent/sources/files/kind.js'
@@ -15,6 +14,7 @@ import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
 import { own, servers, syncing } from '../syncing.js'
 import { EmptyArray } from '../../support/empty.js'
+import fc from '../../support/fast-check.js'
 
 const api: EntryOrigin = apiOrigin
 const fromFile: EntryOrigin = { source: fileKind, at: { file: 'conf/web.json', line: 4, column: 3 } }

@@ -5,7 +5,6 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { gunzipSync, gzipSync } from 'node:zlib'
-import fc from 'fast-check'
 import t from 'tap'
 import {
   checkArchive,
@@ -16,6 +15,7 @@ import {
   type SnapshotRecord,
 } from '../../../src/backup/snapshot/index.js'
 import { packTar } from '../../../src/backup/snapshot/tar.js'
+import fc from '../../support/fast-check.js'
 import { unpackTar } from '../../support/unpack-tar.js'
 
 const meta = { ID: '3-61-1795365059157', Index: 61, Term: 3, Build: '0.1.0', Datacenter: 'dc1' }

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { readValue, valueEnd } from '../../../src/backup/snapshot/msgpack.js'
+import fc from '../../support/fast-check.js'
 import { packMessage } from '../../support/msgpack.js'
 
 const noBytes: ReadonlySet<string> = new Set()

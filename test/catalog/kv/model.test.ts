@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import {
   Catalog,
@@ -21,6 +20,7 @@ import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'
 import { countCommits, engines, type CountedStore, type TestEngine } from '../../support/engines.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 import { uuid } from '../samples.js'
 import { KvModel } from './kv-model.js'
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
 import t from 'tap'
 import {
   Catalog,
@@ -19,6 +18,7 @@ import {
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
 import { openCatalog } from '../samples.js'
 import { laggingStore } from './lagging-store.js'

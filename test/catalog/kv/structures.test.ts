@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { PrefixSet } from '../../../src/catalog/kv/prefix-set.js'
 import { SortedKeys } from '../../../src/lib/data/sorted-keys.js'
 import { Tombstones } from '../../../src/catalog/kv/tombstones.js'
 import { revision } from '../../../src/store/index.js'
+import fc from '../../support/fast-check.js'
 
 const bytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { createQuery, deleteQuery, resolveQuery, updateQuery } from '../../../src/catalog/index.js'
+import fc from '../../support/fast-check.js'
 import { openCatalog } from '../samples.js'
 import { queryData, queryId } from './samples.js'
 

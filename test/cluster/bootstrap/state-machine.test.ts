@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import type { FormationJob, JobName, FormationStep } from '../../../src/cluster/bootstrap/state-machine/action.js'
 import type { DiskState, FormationEvent, JobOutcome } from '../../../src/cluster/bootstrap/state-machine/event.js'
@@ -11,6 +10,7 @@ import {
   type FormationPhaseState,
 } from '../../../src/cluster/bootstrap/state-machine/state.js'
 import { EmptyObject } from '../../support/empty.js'
+import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
 
 const error = new Error('it failed')
@@ -457,7 +457,7 @@ t.test(
         for (const phase of phases) reached.add(phase)
         return (reportedPhase(state) === 'member') === (clusterOf(state) !== undefined)
       }),
-      { numRuns: 5000, seed: 1 },
+      { numRuns: 5000 },
     )
     t.strictSame(
       Object.keys(states).filter(phase => phase !== 'starting' && !reached.has(phase as FormationPhase)),

@@ -33,6 +33,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 import { newAutoJoin, scriptEntry } from '../../auto-join/lookups.js'
 import { machine, agentInfo, serverInfo, uuid } from '../membership/samples.js'
@@ -76,11 +77,11 @@ async function startServer(t: Test, name = 's1', datacenter = 'dc1') {
     probeKey: 'key',
     hostResponds: () => Promise.resolve(true),
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
     log: new RecordingLog(),
   })
   registerSyncHandlers(rpc, catalog)
-  registerQueryHandler(rpc, nodeName => preparedQueries({ catalog, random: Math.random, datacenter, nodeName }))
+  registerQueryHandler(rpc, nodeName => preparedQueries({ catalog, random: newRandom(), datacenter, nodeName }))
   await rpc.start()
   await membership.start()
   const stop = async (): Promise<void> => {
@@ -115,7 +116,7 @@ async function startClient(
     initial: known,
     rpc,
     clock: given.clock ?? systemClock,
-    random: Math.random,
+    random: newRandom(),
     log: new RecordingLog(),
     changed: servers => {
       remembered.push(servers)
@@ -140,7 +141,7 @@ async function startClient(
     },
     onJoinExhausted: () => undefined,
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
     log,
     ...more,
   })
@@ -257,7 +258,7 @@ void t.test('a client agent forwards force-leave to a server and returns its err
 })
 
 void t.test('thousands of client agents spread evenly over the servers, and a new server gets its share', async t => {
-  const deps = { rpc: calls(t), clock: systemClock, random: Math.random, log: new RecordingLog() }
+  const deps = { rpc: calls(t), clock: systemClock, random: newRandom(), log: new RecordingLog() }
   const servers = ['1', '2', '3'].map(digit => serverInfo(`s${digit}`, digit, { address: `127.0.0.${digit}` }))
   const first = (known: readonly ServerInfo[]): ReadonlyMap<string, string> =>
     new Map(

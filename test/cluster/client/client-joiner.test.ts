@@ -13,6 +13,7 @@ import { systemClock as clock } from '../../../src/lib/async/clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { noRequirements } from '../../support/rpc-without-acls.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 import { agentInfo, serverInfo } from '../membership/samples.js'
 
@@ -36,7 +37,7 @@ async function setUp(t: Test) {
   const [own, other, log] = [await startPeer(t, 'a1', 'a'), await startPeer(t, 'b1', 'b'), new RecordingLog()]
   const guard = new ClusterGuard({ isServer: false, clock, log })
   const [rpc, agentRpc] = [createRpcClient({ clock, guard }), createRpcClient({ clock, guard })]
-  const pool = new ServerPool({ agentId: 'c', initial: [own.info], rpc, clock, random: Math.random, log })
+  const pool = new ServerPool({ agentId: 'c', initial: [own.info], rpc, clock, random: newRandom(), log })
   guard.setSource(() => pool.clusterId)
   t.teardown(() => {
     for (const one of [pool.selector, rpc, agentRpc]) one.close()

@@ -5,6 +5,7 @@ import { KnownAddresses } from '../../../src/cluster/index.js'
 import { lanMember } from '../../../src/cluster/member-entries.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import { newRandom } from '../../support/seeded.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
 import { agentInfo } from '../membership/samples.js'
@@ -13,7 +14,7 @@ const member = (i: number, status: 'alive' | 'failed' | 'left' = 'alive') =>
   lanMember(agentInfo(`n${i}`, String(i), { address: `10.0.${i >> 8}.${i & 255}` }), {}, status)
 
 function setUp(t: Test) {
-  const deps = { dataDir: temporaryDirectory(t), clock: new FakeClock(), random: Math.random, log: new RecordingLog() }
+  const deps = { dataDir: temporaryDirectory(t), clock: new FakeClock(), random: newRandom(), log: new RecordingLog() }
   return { ...deps, known: new KnownAddresses(deps), reopen: () => new KnownAddresses(deps) }
 }
 

@@ -25,6 +25,7 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { scaledClock, slowClock } from '../../support/scaled-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 
 interface TestAgent {
@@ -66,7 +67,7 @@ async function agents(t: Test, names: readonly string[], off: readonly string[] 
         return Promise.resolve()
       },
       clock: scaledClock(50),
-      random: Math.random,
+      random: newRandom(),
       log,
     })
     await server.start()
@@ -197,7 +198,7 @@ void t.test(
     const neighbours = new Neighbors({
       maxNeighbors: 4,
       roundsPerRotation: 10,
-      random: Math.random,
+      random: newRandom(),
       onRemoved: id => {
         lost.push(id)
       },

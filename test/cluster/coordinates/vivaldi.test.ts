@@ -1,8 +1,8 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { dimensions, roundTrip, startCoordinate, type Coordinate } from '../../../src/model/catalog/coordinate.js'
 import { CoordinateEstimator, median } from '../../../src/cluster/coordinates/estimator.js'
 import { applyMeasurement, initialVivaldiState, type VivaldiState } from '../../../src/cluster/coordinates/vivaldi.js'
+import fc from '../../support/fast-check.js'
 
 /** A seeded generator of numbers in [0, 1). */
 function seeded(seed: number): () => number {

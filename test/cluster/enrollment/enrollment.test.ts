@@ -1,7 +1,6 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
 import tls from 'node:tls'
-import fc from 'fast-check'
 import type { Test } from 'tap'
 import t from 'tap'
 import { maxWaitingEnrollments, unknownTokenLimit } from '../../../src/cluster/enrollment/handler.js'
@@ -15,6 +14,7 @@ import { joinSecretHash, newJoinSecret } from '../../../src/model/acl/join-strin
 import { addJoinToken, newMachine } from '../../acl/store/enrollments.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
 import { propertyRuns } from '../../support/property-runs.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -190,6 +190,6 @@ void t.test('a malformed request gets a client error, changes nothing and reveal
     const reveals = [key.joinKey, valid.secret, valid.secrets.agent].some(secret => response.includes(secret))
     return status >= 400 && status < 500 && !reveals && catalog.revision === revision
   })
-  await fc.assert(property, { seed: 1, numRuns: propertyRuns(400) })
+  await fc.assert(property, { numRuns: propertyRuns(400) })
   t.equal((await enrollAt(valid, lan)).key, key.joinKey)
 })

@@ -18,6 +18,7 @@ import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { scaledClock, slowClock } from '../../support/scaled-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 
 /** A server with a cluster port, a WAN port and a WAN node. The servers of a datacenter share one store. */
@@ -108,7 +109,7 @@ export class TestDatacenter {
       retryMax: 0,
       reconnectTimeout: hours(72),
       clock: scaledClock(20),
-      random: Math.random,
+      random: newRandom(),
       log,
       ...overrides,
     })

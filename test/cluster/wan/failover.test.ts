@@ -10,6 +10,7 @@ import { queryData } from '../../catalog/queries/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { slowClock } from '../../support/scaled-clock.js'
 import { testRpcServer } from '../../support/rpc-server.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 import { alive, datacenters, waitForMembers, memberStatuses, type TestDatacenter } from './datacenters.js'
 
@@ -69,7 +70,7 @@ async function federation(t: Test) {
     ...e1,
     datacenter: 'dc1',
     nodeName: 'e1',
-    random: Math.random,
+    random: newRandom(),
     others: e1.wan.remote,
   })
   return {

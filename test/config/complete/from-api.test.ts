@@ -1,8 +1,8 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { MusterError } from '../../../src/lib/errors.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/complete/index.js'
 import { EmptyArray, EmptyObject } from '../../support/empty.js'
+import fc from '../../support/fast-check.js'
 
 const limits = { checkOutputMaxSize: 4096 }
 

@@ -1,9 +1,12 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { AnswerCache } from '../../../src/dns/cache/answer-cache.js'
 import { CachedAnswer } from '../../../src/dns/cache/cached-answer.js'
 import { Orders } from '../../../src/dns/cache/orders.js'
 import { unitsOf, type AnswerSet } from '../../../src/dns/records/records.js'
+import fc from '../../support/fast-check.js'
+import { newRandom } from '../../support/seeded.js'
+
+const random = newRandom()
 
 const setOf = (count: number, shuffled = true): AnswerSet => ({
   rcode: 0,
@@ -30,13 +33,13 @@ function cachedAnswer(count: number, size = 200, now?: () => number): CachedAnsw
   let seconds = 0
   const write = (order: readonly number[]): Buffer => Buffer.alloc(size, Buffer.from(order.slice(0, 16)))
   const monotonic = now ?? (() => ++seconds * 1000)
-  return new CachedAnswer(setOf(count), 0, write, Math.random, { monotonic, now: monotonic })
+  return new CachedAnswer(setOf(count), 0, write, random, { monotonic, now: monotonic })
 }
 
 void t.test('over a full rotation of DNS record orders, each instance appears once in each position', async t => {
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 40 }), fc.integer({ min: 1, max: 3 }), (count, rounds) => {
-      const orders = new Orders(count, false, Math.random)
+      const orders = new Orders(count, false, random)
       const positions = Array.from({ length: count }, () => new Map<number, number>())
       for (let turn = 0; turn < count * rounds; turn++) {
         const order = orders.next()
@@ -50,7 +53,7 @@ void t.test('over a full rotation of DNS record orders, each instance appears on
 })
 
 void t.test('a DNS answer with a fixed record order is never shuffled', async t => {
-  const orders = new Orders(3, true, Math.random)
+  const orders = new Orders(3, true, random)
   t.strictSame(
     [orders.next(), orders.next()],
     [

@@ -1,8 +1,8 @@
 import { SocketAddress } from 'node:net'
-import fc from 'fast-check'
 import t from 'tap'
 import { parseAddress } from '../../../src/lib/net/address-bytes.js'
 import { addressFromHex, addressToHex, formatAddress, isLoopback } from '../../../src/dns/records/addresses.js'
+import fc from '../../support/fast-check.js'
 
 void t.test('IPv4 and IPv6 addresses are parsed, and other strings are not', async t => {
   const table: readonly [text: string, hex: string | undefined][] = [

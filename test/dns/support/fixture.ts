@@ -5,6 +5,7 @@ import { createDnsServer, type DnsServer, type DnsServerDeps } from '../../../sr
 import { openMemoryStore } from '../../../src/store/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { newRandom } from '../../support/seeded.js'
 import { queryDns, type Question, type Reply } from './dns-client.js'
 import { dnsSettings, type DnsChanges } from './settings.js'
 
@@ -56,7 +57,7 @@ export async function startDns(
     log,
     metrics,
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
     ready: () => true,
     ...deps,
   })

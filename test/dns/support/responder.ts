@@ -5,6 +5,7 @@ import { Recursors } from '../../../src/dns/recursors.js'
 import { Responder } from '../../../src/dns/responder.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { newRandom } from '../../support/seeded.js'
 import { dnsSettings } from './settings.js'
 
 /** Returns a responder for a catalog, with default settings, and its counters. */
@@ -13,11 +14,11 @@ export function responderOn(catalog: Catalog, log = new RecordingLog()): { respo
   const responder = new Responder(dnsSettings(), {
     sources: { catalog },
     ready: () => true,
-    recursors: new Recursors({ log, clock: systemClock, random: Math.random }),
+    recursors: new Recursors({ log, clock: systemClock, random: newRandom() }),
     counts,
     log,
     clock: systemClock,
-    random: Math.random,
+    random: newRandom(),
   })
   return { responder, counts }
 }

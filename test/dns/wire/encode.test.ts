@@ -1,9 +1,9 @@
 import packet from 'dns-packet'
-import fc from 'fast-check'
 import t from 'tap'
 import { encodeMessage, uncompressedSize, type Message } from '../../../src/dns/wire/encode.js'
 import { scanQuery, newLayout, readQuery, type DnsQuery } from '../../../src/dns/wire/query.js'
 import type { DnsRecord } from '../../../src/dns/records/records.js'
+import fc from '../../support/fast-check.js'
 import { encodeQuestion, readReply } from '../support/dns-client.js'
 
 const queryOf = (name: string, edns = 0): DnsQuery => {

@@ -2,7 +2,7 @@ import http from 'node:http'
 import t from 'tap'
 import { deleteToken, updatePolicy } from '../../../src/acl/store/index.js'
 import { kvPut, register, type Catalog } from '../../../src/catalog/index.js'
-import { seeded } from '../../support/seeded.js'
+import { newRandom } from '../../support/seeded.js'
 import { until } from '../../support/until.js'
 import { addPolicy, addToken, byName, policyData } from '../../acl/store/requests.js'
 import type { TestRequestOptions } from '../support/send-request.js'
@@ -48,8 +48,7 @@ const ways: readonly ((secret: string, other: string) => { readonly search?: str
 void t.test('cached HTTP responses show each ACL token only what it may read, even as tokens change', async t => {
   const { catalog, get } = await serve(t, {}, { acl: true })
   await fill(catalog)
-  const seed = Date.now() % 1_000_000
-  const random = seeded(seed)
+  const random = newRandom()
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item
   const holders: { secret: string; accessor: string; policy: string; name: string; seen: readonly Colour[] }[] = []
   let made = 0
@@ -83,13 +82,11 @@ void t.test('cached HTTP responses show each ACL token only what it may read, ev
       const { body, status, headers } = await get(target, options)
       for (const { accessor } of holders)
         if (accessor !== caller.accessor && JSON.stringify(headers).includes(accessor))
-          t.fail(`seed ${seed}, step ${step}: ${target} reveals another accessor ID: ${JSON.stringify(headers)}`)
+          t.fail(`step ${step}: ${target} reveals another accessor ID: ${JSON.stringify(headers)}`)
       t.ok(status === 200 || status === 404, `${status} ${body}`)
       for (const colour of colours)
         if (body.includes(colour) && !caller.seen.includes(colour))
-          t.fail(
-            `seed ${seed}, step ${step}: ${target} shows ${colour} the ${time} time; allowed: ${caller.seen.join()}`,
-          )
+          t.fail(`step ${step}: ${target} shows ${colour} the ${time} time; allowed: ${caller.seen.join()}`)
     }
     const { status, body } = await get(path, pick(ways.slice(0, 3))(pick(gone), caller.secret))
     t.strictSame({ status, body }, { status: 403, body: 'ACL not found' }, 'a deleted token')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { kvDeleteTree, kvPut } from '../../../src/catalog/index.js'
+import fc from '../../support/fast-check.js'
 import { addPolicy, addRole, addToken, byName } from '../../acl/store/requests.js'
 import { serve } from '../support/serve.js'
 import { settingsWith } from '../support/settings.js'

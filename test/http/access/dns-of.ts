@@ -6,6 +6,7 @@ import { createDnsServer, DnsPermissions, queryResultFilter, type DnsDenialListe
 import { dnsSettings } from '../../dns/support/settings.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { newRandom } from '../../support/seeded.js'
 
 /** Starts a DNS server with default deny and returns its port. `token` supplies the DNS token for each query. */
 export async function startDnsOf(
@@ -20,7 +21,7 @@ export async function startDnsOf(
     defaultPolicy: 'deny',
     now: () => Date.now(),
   })
-  const random = Math.random
+  const random = newRandom()
   const server = createDnsServer({
     settings: dnsSettings(),
     catalog,

@@ -2,7 +2,7 @@ import type { Test } from 'tap'
 import type { RouteDeps } from '../../../src/http/deps.js'
 import { allRoutes } from '../../../src/http/routes/index.js'
 import type { Question, Reply as DnsReply } from '../../dns/support/dns-client.js'
-import { seeded } from '../../support/seeded.js'
+import { newRandom } from '../../support/seeded.js'
 import type { TestRequestOptions, Reply } from '../support/send-request.js'
 import { settingsWith } from '../support/settings.js'
 import {
@@ -15,12 +15,8 @@ import {
   type Tenant,
 } from './tenants.js'
 
-/** Duration of the random search for leaks. `seed` determines its requests. */
+/** Duration of the random search for leaks. */
 export const leakSeconds = Number(process.env.LEAK_SECONDS ?? 5)
-const seed = Number(process.env.LEAK_SEED ?? Date.now() % 1_000_000)
-
-/** For the test title, so that a run can be reproduced. */
-export const leakRun = `LEAK_SEED=${seed}, ${leakSeconds} s`
 
 /** An agent that tenants share. `ofOthers`: paths that never return tenant data. */
 export interface SharedAgent {
@@ -58,7 +54,7 @@ const readable = allRoutes({ settings: () => settingsWith() } as RouteDeps)
 
 /** Two tenants write, read, block and query DNS at random, and must never see each other's data. */
 export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = [] }: SharedAgent): Promise<void> {
-  const random = seeded(seed)
+  const random = newRandom()
   const requests = new Requests(
     random,
     readable.map(({ path }) => path),

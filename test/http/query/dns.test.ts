@@ -9,6 +9,7 @@ import { dnsSettings, ttls } from '../../dns/support/settings.js'
 import { EmptyArray } from '../../support/empty.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { newRandom } from '../../support/seeded.js'
 
 void t.test('stored prepared queries resolve over DNS', async t => {
   const catalog = await openCatalog(t, [
@@ -58,8 +59,8 @@ void t.test('stored prepared queries resolve over DNS', async t => {
     log,
     metrics: new RecordingMetrics(),
     clock: systemClock,
-    random: Math.random,
-    queries: preparedQueries({ catalog, datacenter: 'dc1', nodeName: 'b', random: Math.random }),
+    random: newRandom(),
+    queries: preparedQueries({ catalog, datacenter: 'dc1', nodeName: 'b', random: newRandom() }),
   })
   await server.start()
   t.teardown(() => server.close())

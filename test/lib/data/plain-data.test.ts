@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import { isDeepStrictEqual } from 'node:util'
 import t from 'tap'
 import { fieldsOf, isObject, sameData } from '../../../src/lib/data/plain-data.js'
+import fc from '../../support/fast-check.js'
 
 t.test('isObject and fieldsOf accept objects, but not arrays, null or primitives', t => {
   for (const [value, is] of [

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { SortedKeys } from '../../../src/lib/data/sorted-keys.js'
+import fc from '../../support/fast-check.js'
 
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b))
 const key = fc.oneof(

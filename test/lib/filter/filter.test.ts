@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Meter, compileFilter, type SelectorTree } from '../../../src/lib/filter/index.js'
 import { selectors } from '../../../src/http/reads/selectors.js'
+import fc from '../../support/fast-check.js'
 
 const entry = {
   Node: {

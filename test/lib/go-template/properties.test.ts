@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { formatFloat, toBytes, toText } from '../../../src/lib/go-template/index.js'
+import fc from '../../support/fast-check.js'
 import { propertyRuns } from '../../support/property-runs.js'
 import { seeded } from '../../support/seeded.js'
 import { render } from './render.js'
@@ -8,7 +8,7 @@ import { render } from './render.js'
 const holds =
   <Input>(input: fc.Arbitrary<Input>, check: (input: Input) => boolean) =>
   (): void => {
-    fc.assert(fc.property(input, check), { seed: 32, numRuns: 300 })
+    fc.assert(fc.property(input, check), { numRuns: 300 })
   }
 
 const text = fc.string({ unit: 'binary' })

@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { TailBuffer } from '../../../src/lib/process/tail-buffer.js'
 import { firstBytes } from '../../../src/lib/http/first-bytes.js'
+import fc from '../../support/fast-check.js'
 
 void t.test('TailBuffer retains exactly the last bytes, however the input is chunked', t => {
   fc.assert(

@@ -1,9 +1,9 @@
 import { Writable } from 'node:stream'
-import fc from 'fast-check'
 import t from 'tap'
 import { formatText } from '../../../src/lib/telemetry/log-format.js'
 import { createLogHub, type LogHubOptions, type LogLine } from '../../../src/lib/telemetry/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 import { until } from '../../support/until.js'
 
 const time = '1970-01-12T13:46:40.000Z'

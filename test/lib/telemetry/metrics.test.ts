@@ -1,9 +1,9 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { createMetrics, type MetricsOptions } from '../../../src/lib/telemetry/index.js'
 import { SampleAggregator } from '../../../src/lib/telemetry/metric-intervals.js'
 import { EmptyArray } from '../../support/empty.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import fc from '../../support/fast-check.js'
 
 function setup(options: Partial<MetricsOptions> = {}) {
   const clock = new FakeClock()

@@ -1,8 +1,8 @@
-import fc from 'fast-check'
 import t from 'tap'
 import type { RouteDeps } from '../../../src/http/deps.js'
 import { allRoutes } from '../../../src/http/routes/index.js'
 import { cleanFields, scrub } from '../../../src/lib/telemetry/redact.js'
+import fc from '../../support/fast-check.js'
 import { settingsWith } from '../../http/support/settings.js'
 
 void t.test('secrets in URLs and headers are masked in log messages, and long messages are truncated', t => {

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { compileRegex } from '../../../src/lib/text/regex.js'
+import fc from '../../support/fast-check.js'
 
 const matches = (expression: string, text: string): boolean => compileRegex(expression).test(text)
 

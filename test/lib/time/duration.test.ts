@@ -1,7 +1,7 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { formatDuration, milliseconds, parseDuration } from '../../../src/lib/time/duration.js'
 import { goDurationError } from '../../../src/lib/time/go-duration.js'
+import fc from '../../support/fast-check.js'
 
 t.test("parseDuration accepts exactly Go's duration syntax", async t => {
   const good: readonly (readonly [string, number])[] = [

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { formatJoinString, isJoinString, joinTokenId, parseJoinString } from '../../../src/model/acl/join-string.js'
+import fc from '../../support/fast-check.js'
 
 const bytes = (length: number) =>
   fc.uint8Array({ minLength: length, maxLength: length }).map(array => Buffer.from(array).toString('base64url'))
@@ -36,7 +36,7 @@ void t.test('a join token is one word, and survives a terminal that wraps it', t
     t.match(text, /^[\w-]+$/)
     t.strictSame(parseJoinString(` ${text.slice(0, at)}\r\n${text.slice(at)}\n`), token)
   })
-  fc.assert(property, { seed: 1, numRuns: 20 })
+  fc.assert(property, { numRuns: 20 })
   t.end()
 })
 
@@ -48,7 +48,7 @@ void t.test('a join token that is cut off or has another character is rejected w
     fc.pre(text[at] !== other)
     errors.add(errorOf(text.slice(0, at))).add(errorOf(text.slice(0, at) + other + text.slice(at + 1)))
   })
-  fc.assert(property, { seed: 2, numRuns: 500 })
+  fc.assert(property, { numRuns: 500 })
   t.strictSame([...errors].sort(), [
     'the join token does not start with muster1_client_ or muster1_server_',
     'the join token is empty',
@@ -58,7 +58,7 @@ void t.test('a join token that is cut off or has another character is rejected w
 })
 
 void t.test("a client's token with the prefix of a server's is damaged, but is still no address", t => {
-  const [token] = fc.sample(tokens, { seed: 3, numRuns: 1 })
+  const [token] = fc.sample(tokens, { numRuns: 1 })
   const edited = token && formatJoinString({ ...token, server: false }).replace('client', 'server')
   t.equal(errorOf(edited ?? ''), 'the join token is incomplete or damaged')
   t.strictSame([edited ?? '', 'muster1.example.com', 'muster-server-0'].map(isJoinString), [true, false, false])

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { parseInterpolation, type InterpolationScope } from '../../../src/model/queries/interpolation.js'
+import fc from '../../support/fast-check.js'
 
 const scope: InterpolationScope = {
   variables: { 'name.full': 'geo-db-eu', 'name.prefix': 'geo-', 'name.suffix': 'db-eu', 'agent.segment': '' },

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { compileTemplate } from '../../../src/model/queries/template.js'
+import fc from '../../support/fast-check.js'
 import { queryData, serviceQuery } from '../../catalog/queries/samples.js'
 
 void t.test('a prepared query template interpolates every string in its Service block except map keys', t => {

@@ -1,6 +1,6 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { Authorizer, missingRules, readRules, type MissingPermission } from '../../../src/policy/index.js'
+import fc from '../../support/fast-check.js'
 
 const permission = (
   resource: MissingPermission['resource'],

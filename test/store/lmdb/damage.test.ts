@@ -12,7 +12,7 @@ import { pageSize } from '../../../src/store/lmdb/file.js'
 import type { Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { propertyRuns } from '../../support/property-runs.js'
-import { seeded } from '../../support/seeded.js'
+import { newRandom } from '../../support/seeded.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { always, put } from '../suite.js'
 
@@ -50,7 +50,7 @@ void t.test('an overwritten LMDB page is reported as damage unless no data is af
   }
   const content = await read()
   const sound = readFileSync(file)
-  const random = seeded(Number(process.env.DAMAGE_SEED ?? 7))
+  const random = newRandom()
   let reported = 0
   for (let round = 0; round < propertyRuns(48); round++) {
     const page = Math.floor((random() * sound.length) / pageSize)

@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import { milliseconds } from '../../../src/lib/time/duration.js'
 import { revision } from '../../../src/store/index.js'
@@ -13,6 +12,7 @@ import {
   entryKey,
   recordModified,
 } from '../../../src/store/lmdb/record.js'
+import fc from '../../support/fast-check.js'
 
 const key = fc.string({ unit: 'binary', minLength: 1, maxLength: 2500 })
 

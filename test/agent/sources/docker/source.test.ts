@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { readContainer, type Container } from '../../../../src/agent/sources/docker/container.js'
 import { restoreHealth } from '../../../../src/agent/sources/docker/health.js'
@@ -6,6 +5,7 @@ import { ContainerWatcher } from '../../../../src/agent/sources/docker/watcher.j
 import { originText } from '../../../../src/agent/index.js'
 import { nodeContents } from '../../../../src/catalog/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
+import fc from '../../../support/fast-check.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import {

@@ -1,10 +1,10 @@
 import { createServer, type IncomingMessage, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { DockerFrames } from '../../../../src/checks/kinds/docker/frames.js'
 import { dockerEndpoint } from '../../../../src/lib/docker/endpoint.js'
 import { kinds, type CheckResult } from '../../../../src/checks/index.js'
+import fc from '../../../support/fast-check.js'
 import { dockerHostOf, localSocket } from '../../../support/local-socket.js'
 import { context } from '../../definition.js'
 

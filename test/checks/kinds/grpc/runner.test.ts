@@ -1,9 +1,9 @@
 import * as grpc from '@grpc/grpc-js'
-import fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { decodeServingStatus, encodeHealthRequest } from '../../../../src/checks/kinds/grpc/runner.js'
 import { kinds, type CheckResult } from '../../../../src/checks/index.js'
 import { testCertificate } from '../../../support/certificate.js'
+import fc from '../../../support/fast-check.js'
 import { context } from '../../definition.js'
 
 const check = (

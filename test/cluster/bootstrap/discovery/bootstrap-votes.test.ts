@@ -1,4 +1,3 @@
-import fc from 'fast-check'
 import t from 'tap'
 import {
   handleVoteRequest,
@@ -13,6 +12,7 @@ import {
   type ReachableServer,
   type PeerSnapshot,
 } from '../../../../src/cluster/bootstrap/discovery/bootstrap-votes.js'
+import fc from '../../../support/fast-check.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 
 const peerSnapshot = (

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { parse as parseWithMomoa } from '@humanwhocodes/momoa'
 import type { ValueNode } from '@humanwhocodes/momoa'
-import fc from 'fast-check'
 import JSON5 from 'json5'
 import t from 'tap'
 import { parseDocument, parseHcl } from '../../../../src/config/read/syntax/index.js'
 import type { Document } from '../../../../src/config/read/syntax/index.js'
+import fc from '../../../support/fast-check.js'
 import { propertyRuns } from '../../../support/property-runs.js'
 
 type Json = null | boolean | number | string | Json[] | { [key: string]: Json }

@@ -2,7 +2,7 @@ import t, { type Test } from 'tap'
 import { openEtcdStore, revision, type Store } from '../../../../src/store/index.js'
 import { cuttableProxy } from '../../../support/cuttable-proxy.js'
 import { startEtcd } from '../../../support/etcd.js'
-import { seeded } from '../../../support/seeded.js'
+import { newRandom, seeded } from '../../../support/seeded.js'
 import { until } from '../../../support/until.js'
 import { MemoryPeers } from './read-peers.js'
 import { put } from '../../suite.js'
@@ -49,9 +49,7 @@ const pause = (ms: number): Promise<void> => new Promise(resolve => setTimeout(r
 void t.test(
   'the server with the lease for quorum-free reads sees every write that another server acknowledged or returned',
   async t => {
-    const seed = Number(process.env.LEASE_SEED ?? Date.now() % 1_000_000)
-    t.comment(`LEASE_SEED=${seed}`)
-    const random = seeded(seed)
+    const random = newRandom()
     const etcd = await startEtcd(t)
     const proxy = await cuttableProxy(t, { host: new URL(etcd.endpoint).hostname, port: 2379 })
     const peers = new MemoryPeers(random)

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import { mayStart } from '../../../../src/store/etcd/supervisor/state-machine/next.js'
 import { SupervisorRunner } from '../../../../src/store/etcd/supervisor/state-machine/runner.js'
 import { backOff } from '../../../../src/store/etcd/supervisor/state-machine/timing.js'
 import { FakeClock } from '../../../support/fake-clock.js'
+import fc from '../../../support/fast-check.js'
 import { FakeEtcds } from './support/fake-etcds.js'
 
 /** A supervisor with fake etcd processes and a fake clock. `left` processes remain from a previous agent. */

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import type { ServerHttp2Stream } from 'node:http2'
-import fc from 'fast-check'
 import t from 'tap'
 import { GrpcCall } from '../../../../../src/lib/grpc/call.js'
 import { GrpcConnection } from '../../../../../src/lib/grpc/connection.js'
 import { prefixed } from '../../../../../src/lib/grpc/message-reader.js'
 import type { DialTarget } from '../../../../../src/lib/net/dial.js'
+import fc from '../../../../support/fast-check.js'
 import { channelTo, echo, hostile, introduction, node, respond } from './peers.js'
 
 /** Long enough that only a hung call times out, even on a busy machine. */

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
 import t from 'tap'
 import type {
   ResponseHeader,
@@ -15,6 +14,7 @@ import type {
 } from '../../../../../src/store/etcd/client/protocol/etcd-messages.js'
 import { methods, type EtcdMethod } from '../../../../../src/store/etcd/client/protocol/methods.js'
 import { MalformedMessage } from '../../../../../src/lib/data/protobuf.js'
+import fc from '../../../../support/fast-check.js'
 import { decodeWith, encodeWith, plain } from './api.js'
 
 const runs = 300
