@@ -5,7 +5,6 @@ import t, { type Test } from 'tap'
 import { startAgent, type AgentProcess } from './support/agent-process.js'
 import { loopbackAddress } from './support/loopback-address.js'
 import { run } from './support/run.js'
-import { fencedBlocks } from './support/shell-document.js'
 import { temporaryDirectory } from './support/temporary-directory.js'
 import { until } from './support/until.js'
 
@@ -32,8 +31,13 @@ function promQueries(): readonly string[] {
 /** Starts Prometheus with the documented configuration for an agent, and resolves with its URL. */
 async function startPrometheus(t: Test, agent: AgentProcess): Promise<string> {
   const directory = temporaryDirectory(t)
-  const [block] = fencedBlocks(page, 'yaml')
-  const config = `global: { scrape_interval: 1s }\n${block?.text.replace('127.0.0.1:8500', `127.0.0.1:${agent.http}`)}`
+  const [job = ''] = found(page, /prometheus\.yml <<'EOF'\n([^]*?)^EOF/gm)
+  const [fixedList = ''] = found(page, /`(static_configs: .*?)`/g)
+  // What the page says to change for one agent without ACLs.
+  const config = job
+    .replace(/authorization:[^]*/, fixedList.replace('8500', String(agent.http)))
+    .replace('/usr/share/muster/monitoring/', '')
+    .replace('15s', '1s')
   fs.writeFileSync(path.join(directory, 'prometheus.yml'), config)
   fs.copyFileSync('monitoring/alerts.yml', path.join(directory, 'alerts.yml'))
   const address = `${await loopbackAddress()}:19090`

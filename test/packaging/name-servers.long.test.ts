@@ -63,8 +63,8 @@ t.test('name servers forward to the agent with the configuration in packaging/dn
 
       await machine.get('rm /etc/systemd/resolved.conf.d/muster.conf && systemctl restart systemd-resolved')
       machine.copy('packaging/dns', '/usr/share/muster/dns')
-      for (const { text } of tutorialBlocks(['docs/finding-services.md', 'Forward DNS to the agent']))
-        await machine.get(`set -e\n${text}`)
+      const [forResolved] = tutorialBlocks(['docs/finding-services.md', 'Forward DNS to the agent'])
+      await machine.get(`set -e\n${forResolved?.text ?? 'false'}`)
       await resolvesAll()
       await machine.get('systemctl restart systemd-resolved')
       await resolvesAll()

@@ -1,13 +1,23 @@
 // The machines of docs/production.md.
 import assert from 'node:assert'
 import type { Test } from 'tap'
-import { tutorialBlocks, type LocatedBlock } from '../support/shell-document.js'
+import { tutorialBlocks, type LocatedBlock, type Tutorial } from '../support/shell-document.js'
 import { until } from '../support/until.js'
 import { runOnMachines } from './chapter.js'
 import { bootMachines, type FleetMachine } from './machine.js'
 
+/** The tasks that the tutorial links to, and that use its machines. */
+const linkedTasks: Readonly<Record<string, Tutorial>> = {
+  'Forward DNS': ['docs/finding-services.md', 'Forward DNS to the agent'],
+  'Monitor the fleet': ['docs/monitoring.md', 'Scrape with Prometheus'],
+  'Upgrade': ['docs/install-and-upgrade.md', 'Upgrade a cluster with the Debian package'],
+  'Add a machine': ['docs/machines.md', 'Add a client agent'],
+  'Replace a server': ['docs/servers.md', 'Replace a lost server'],
+  'Restore after a total loss': ['docs/backups.md', 'Restore after a total loss'],
+}
+
 export const section = (...headings: string[]): readonly LocatedBlock[] =>
-  headings.flatMap(heading => tutorialBlocks(['docs/production.md', heading]))
+  headings.flatMap(heading => tutorialBlocks(linkedTasks[heading] ?? ['docs/production.md', heading]))
 
 export const byHand = (heading: string): readonly LocatedBlock[] => tutorialBlocks(['docs/cluster-by-hand.md', heading])
 

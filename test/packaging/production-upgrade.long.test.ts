@@ -33,7 +33,7 @@ for (const [previous, commit, setUp] of [
   ['0.2.0', 'b2e9330c', setUpWithoutChapter],
   ['0.3.0', '1f02a4f7', setUpWithChapter],
 ] as const)
-  t.test(`the commands in docs/production.md upgrade a cluster from ${previous}`, async t => {
+  t.test(`the commands in docs/install-and-upgrade.md upgrade a cluster from ${previous}`, async t => {
     const fleet = await bootFleet(t, await debianPackageOf(commit), 'client2')
     const later = fleet.pop() ?? assert.fail()
     const at = (i: number) => fleet[i] ?? assert.fail()
