@@ -40,6 +40,11 @@ const wallClockArithmetic = {
   message: 'The wall clock can jump, and differs between machines. Measure with clock.monotonic().',
 }
 
+const packedSpread = {
+  selector: 'ObjectExpression > SpreadElement > ObjectExpression',
+  message: 'List the properties themselves. If the function gets too long, split it by its jobs.',
+}
+
 const dnsTerms = ['answer', 'answers', 'answered', 'question', 'questions', 'authority', 'authorities']
 
 // The rules that need types are in .oxlintrc.json.
@@ -81,6 +86,7 @@ export default tseslint.config(
         { code: 120, ignoreStrings: true, ignoreTemplateLiterals: true, ignoreRegExpLiterals: true, ignoreUrls: true },
       ],
       'max-lines-per-function': ['error', { max: 60, skipComments: true, skipBlankLines: true }],
+      'no-restricted-syntax': ['error', packedSpread],
       'eqeqeq': 'error',
       'no-console': 'error',
       '@typescript-eslint/no-explicit-any': 'error',
@@ -133,11 +139,16 @@ export default tseslint.config(
       // Times that are only displayed.
       'src/app/problems/*.ts',
     ],
-    rules: { 'no-restricted-syntax': ['error', wallClockArithmetic] },
+    rules: { 'no-restricted-syntax': ['error', packedSpread, wallClockArithmetic] },
   },
   {
     // Wiring is easiest to follow in one piece, in the order in which the components start.
-    files: ['src/app/daemon.ts', 'src/app/roles/*-role.ts'],
+    files: [
+      'src/app/daemon.ts',
+      'src/app/roles/*-{role,server}.ts',
+      'src/config/resolve/index.ts',
+      'src/http/server/server.ts',
+    ],
     rules: { 'max-lines-per-function': 'off' },
   },
   {
@@ -147,7 +158,7 @@ export default tseslint.config(
       'max-lines': ['error', { max: 520 }],
       'max-lines-per-function': 'off',
       'no-console': 'off',
-      'no-restricted-syntax': ['error', ...looseAssertions],
+      'no-restricted-syntax': ['error', packedSpread, ...looseAssertions],
     },
   },
   {

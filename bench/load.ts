@@ -53,7 +53,10 @@ async function runScenario(scenario: Scenario, build: string, entries: readonly 
   const results = new Map<string, { readonly pause: number; readonly notes: string }>()
   try {
     const server = await cluster.add({
-      ...{ name: 'server', role: 'server', flags: ['-log-level=error'], env: { PAUSE_PROBE: pauses } },
+      name: 'server',
+      role: 'server',
+      flags: ['-log-level=error'],
+      env: { PAUSE_PROBE: pauses },
       command: [
         process.execPath,
         `--import=${path.resolve('build/bench/support/pause-probe.js')}`,

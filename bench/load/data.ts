@@ -27,7 +27,9 @@ export async function generateEntries(instances: number): Promise<readonly Store
           const output = `HTTP GET http://${address}:${8000 + port}/health: 200 OK Output: ok`
           await catalog.execute(
             register({
-              ...{ node: name, address, skipNodeUpdate: true },
+              node: name,
+              address,
+              skipNodeUpdate: true,
               service: { name: id, port: 8000 + port, tags: ['v1', 'primary'] },
               checks: [
                 { id: `service:${id}`, name: `Service '${id}' check`, serviceId: id, status: 'passing', output },

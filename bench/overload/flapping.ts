@@ -22,7 +22,8 @@ export async function measureFlapping(cluster: Cluster): Promise<void> {
   const change = (): Promise<string> => {
     current = 0
     return leader.put('/v1/catalog/register', {
-      ...{ Node: 'flapping', Address: '10.0.0.1' },
+      Node: 'flapping',
+      Address: '10.0.0.1',
       Service: { Service: 'flapping', Port: ++port },
     })
   }

@@ -39,8 +39,13 @@ function extrapolate(sizes: readonly MeasuredSize[]): MeasuredSize | undefined {
   const steps = (targetAgents - largest.agents) / (largest.agents - smaller.agents)
   const at = (key: keyof MeasuredSize): number => largest[key] + steps * (largest[key] - smaller[key])
   return {
-    ...{ agents: targetAgents, cpu: at('cpu'), megabytes: at('megabytes'), files: at('files') },
-    ...{ bytesPerSecond: at('bytesPerSecond'), changeBytes: at('changeBytes'), listBytes: at('listBytes') },
+    agents: targetAgents,
+    cpu: at('cpu'),
+    megabytes: at('megabytes'),
+    files: at('files'),
+    bytesPerSecond: at('bytesPerSecond'),
+    changeBytes: at('changeBytes'),
+    listBytes: at('listBytes'),
   }
 }
 

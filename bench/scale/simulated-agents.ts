@@ -44,8 +44,14 @@ async function start(number: number): Promise<void> {
   const daemon = await startDaemon({
     history: { hasChangedAddress: false },
     restartAtNewAddress: () => undefined,
-    ...{ config: readStartConfig(flags, systemClock, logs.root), logs, clock: systemClock, random: Math.random },
-    ...{ moveFailures: new MoveFailures(systemClock), isService: false, stop: ignore, restart: ignore },
+    config: readStartConfig(flags, systemClock, logs.root),
+    logs,
+    clock: systemClock,
+    random: Math.random,
+    moveFailures: new MoveFailures(systemClock),
+    isService: false,
+    stop: ignore,
+    restart: ignore,
     sharesProcess: true,
     stopOnCommand: () => Promise.resolve(undefined),
     onFatal: error => {

@@ -117,8 +117,24 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     log.child('checks').warn(message)
   })
   const deps: RoleDeps = {
-    ...{ settings, tokens, views, denials, nodeId, rpc, identities, clock, random, log, metrics, problems },
-    ...{ closers, onFatal, serversChanged, secrets, proxies, checkTls: certificates.checks },
+    settings,
+    tokens,
+    views,
+    denials,
+    nodeId,
+    rpc,
+    identities,
+    clock,
+    random,
+    log,
+    metrics,
+    problems,
+    closers,
+    onFatal,
+    serversChanged,
+    secrets,
+    proxies,
+    checkTls: certificates.checks,
     machine: openMachine({ ...options, log, problems, closers, agent: () => running }),
     load: config.initial.load,
     previousStore:

@@ -45,8 +45,15 @@ export async function verdictOfOlderAgent(client: Pick<ApiClient, 'request'>, in
   const parts = nameParts(parseLabels(name), zones)
   const dc = sameName(parts.datacenter, self?.Config?.Datacenter ?? '') ? '' : parts.datacenter
   const verdict = {
-    ...{ Name: name, Domain: zones.domain, Kind: parts.kind, Subject: parts.subject, Tag: parts.tag, Port: parts.port },
-    ...{ Datacenter: dc, AgeSeconds: 0, Instances: [] },
+    Name: name,
+    Domain: zones.domain,
+    Kind: parts.kind,
+    Subject: parts.subject,
+    Tag: parts.tag,
+    Port: parts.port,
+    Datacenter: dc,
+    AgeSeconds: 0,
+    Instances: [],
   }
   if (dns?.Enabled === false) return { ...verdict, InDNS: false, Cause: 'disabled' }
   if (parts.kind === 'invalid') return { ...verdict, InDNS: false, Cause: '' }

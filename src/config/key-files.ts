@@ -142,12 +142,16 @@ export function isVisibleIn(source: KeySource, target: string): boolean {
 }
 
 export const unreadable = (name: string, file: string, error: unknown): KeyFileError => ({
-  ...{ name, type: 'error', code: 'unreadable' },
+  name,
+  type: 'error',
+  code: 'unreadable',
   reason: `cannot read ${file}: ${errorMessage(error).replace(/, \w+ '.*'$/, '')}`,
 })
 
 export const excluded = (name: string, file: string, predicate: string): KeyFileError => ({
-  ...{ name, type: 'error', code: 'private-file' },
+  name,
+  type: 'error',
+  code: 'private-file',
   reason: `${file} ${predicate} and is never published`,
 })
 

@@ -167,7 +167,11 @@ export class ConfigSource {
       return file
     })
     this.#settings = new SettingsLoader({
-      ...{ flags: input.flags, flagSettings: this.#flags, fragments: this.#fragments, environment, expansion },
+      flags: input.flags,
+      flagSettings: this.#flags,
+      fragments: this.#fragments,
+      environment,
+      expansion,
       isRestart: this.#restart,
       previous: () => readPreviousSettings(textsOf(input.lastGood), input.paths, input.format),
     })

@@ -48,7 +48,9 @@ export function serverFiles(
     .servers()
     .filter(({ info, state }) => state !== 'left' && !sameName(info.id, self))
     .map(({ info: { id, name, build }, state, absence }): ServerFiles => ({
-      ...{ name, isSelf: false, ...filesOf(id, build) },
+      name,
+      isSelf: false,
+      ...filesOf(id, build),
       state: state === 'failed' ? 'failed' : state === 'alive' && absence === undefined ? 'alive' : 'absent',
     }))
   return [{ name: '', isSelf: true, state: 'alive', ...filesOf(self) }, ...others]

@@ -67,7 +67,10 @@ export function parseOutline(json: string): Outline | undefined {
   if (typeof digest !== 'string' || !Array.isArray(chunks) || !Array.isArray(hashes)) return undefined
   const { kind, name, location } = fieldsOf(entry)
   return {
-    ...{ digest, chunks: chunks.map(String), chunk: Number(chunk), hashes: hashes.map(String) },
+    digest,
+    chunks: chunks.map(String),
+    chunk: Number(chunk),
+    hashes: hashes.map(String),
     position: Number(position),
     ...(typeof name === 'string' && { entry: { kind: String(kind), name, location: String(location) } }),
   }

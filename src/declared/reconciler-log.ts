@@ -37,7 +37,8 @@ export class ReconcilerLog {
     const overwritten = changes.filter(({ isTakeover }) => isTakeover === true).map(({ name }) => name)
     if (overwritten.length > 0)
       this.#log.warn('the config files replaced values that were written through the API', {
-        ...{ section, count: overwritten.length },
+        section,
+        count: overwritten.length,
         names: overwritten.slice(0, maxListed).join(', '),
       })
   }
@@ -63,7 +64,9 @@ export class ReconcilerLog {
 
   held(count: number, servers: readonly string[]): void {
     this.#repeats.log('warn', 'objects that were removed do not return while other servers have other files', '', {
-      ...{ section: this.#kind.section, count, servers: servers.join(', ') },
+      section: this.#kind.section,
+      count,
+      servers: servers.join(', '),
       hint: 'give all servers the same files',
     })
   }
@@ -74,7 +77,8 @@ export class ReconcilerLog {
 
   releasing(count: number): void {
     this.#repeats.log('warn', 'no server declares these objects any more; they stay, and become ordinary ones', '', {
-      ...{ section: this.#kind.section, count },
+      section: this.#kind.section,
+      count,
       hint: 'restore the config files, or delete the objects through the API; the checks of such nodes no longer run',
     })
   }

@@ -55,7 +55,9 @@ export class Reconciler {
     const { catalog, clock, log } = deps
     this.#deps = deps
     this.loop = new RoundLoop({
-      ...{ catalog, clock, round: () => this.#tryRound() },
+      catalog,
+      clock,
+      round: () => this.#tryRound(),
       topics: () => [catalog.digests.topics.all(), catalog.members.topics.all(), ...this.kind.topics()],
     })
     this.kind = createKind({
@@ -172,7 +174,8 @@ export class Reconciler {
     if (agreement.isUndeclared && (!this.#hasDeclared || agreement.abstaining.length > 0)) {
       const releases = isComplete() ? this.#releases() : []
       return {
-        ...{ stages: [releases], retiring: releases.map(historyHash) },
+        stages: [releases],
+        retiring: releases.map(historyHash),
         isWriter: ({ isUndeclared }) => isUndeclared && isLeader(),
       }
     }
@@ -190,7 +193,9 @@ export class Reconciler {
       return isComplete() ? change : { ...change, command: () => ({ rejection: incompleteFiles }) }
     }
     return {
-      ...{ stages: stages.map(stage => stage.flatMap(guarded)), dissent, retiring },
+      stages: stages.map(stage => stage.flatMap(guarded)),
+      dissent,
+      retiring,
       isWriter: ({ isWriter, isNewest }) => isWriter || (isNewest && replacesWriter),
     }
   }
@@ -283,7 +288,10 @@ async function unlessFull(write: Promise<unknown>): Promise<void> {
 }
 
 const heldFailure = ({ kind, name, location }: Change, servers: readonly string[]): Failure => ({
-  ...{ code: 'declared-conflict', kind, name, location },
+  code: 'declared-conflict',
+  kind,
+  name,
+  location,
   cause: `it may restore what was removed, so it waits for the same files on ${servers.join(', ')}`,
   remedy: 'give all servers the same files',
 })
@@ -299,6 +307,10 @@ const notWritten = new MusterError('DECLARED_UNWRITTEN', 'the server that should
 const hasCode = (error: unknown, code: RegExp): boolean => error instanceof MusterError && code.test(error.code)
 
 const failureOf = ({ kind, name, location }: Change, error: unknown): Failure => ({
-  ...{ code: 'declared-rejected', kind, name, location, cause: errorMessage(error) },
+  code: 'declared-rejected',
+  kind,
+  name,
+  location,
+  cause: errorMessage(error),
   remedy: (error instanceof MusterError ? error.hint : undefined) ?? 'correct the declaration',
 })

@@ -32,7 +32,11 @@ function checksOf(t: Test, server: TestServer, leader = server, build = '0.3.0')
   }
   const checks = new ExternalChecks(
     {
-      ...{ catalog, clock, random: () => 0.5, log: server.log, isLeader: () => state.isLeader },
+      catalog,
+      clock,
+      random: () => 0.5,
+      log: server.log,
+      isLeader: () => state.isLeader,
       stalls: new StallClock(clock),
       tls: { context: () => createSecureContext(), serverName: () => '' },
       definitions: () => server.declarations.checkDefinitions,
@@ -188,7 +192,8 @@ t.test('TTL, alias and script checks run on the leader', async t => {
   const dc = await openDatacenter(t)
   const nodes = [
     {
-      ...{ name: 'rds', address: '127.0.0.1' },
+      name: 'rds',
+      address: '127.0.0.1',
       services: [
         { name: 'db', check: { id: 'a', ttl: '10s', deregister_critical_service_after: '1m' } },
         { name: 'pool', check: { id: 'alias', alias_service: 'db' } },

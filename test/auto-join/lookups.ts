@@ -11,8 +11,14 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 export function newAutoJoin(t: Test, entries: readonly string[], more: Partial<AutoJoinOptions> = {}): AutoJoin {
   const autoJoin = new AutoJoin({
-    ...{ entries, interval: 30_000, env: { PATH: process.env.PATH }, secrets: noSecrets },
-    ...{ clock: commandClock, random: () => 0, log: new RecordingLog(), ...more },
+    entries,
+    interval: 30_000,
+    env: { PATH: process.env.PATH },
+    secrets: noSecrets,
+    clock: commandClock,
+    random: () => 0,
+    log: new RecordingLog(),
+    ...more,
   })
   t.teardown(() => {
     autoJoin.close()

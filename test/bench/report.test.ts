@@ -42,8 +42,13 @@ t.test("the benchmark's sizing table has a row for each measured size", async t 
 t.test("the benchmark's sizing table extrapolates to 10,000 agents unless they were measured", async t => {
   const costs = { watchMegabytes: 0, deliverySeconds: 0, writeRate: 1e4 }
   const sizeOf = (agents: number) => ({
-    ...{ agents, cpu: 0.01 + agents / 50_000, megabytes: 200 + agents / 10, files: agents },
-    ...{ bytesPerSecond: 40 * agents, changeBytes: 300, listBytes: 280 * agents },
+    agents,
+    cpu: 0.01 + agents / 50_000,
+    megabytes: 200 + agents / 10,
+    files: agents,
+    bytesPerSecond: 40 * agents,
+    changeBytes: 300,
+    listBytes: 280 * agents,
   })
   t.match(
     sizingSection(costs, [100, 1000, 5000].map(sizeOf)),

@@ -94,7 +94,12 @@ void t.test('empty fields that a stored catalog entry omits are restored when it
   const weight = fc.nat(2)
   const map = fc.constantFrom(null, {})
   const services = fc.record({
-    ...{ kind: text, address: text, socketPath: text, tags: fc.array(text), taggedAddresses: map, meta: map },
+    kind: text,
+    address: text,
+    socketPath: text,
+    tags: fc.array(text),
+    taggedAddresses: map,
+    meta: map,
     weights: fc.record({ passing: weight, warning: weight }),
     enableTagOverride: fc.boolean(),
   })

@@ -91,11 +91,10 @@ t.test('muster explain agrees with dig on whether a DNS name resolves', async t 
     for (const Node of ['open', 'secret']) await write('catalog/deregister', { Node })
     for (const [i, { node, status, ...service }] of instances.entries())
       await write('catalog/register', {
-        ...{ Node: node, Address: node === 'open' ? '192.0.2.1' : '192.0.2.99' },
-        ...{
-          Service: { ...service, ID: `${node}-${i}` },
-          Check: { Name: `up-${i}`, ServiceID: `${node}-${i}`, Status: status },
-        },
+        Node: node,
+        Address: node === 'open' ? '192.0.2.1' : '192.0.2.99',
+        Service: { ...service, ID: `${node}-${i}` },
+        Check: { Name: `up-${i}`, ServiceID: `${node}-${i}`, Status: status },
       })
   }
   const resolves = async (typed: string): Promise<boolean> => {

@@ -22,8 +22,14 @@ function configured(t: Test, files: Readonly<Record<string, string | Buffer>>, e
   }
   let err = ''
   const io = {
-    ...{ out: () => undefined, err: (text: string) => (err += text), stdin: Readable.from([]), env, cwd: directory },
-    ...{ color: false, width: undefined, interrupted: new AbortController().signal },
+    out: () => undefined,
+    err: (text: string) => (err += text),
+    stdin: Readable.from([]),
+    env,
+    cwd: directory,
+    color: false,
+    width: undefined,
+    interrupted: new AbortController().signal,
   }
   const read = (args: readonly string[] = [], previous?: TemplateSettings) =>
     readSettings(parseFlags(templateFlags, ['-config', directory, ...args]), io, previous)
@@ -47,14 +53,17 @@ t.test(
 
 t.test('template -config skips dotfiles, backups and unrelated files with a warning', async t => {
   const others = {
-    ...{ '.git/x.hcl': template('x'), '.x.hcl': template('x'), 'x.hcl.bak': template('x'), 'x.hcl~': template('x') },
-    ...{
-      'x.old': template('x'),
-      'x.ctmpl': '{{key "a"}}',
-      'x.bin': Buffer.from([0xc3, 0x28]),
-      'x.env': 'a = "hunter2"',
-    },
-    ...{ 'x.conf': `${template('x')} once = "maybe"`, 'sub/x.hcl': 'template {', 'sub/copy.hcl': template('a') },
+    '.git/x.hcl': template('x'),
+    '.x.hcl': template('x'),
+    'x.hcl.bak': template('x'),
+    'x.hcl~': template('x'),
+    'x.old': template('x'),
+    'x.ctmpl': '{{key "a"}}',
+    'x.bin': Buffer.from([0xc3, 0x28]),
+    'x.env': 'a = "hunter2"',
+    'x.conf': `${template('x')} once = "maybe"`,
+    'sub/x.hcl': 'template {',
+    'sub/copy.hcl': template('a'),
   }
   const { read, err } = configured(t, { 'a.hcl': template('a'), ...others })
   t.strictSame([...read().templates.keys()], [path.resolve('/a')])

@@ -50,7 +50,10 @@ t.test('the tutorial of declared data works on a secured cluster, with a leader 
   const blocks = tutorialBlocks(tutorials.declaredData)
   const start = blocks.findIndex(({ text }) => text.includes('muster agent'))
   const changeAfter = ({ where, line }: (typeof blocks)[number]) => ({
-    ...{ language: 'sh', text: 'change_leader', line, where: `the leader change after ${where}` },
+    language: 'sh',
+    text: 'change_leader',
+    line,
+    where: `the leader change after ${where}`,
   })
   return runBlocks(t, {
     before,

@@ -37,14 +37,18 @@ for (const release of [undefined, releases[2]])
           acl: { enabled: true, default_policy: 'deny', tokens: { agent: root, dns: reader, ...tokens } },
           locality: { region: 'eu', zone },
           services: ['web', 'cache', 'broken'].map(name => ({
-            ...{ name, address: `10.0.0.${n}`, token: root },
+            name,
+            address: `10.0.0.${n}`,
+            token: root,
             check: { ttl: '1h', status: name === 'broken' ? 'critical' : 'passing' },
           })),
           ...more,
         },
       })
       const server = await cluster.add({
-        ...{ name: 'server', role: 'server', expect: 1 },
+        name: 'server',
+        role: 'server',
+        expect: 1,
         conf: confOf(1, 'a', release ? {} : { dns_config: dnsConfig }, { initial_management: root }),
         command: release && [process.execPath, await buildRelease(release)],
       })
@@ -58,7 +62,9 @@ for (const release of [undefined, releases[2]])
       await write('acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] })
       await write('query', { Name: 'q', Service: { Service: 'broken' } }, 'POST')
       await write('catalog/register', {
-        ...{ Node: 'hidden', Address: '10.0.0.9', Service: { Service: 'broken' } },
+        Node: 'hidden',
+        Address: '10.0.0.9',
+        Service: { Service: 'broken' },
         Check: { Name: 'c', Status: 'critical' },
       })
       const client = async (n: number, zone: string): Promise<ClusterAgent> => {
@@ -120,7 +126,9 @@ t.test(
     await write('acl/token', { SecretID: reader, Policies: [{ Name: 'reader' }] })
     const register = (Service: string, n: 2 | 3, Status: string) =>
       write('catalog/register', {
-        ...{ Node: `n${n}`, Address: `10.0.0.${n}`, Service: { Service } },
+        Node: `n${n}`,
+        Address: `10.0.0.${n}`,
+        Service: { Service },
         Locality: { Region: 'eu-west', Zone: n === 2 ? 'eu-west-1a' : 'eu-west-1b' },
         Check: { Name: Service, ServiceID: Service, Status },
       })

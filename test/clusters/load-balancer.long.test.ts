@@ -55,7 +55,11 @@ t.test('HAProxy loses no request while all instances are replaced and the leader
   })
   const register = ({ id, port }: Backend) =>
     client.put('/v1/agent/service/register', {
-      ...{ ID: id, Name: 'shop', Tags: ['lb'], Address: '127.0.0.1', Port: port },
+      ID: id,
+      Name: 'shop',
+      Tags: ['lb'],
+      Address: '127.0.0.1',
+      Port: port,
       Check: { TCP: `127.0.0.1:${port}`, Interval: '2s', Status: 'passing' },
     })
   const isListed = ({ port }: Backend, text = read('running')): boolean => text.includes(`127.0.0.1:${port} `)

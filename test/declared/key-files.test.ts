@@ -29,7 +29,8 @@ async function watch(
         monotonic,
         after: (ms, run) => systemClock.after(ms === 1000 && !isPolled ? 3_600_000 : ms, run),
       },
-      ...{ log: new RecordingLog(), isWatched: true },
+      log: new RecordingLog(),
+      isWatched: true,
       onChange: names => {
         if (names.length > 0) published.push(text())
       },

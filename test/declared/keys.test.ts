@@ -57,7 +57,10 @@ t.test('values, files and directories become keys, byte for byte', async t => {
       { key: 'app/ca', file: 'tls/ca.pem' },
       directory,
     ),
-    ...{ 'conf/tls/ca.pem': 'PEM\n', 'values/web,prod/data.yml': binary, 'values/.git/HEAD': 'ref', 'values/.env': '' },
+    'conf/tls/ca.pem': 'PEM\n',
+    'values/web,prod/data.yml': binary,
+    'values/.git/HEAD': 'ref',
+    'values/.env': '',
   })
   t.strictSame(dc.keys, {
     'app/ca': 'PEM\n',
@@ -201,12 +204,17 @@ t.test('removing an entry releases the keys that existed before it and that the 
   const inline = (...keys: readonly string[]) => keys.map(key => ({ key, value: 'api', flags: 1 }))
   const server = await dc.start({
     ...entries(directory, ...inline('inline', 'moved', 'written')),
-    ...{ 'values/same': 'api', 'values/changed': 'file', 'values/restored': 'file', 'values/file-deleted': 'api' },
+    'values/same': 'api',
+    'values/changed': 'file',
+    'values/restored': 'file',
+    'values/file-deleted': 'api',
     'values/new': 'api',
   })
   server.write({
-    ...{ ...entries(directory, ...inline('inline')), 'conf/moved.json': { kv: inline('moved', 'written') } },
-    ...{ 'values/restored': 'api', 'values/file-deleted': undefined },
+    ...entries(directory, ...inline('inline')),
+    'conf/moved.json': { kv: inline('moved', 'written') },
+    'values/restored': 'api',
+    'values/file-deleted': undefined,
   })
   await dc.run()
   server.stop()

@@ -29,12 +29,19 @@ const rds = (fields: object = {}): Files => ({
 const none: Files = { 'conf/nodes.json': {} }
 const nodeData = { node: 'rds', id: randomUUID(), address: '192.0.2.1', taggedAddresses: null, meta: null }
 const info = {
-  ...{ id: nodeData.id, name: 'rds', address: '192.0.2.1', ports: { raft: 0, lan: 0, wan: 0 } },
-  ...{ wanAddress: '', datacenter: 'dc1', build: '', server: false },
+  id: nodeData.id,
+  name: 'rds',
+  address: '192.0.2.1',
+  ports: { raft: 0, lan: 0, wan: 0 },
+  wanAddress: '',
+  datacenter: 'dc1',
+  build: '',
+  server: false,
 }
 const mirror = mirrorNode({
   node: { ...nodeData, origin: 'http://192.0.2.9:8500' },
-  ...{ put: { services: [], checks: [] }, remove: { services: ['db'], checks: [] } },
+  put: { services: [], checks: [] },
+  remove: { services: ['db'], checks: [] },
 })
 
 const contents = ({ catalog }: Datacenter): readonly string[] => [
@@ -50,8 +57,11 @@ t.test('a node is written once, without the definitions of its checks, and edits
   const fields = { meta: { a: '1' }, tagged_addresses: { wan: '192.0.2.7' }, locality: { region: 'eu', zone: 'a' } }
   const server = await dc.start(rds({ ...fields, check: { id: 'up', ttl: '1m', status: 'warning' } }))
   t.match(dc.catalog.nodes.find('rds'), {
-    ...{ id: idOfRds, address: 'db.example.com', meta: fields.meta },
-    ...{ taggedAddresses: fields.tagged_addresses, locality: fields.locality },
+    id: idOfRds,
+    address: 'db.example.com',
+    meta: fields.meta,
+    taggedAddresses: fields.tagged_addresses,
+    locality: fields.locality,
   })
   t.strictSame(contents(dc), ['db:5432', 'service:db critical', 'up warning'])
   t.notMatch((await dc.catalog.save()).entries.map(({ value }) => Buffer.from(value).toString()).join(), /hunter2/)

@@ -13,20 +13,37 @@ t.test('a declared query equals the one that the API creates from the same field
   const dc = await openDatacenter(t)
   await dc.start(
     queries({
-      ...{ name: 'DB', token: 'secret', dns: { ttl: '10s' } },
+      name: 'DB',
+      token: 'secret',
+      dns: { ttl: '10s' },
       template: { type: 'name_prefix_match', regexp: '^db-(.*)$', remove_empty_tags: true },
       service: {
-        ...{ service: 'db', failover: { nearest_n: 2, datacenters: ['dc2'] }, only_passing: true, near: '_agent' },
-        ...{ ignore_check_ids: ['disk'], tags: ['${match(1)}'], node_meta: { a: '1' }, service_meta: { b: '2' } },
+        service: 'db',
+        failover: { nearest_n: 2, datacenters: ['dc2'] },
+        only_passing: true,
+        near: '_agent',
+        ignore_check_ids: ['disk'],
+        tags: ['${match(1)}'],
+        node_meta: { a: '1' },
+        service_meta: { b: '2' },
       },
     }),
   )
   const expected = queryFromApi({
-    ...{ ID: idOfDb, Name: 'DB', Token: 'secret', DNS: { TTL: '10s' } },
+    ID: idOfDb,
+    Name: 'DB',
+    Token: 'secret',
+    DNS: { TTL: '10s' },
     Template: { Type: 'name_prefix_match', Regexp: '^db-(.*)$', RemoveEmptyTags: true },
     Service: {
-      ...{ Service: 'db', Failover: { NearestN: 2, Datacenters: ['dc2'] }, OnlyPassing: true, Near: '_agent' },
-      ...{ IgnoreCheckIDs: ['disk'], Tags: ['${match(1)}'], NodeMeta: { a: '1' }, ServiceMeta: { b: '2' } },
+      Service: 'db',
+      Failover: { NearestN: 2, Datacenters: ['dc2'] },
+      OnlyPassing: true,
+      Near: '_agent',
+      IgnoreCheckIDs: ['disk'],
+      Tags: ['${match(1)}'],
+      NodeMeta: { a: '1' },
+      ServiceMeta: { b: '2' },
     },
   })
   t.strictSame(dc.catalog.queries.all().map(withoutRevisions), [expected])

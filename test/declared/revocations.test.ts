@@ -9,7 +9,8 @@ import { openDatacenter, type Files, type TestServer } from './datacenter.js'
 const rule = (prefix: string, level: string): string => `key_prefix "${prefix}" { policy = "${level}" }`
 const policy = (name: string, rules = rule(name, 'read'), more: object = {}) => ({ name, rules, ...more })
 const method = (...audiences: readonly string[]) => ({
-  ...{ name: 'ci', type: 'jwt' },
+  name: 'ci',
+  type: 'jwt',
   config: { ...jwtConfig, BoundAudiences: audiences },
 })
 const binding = (role: string) => ({ name: 'b', auth_method: 'ci', bind_type: 'role', bind_name: role })

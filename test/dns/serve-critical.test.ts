@@ -134,7 +134,10 @@ async function withQuery(t: Test, samples: readonly Sample[], service: Partial<S
   await catalog.execute(createQuery(queryData({ id: queryId(1), name, service: { failover, ...service } })))
   const far: { instances: readonly Instance[] | undefined } = { instances: [] }
   const queries = preparedQueries({
-    ...{ catalog, datacenter: 'dc1', nodeName: 'n1', random: newRandom() },
+    catalog,
+    datacenter: 'dc1',
+    nodeName: 'n1',
+    random: newRandom(),
     sees: (_, { node }) => node.node !== 'n9',
     others: { clock: new FakeClock(), nearest: () => ['dc2'], remote: async () => far.instances },
   })

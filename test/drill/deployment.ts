@@ -88,7 +88,9 @@ export class Deployment {
   /** Sends a request with the management token. Rejects unless the status is 200. */
   async request<Body>(name: string, method: string, target: string, body?: unknown, ms = 10_000): Promise<Body> {
     const response = await this.agent(name).api(target, {
-      ...{ method, headers: { 'x-consul-token': tokens.root }, signal: AbortSignal.timeout(ms) },
+      method,
+      headers: { 'x-consul-token': tokens.root },
+      signal: AbortSignal.timeout(ms),
       ...(body !== undefined && { body: JSON.stringify(body) }),
     })
     const text = await response.text()
@@ -143,8 +145,11 @@ export class Deployment {
       const role = name.startsWith('c') ? ({ role: 'client' } as const) : ({ role: 'server' } as const)
       const expect = name === remote ? 1 : servers.length
       const { dataDir } = await this.cluster.add({
-        ...{ name, host: this.network.hosts[at], command: this.product.command },
-        ...{ ...role, ...(role.role === 'server' && { expect }) },
+        name,
+        host: this.network.hosts[at],
+        command: this.product.command,
+        ...role,
+        ...(role.role === 'server' && { expect }),
       })
       fs.mkdirSync(dataDir)
       if (spawnSync('mount', ['-t', 'tmpfs', '-o', 'size=400m,mode=0700', 'tmpfs', dataDir]).status !== 0)
@@ -201,13 +206,18 @@ export class Deployment {
     const consulTokens = isConsul ? { agent: tokens.root, default: tokens.root } : {}
     const acl = { enabled: true, default_policy: 'deny' }
     const shared = {
-      ...{ encrypt: Buffer.alloc(32, 7).toString('base64'), primary_datacenter: 'dc1' },
-      ...{ retry_interval: '1s', retry_interval_wan: '1s', ...(isConsul && { disable_update_check: true }) },
+      encrypt: Buffer.alloc(32, 7).toString('base64'),
+      primary_datacenter: 'dc1',
+      retry_interval: '1s',
+      retry_interval_wan: '1s',
+      ...(isConsul && { disable_update_check: true }),
     }
     if (name === remote) {
       const replication = isConsul ? tokens.root : tokens.replication
       return {
-        ...{ ...shared, datacenter: 'dc2', retry_join_wan: [this.agent('s1').address] },
+        ...shared,
+        datacenter: 'dc2',
+        retry_join_wan: [this.agent('s1').address],
         acl: { ...acl, enable_token_replication: true, tokens: { ...consulTokens, replication } },
       }
     }
@@ -218,7 +228,8 @@ export class Deployment {
     const contents = '{{ keyOrDefault "clock" "0" }}{{ range service "web" }} {{ .Node }}{{ end }}'
     const isServer = name.startsWith('s')
     return {
-      ...{ ...shared, retry_join: servers.map(server => this.agent(server).address) },
+      ...shared,
+      retry_join: servers.map(server => this.agent(server).address),
       acl: { ...acl, tokens: { ...consulTokens, ...(isConsul && isServer && { master: tokens.root }) } },
       service: { name: 'web', port: 80, checks },
       limits: { http_max_conns_per_client: 4096 },

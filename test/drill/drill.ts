@@ -67,12 +67,10 @@ export class Drill {
     const repairedAt = performance.now()
     const recovered = await this.#waitForRecovery(repairedAt)
     return {
-      ...{
-        expected: expectationsOf(impacts),
-        startedAt,
-        endedAt,
-        recoveredAt: recovered && endedAt + recovered - repairedAt,
-      },
+      expected: expectationsOf(impacts),
+      startedAt,
+      endedAt,
+      recoveredAt: recovered && endedAt + recovered - repairedAt,
       ...(await this.#checkSessions()),
       samples: [...this.#observers.samples],
       addressChanges: this.#observers.acknowledgedSince('address', startedAt),

@@ -31,7 +31,9 @@ t.test("the manual's examples of prefer and serve_critical work, and explain and
       [3, 'b'],
     ] as const)
       await put('/v1/catalog/register', {
-        ...{ Node: `n${n}`, Address: `10.0.0.${n}`, Locality: Locality(zone) },
+        Node: `n${n}`,
+        Address: `10.0.0.${n}`,
+        Locality: Locality(zone),
         Service: { Service, Tags: ['all', zone] },
         Check: { Name: Service, ServiceID: Service, Status },
       })

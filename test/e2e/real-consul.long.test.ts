@@ -27,7 +27,8 @@ async function filledConsul(t: Test): Promise<Consul> {
   const db = { ID: 'db1', Service: 'db', Port: 5432, Tags: ['primary'], Weights: { Passing: 5, Warning: 2 } }
   await api('PUT', '/v1/catalog/register', {
     ...node,
-    ...{ Service: db, Check: { Name: 'up', Status: 'passing', ServiceID: 'db1' } },
+    Service: db,
+    Check: { Name: 'up', Status: 'passing', ServiceID: 'db1' },
   })
   await api('PUT', '/v1/agent/service/register', { Name: 'web', Port: 80 })
   await api('POST', '/v1/query', { Name: 'near-db', Service: { Service: 'db', Near: '_agent' }, DNS: { TTL: '9s' } })
@@ -49,7 +50,8 @@ async function ownAgent(t: Test, more: object = {}): Promise<readonly [agent: Ag
   const agent = await startAgent(t, {
     conf: {
       'agent.json': {
-        ...{ ports: { server: 0, serf_lan: 0, serf_wan: 0 }, acl: { enabled: true, default_policy: 'deny', tokens } },
+        ports: { server: 0, serf_lan: 0, serf_wan: 0 },
+        acl: { enabled: true, default_policy: 'deny', tokens },
         ...more,
       },
     },

@@ -87,8 +87,11 @@ t.test('reloading muster template applies a new agent address, log, PID file, si
   const { child, exited } = startCommand(t, agent, ...args, '-config', file('a.json'))
   await logs('start 1')
   const moved = {
-    ...{ consul: `127.0.0.1:${other.http}`, pid_file: file('b.pid'), reload_signal: 'SIGUSR2' },
-    ...{ log_level: 'info', log_file: { path: file('logs/') } },
+    consul: `127.0.0.1:${other.http}`,
+    pid_file: file('b.pid'),
+    reload_signal: 'SIGUSR2',
+    log_level: 'info',
+    log_file: { path: file('logs/') },
   }
   writeConf(file('a.json'), moved)
   child.kill('SIGHUP')

@@ -143,7 +143,8 @@ t.test('agent templates switch to a new default token, and their commands get CO
   for (const key of ['a', 'b']) await put(`kv/shared/${key}`, '1')
   await put('agent/token/default', { Token: other })
   const template = {
-    ...{ contents: '{{range ls "shared"}}{{.Key}}{{end}}', destination: file('shared') },
+    contents: '{{range ls "shared"}}{{.Key}}{{end}}',
+    destination: file('shared'),
     command: `printf $CONSUL_HTTP_ADDR > ${file('address')}`,
   }
   writeConf(path.join(agent.conf, 'shared.json'), { template })

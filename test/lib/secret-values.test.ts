@@ -90,7 +90,11 @@ t.test('secrets in the output of checks and watch handlers are masked before the
 
   const outputs: string[] = []
   const runner = createCheckRunner({
-    ...{ clock: new FakeClock(), random: () => 0, concurrency: 1, tls: plainTls, secrets },
+    clock: new FakeClock(),
+    random: () => 0,
+    concurrency: 1,
+    tls: plainTls,
+    secrets,
     aliases: { statusOf: () => 'absent', onChange: () => ({ close: () => undefined }) },
     reports: { report: (_id, _status, output) => outputs.push(output), reap: () => undefined },
   })

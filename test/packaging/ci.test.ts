@@ -136,8 +136,10 @@ t.test('the GitHub action validates the directories of several machines, and can
   const workspace = createWorkspace(t)
   const web = { service: { name: 'web' } }
   writeFiles(workspace.folder, {
-    ...{ 'hosts/a/web.json': web, 'hosts/b c/web.json': web },
-    ...{ 'hosts/a/dc.json': { datacenter: 'a' }, 'common/dc.json': { datacenter: 'eu' } },
+    'hosts/a/web.json': web,
+    'hosts/b c/web.json': web,
+    'hosts/a/dc.json': { datacenter: 'a' },
+    'common/dc.json': { datacenter: 'eu' },
   })
   const hosts = { paths: 'hosts/*', each: 'true' }
   t.match(await runAction(workspace, { ...hosts, strict: 'true' }), { code: 0 })

@@ -128,7 +128,9 @@ export class Machine {
     const checkOf = async (id: string) =>
       ((await (await api('/v1/agent/checks')).json()) as Record<string, { Status: string; Output: string }>)[id]
     return {
-      ...{ ...running, address, api },
+      ...running,
+      address,
+      api,
       cli: (...args) => this.run(args, { CONSUL_HTTP_ADDR: address, CONSUL_HTTP_TOKEN: token }),
       ports: async service => (await resolver.resolveSrv(`${service}.service.consul`)).map(({ port }) => port),
       status: (id, output) =>

@@ -178,7 +178,9 @@ export async function smokeTests(t: Test, system: System): Promise<void> {
     if (hasSystemTools) share(true)
     machine.write('conf/acl.json', {
       acl: {
-        ...{ enabled: true, default_policy: 'deny', tokens: { initial_management: management } },
+        enabled: true,
+        default_policy: 'deny',
+        tokens: { initial_management: management },
         declared: { tokens: [{ name: 'worker', secret_file: file }] },
       },
     })

@@ -44,9 +44,17 @@ export async function startConsul(t: Test): Promise<Consul> {
   fs.writeFileSync(
     file,
     JSON.stringify({
-      ...{ server: true, bootstrap_expect: 1, node_name: 'old-1', bind_addr: host, client_addr: host },
-      ...{ data_dir: path.join(directory, 'data'), primary_datacenter: 'dc1', performance: { raft_multiplier: 1 } },
-      ...{ disable_update_check: true, acl, connect: { enabled: true } },
+      server: true,
+      bootstrap_expect: 1,
+      node_name: 'old-1',
+      bind_addr: host,
+      client_addr: host,
+      data_dir: path.join(directory, 'data'),
+      primary_datacenter: 'dc1',
+      performance: { raft_multiplier: 1 },
+      disable_update_check: true,
+      acl,
+      connect: { enabled: true },
     }),
   )
   let child: ChildProcess | undefined

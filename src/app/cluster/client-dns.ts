@@ -100,7 +100,13 @@ function persistViews(
 ): PersistedViews | undefined {
   if (dataDir === '' || ports.dns < 0) return undefined
   const persisted = new PersistedViews({
-    ...{ dataDir, nodeId, datacenter, permissions, open, clock, log: log.child('views') },
+    dataDir,
+    nodeId,
+    datacenter,
+    permissions,
+    open,
+    clock,
+    log: log.child('views'),
     views: () => views.all,
     dnsToken: () => tokens.dns,
   })

@@ -109,7 +109,10 @@ export function serverRemoteViews(
       if (known !== undefined || !isKnown(datacenter)) return known
       const { catalog, views, ready } = remotes.open(datacenter)
       const hub = new ViewHub({
-        ...{ ...hubOptions, catalog, loadRemote: ready, clock: deps.clock },
+        ...hubOptions,
+        catalog,
+        loadRemote: ready,
+        clock: deps.clock,
         // Without views this server has no contact with that datacenter yet.
         age: () => (views.size === 0 ? Infinity : views.age()),
         barrier: async () => {

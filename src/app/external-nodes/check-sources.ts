@@ -51,7 +51,9 @@ export const declaredChecks = (
       return catalog.checks.ofNode(name).map(({ node, id }): AssignedCheck => {
         const version = versions.get(id) ?? ''
         return {
-          ...{ node, id, version },
+          node,
+          id,
+          version,
           define: () => definitions().get(version) ?? 'its definition is not in the config files of this server',
           isCurrent: state =>
             isDeclaredNode(state, name) && (version === '' || state.origins.checksOf(name).includes(version)),
@@ -89,7 +91,9 @@ export function catalogChecks(catalog: CatalogReads, settings: () => Settings): 
   const assign = (check: Check, position: number): AssignedCheck => {
     const [{ node, id }, version, isExcess] = [check, versionOf(check), position >= maxCatalogChecks]
     return {
-      ...{ node, id, version: isExcess ? '' : version },
+      node,
+      id,
+      version: isExcess ? '' : version,
       define: () =>
         isExcess ? `the catalog has more than ${maxCatalogChecks} checks to run` : definitionOf(check, settings()),
       isCurrent: (state, stored) =>

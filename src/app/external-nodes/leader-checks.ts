@@ -68,7 +68,9 @@ export class LeaderChecks {
     this.#warnings = new DeduplicatingLog(deps.log, deps.clock)
     this.loop = new RoundLoop({ ...deps, topics: () => source.topics(), round: () => this.#round() })
     this.#runner = createCheckRunner({
-      ...{ ...deps, concurrency, aliases: this.#aliases() },
+      ...deps,
+      concurrency,
+      aliases: this.#aliases(),
       reports: {
         report: (key, status, output) => {
           this.#report(key, status, output)
@@ -142,7 +144,8 @@ export class LeaderChecks {
     check.isTtl = defined.kind.type === 'ttl'
     const { kind } = defined
     const definition: CheckDefinition = {
-      ...{ ...defined, id: key },
+      ...defined,
+      id: key,
       kind: kind.type === 'alias' && kind.node === '' ? { ...kind, node: assigned.node } : kind,
     }
     // A changed check runs at once, and its first result applies, as on an agent.

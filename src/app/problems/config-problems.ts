@@ -22,7 +22,8 @@ export const configProblems =
         subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
         cause: message,
         remedy: hint ?? 'correct the file; "muster validate" shows the line',
-        ...{ since, at },
+        since,
+        at,
       }))
     const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
       code: 'restart-required',

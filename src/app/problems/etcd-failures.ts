@@ -38,7 +38,10 @@ export class EtcdFailures {
     if (this.#span === undefined || this.#span.last - this.#span.first < reportAfterMs) return []
     const since = this.#clock.now() - (this.#clock.monotonic() - this.#span.first)
     return [...this.#reasons].map(([subject, cause]) => ({
-      ...{ code: 'etcd-unreachable', subject, cause, since },
+      code: 'etcd-unreachable',
+      subject,
+      cause,
+      since,
       remedy: remedyFor(cause),
     }))
   }

@@ -25,7 +25,14 @@ export function openExternalChecks(
 ): ExternalChecks {
   const checks = new ExternalChecks(
     {
-      ...{ catalog, clock, random, tls, proxies, secrets, stalls, log: log.child('checks') },
+      catalog,
+      clock,
+      random,
+      tls,
+      proxies,
+      secrets,
+      stalls,
+      log: log.child('checks'),
       definitions: () => declarations.checkDefinitions,
       isLeader: () => membership().isTaskLeader,
       otherLeader: () => otherLeader(catalog, membership(), nodeId),

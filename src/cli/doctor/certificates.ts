@@ -24,7 +24,9 @@ function examineCas({ caFile, caPath }: Pick<TlsFiles, 'caFile' | 'caPath'>): re
       readTlsFiles(files),
       files,
     )(Date.now()).map(({ code, cause, remedy }) => ({
-      ...{ topic, message: cause, remedy },
+      topic,
+      message: cause,
+      remedy,
       state: code === 'certificate-expired' ? 'bad' : 'warning',
     }))
   } catch (error) {

@@ -220,7 +220,10 @@ function namesByInstance({
 const priorityOf = ({ Priority = defaultPriority }: ServiceRow): number => Priority
 
 const checkResult = ({ CheckID, Name, Status, Output, StatusSince }: CheckRow) => ({
-  ...{ CheckID, Name, Status, Output },
+  CheckID,
+  Name,
+  Status,
+  Output,
   ...(StatusSince !== undefined && { StatusSince }),
 })
 

@@ -210,11 +210,8 @@ async function describeInstances(
   const pending = byKey(Instances)
   let lookups = 0
   const listed = await mapConcurrently(health, concurrency, async (row): Promise<InstanceFacts> => {
-    const {
-      Node: { Node: node, Address: nodeAddress },
-      Service: service,
-      Checks,
-    } = row
+    const { Service: service, Checks } = row
+    const { Node: node, Address: nodeAddress } = row.Node
     const selected = pending.get(instanceKey(node, service.ID))
     pending.delete(instanceKey(node, service.ID))
     const local = localServiceOf(node, service.ID)
@@ -231,8 +228,14 @@ async function describeInstances(
   const unlisted = localServices
     .filter(({ ID }) => !found.has(ID))
     .map(service => ({
-      ...{ node: self ?? '', nodeAddress: '', service, isInCatalog: false, declared: service },
-      ...{ checks: checksOf(service.ID), denial: denialOf(service.ID), selected: undefined },
+      node: self ?? '',
+      nodeAddress: '',
+      service,
+      isInCatalog: false,
+      declared: service,
+      checks: checksOf(service.ID),
+      denial: denialOf(service.ID),
+      selected: undefined,
     }))
   return { instances: [...known, ...unlisted], dns }
 }

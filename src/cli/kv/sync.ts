@@ -48,7 +48,9 @@ export const command: CliCommand = {
       printJson(io, {
         Changes: changes.map(({ op, key }, i) => ({ Op: op, Key: key, State: stateOf(i) })),
         Skipped: blocked.map(({ op, key, reason }) => ({ Op: op, Key: key, Reason: reason })),
-        ...{ WithoutFile: extra, FilteredByACLs: isFiltered, Error: error?.message ?? '' },
+        WithoutFile: extra,
+        FilteredByACLs: isFiltered,
+        Error: error?.message ?? '',
       })
     else {
       io.out(changes.map((change, i) => line(change, remarks[stateOf(i)])).join(''))

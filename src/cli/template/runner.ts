@@ -75,8 +75,16 @@ export class TemplateCommandRunner {
       return response
     }, commandClock)
     this.#templates = new Templates({
-      ...{ api: this.#pool.get, clock: commandClock, log, logsData: true, echoes: true, nodeName: undefined },
-      ...{ once, watchesSources: !once, retry: settings.retry, print: dry ? printer(io) : undefined },
+      api: this.#pool.get,
+      clock: commandClock,
+      log,
+      logsData: true,
+      echoes: true,
+      nodeName: undefined,
+      once,
+      watchesSources: !once,
+      retry: settings.retry,
+      print: dry ? printer(io) : undefined,
       env: this.#env,
       connectionEnv: () => this.#connection.env,
       baselines: baselineFiles(() => this.#usesAcls, log),

@@ -66,8 +66,15 @@ export function readSettings(cliFlags: ParsedFlags, io: Io, previous?: TemplateS
   if (templates.size === 0 && exec === undefined)
     throw new MusterError('USAGE', 'no template is given', { hint: 'add -template IN:OUT, or -config' })
   return {
-    ...{ flags, files: files.files, templates, dry, once: flagIsSet(flags, 'once'), exec: dry ? undefined : exec },
-    ...{ signals: signalsOf(flags, exec !== undefined), retry: retryPolicy(flags), log: logSettings(flags) },
+    flags,
+    files: files.files,
+    templates,
+    dry,
+    once: flagIsSet(flags, 'once'),
+    exec: dry ? undefined : exec,
+    signals: signalsOf(flags, exec !== undefined),
+    retry: retryPolicy(flags),
+    log: logSettings(flags),
     pidFile: flagValue(flags, 'pid-file') ?? '',
   }
 }

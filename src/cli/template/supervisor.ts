@@ -97,7 +97,10 @@ export class Supervisor {
     this.#firstStartAt = Math.min(this.#firstStartAt, this.#clock.monotonic())
     this.#log.info('starting the child process')
     const child = startChild(argv, {
-      ...{ shell: false, env: spec.env, inheritInput: true, grace: killTimeout },
+      shell: false,
+      env: spec.env,
+      inheritInput: true,
+      grace: killTimeout,
       supervision: script === undefined ? 'process' : 'group',
     })
     const running = (this.#running = { child, spec, isTerminating: false })

@@ -220,7 +220,9 @@ class Pass implements RenderContext {
     const filtered = [...this.used.values()].filter(({ result }) => result?.isFiltered === true).slice(0, maxReported)
     const hidden = this.used.get(baseline?.findHidden(results) ?? '')?.query
     const read = {
-      ...{ waitingFor, reads, results },
+      waitingFor,
+      reads,
+      results,
       filtered: filtered.map(({ query }) => describe(query)),
       hidden: hidden && describe(hidden, name => `ACLs now hide entries of ${name} from the token`),
     }

@@ -108,8 +108,13 @@ export class Rounds {
   #sharedFor({ command, commandEnv, commandTimeout }: TemplateDefinition): SharedCommand {
     const key = JSON.stringify([command, commandEnv, commandTimeout === 0])
     const shared = this.#shared.get(key) ?? {
-      ...{ key, members: new Set<RoundMember>(), failed: noRequests() },
-      ...{ failures: 0, hasTimedOut: false, retry: undefined, isActive: false },
+      key,
+      members: new Set<RoundMember>(),
+      failed: noRequests(),
+      failures: 0,
+      hasTimedOut: false,
+      retry: undefined,
+      isActive: false,
     }
     this.#shared.set(key, shared)
     return shared

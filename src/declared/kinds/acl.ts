@@ -57,7 +57,9 @@ export class DeclaredAcls implements DeclaredKind {
 
   entries(): readonly DeclaredEntry[] {
     return this.#entries.map(({ definition, origin }) => ({
-      ...{ kind: definition.kind, name: definition.name, location: fileAndLine(origin) },
+      kind: definition.kind,
+      name: definition.name,
+      location: fileAndLine(origin),
       hash: hashOf(comparable(definition)),
     }))
   }
@@ -125,7 +127,11 @@ export class DeclaredAcls implements DeclaredKind {
     return this.#entries
       .filter(({ definition }) => declaredLocation(catalog, definition.kind, declaredId(definition)) === undefined)
       .map(({ definition: { kind, name }, origin }) => ({
-        ...{ code: 'acl-unapplied', kind, name, location: fileAndLine(origin), cause: 'it is not in the catalog' },
+        code: 'acl-unapplied',
+        kind,
+        name,
+        location: fileAndLine(origin),
+        cause: 'it is not in the catalog',
         remedy:
           "the leader applies only its own files: give all servers the same ACL files; the leader's problems say if it rejects the object",
       }))
@@ -153,7 +159,8 @@ export class DeclaredAcls implements DeclaredKind {
     const isLacked = (permission: bigint): boolean =>
       dissent.digests.some(digest => this.#releases.get(digest)?.has(permission) !== true)
     return {
-      ...{ ...dissent, defaultPolicy: this.#defaultPolicy },
+      ...dissent,
+      defaultPolicy: this.#defaultPolicy,
       stored: new Map(this.#stored().map(object => [keyOf(object), object])),
       isRevoked: permission =>
         !present.has(permission) && history.has(this.section, permission) && isLacked(permission),
@@ -165,7 +172,10 @@ export class DeclaredAcls implements DeclaredKind {
   #write(object: AclObject, location: string): Change {
     const { server, clock } = this.#deps
     const command = putDeclaredObject(object, {
-      ...{ location, server, assertSelector, now: clock.now() },
+      location,
+      server,
+      assertSelector,
+      now: clock.now(),
       // Reading the file again reports why it cannot be read.
       secretOf: ({ secretFile }) => ('secret' in object && object.secret) || readSecretFile(secretFile),
       joinSecretOf: ({ secretFile }) =>

@@ -121,7 +121,10 @@ export class DeclaredKeys implements DeclaredKind {
         const [ownsKeys] = files.isEmpty && files.errors.size === 0 ? origins.ids('key', prefix) : []
         const errors = ownsKeys === undefined ? files.errors : new Map([['', `${files.source.path} has no files`]])
         return Array.from(errors, ([name, reason]): Failure => ({
-          ...{ code: 'declared-unreadable', kind: name === '' ? kind : 'key', name: prefix + name, location },
+          code: 'declared-unreadable',
+          kind: name === '' ? kind : 'key',
+          name: prefix + name,
+          location,
           cause: `${reason}, so what is in the KV store stays`,
           remedy: 'correct the file or directory, or remove the entry to delete its keys',
         }))
@@ -336,7 +339,9 @@ function comparableEntries(entry: Entry): readonly DeclaredEntry[] {
   if (kind === 'key' || files === undefined) return [{ kind, name, location, hash: hashOfEntry(entry) }]
   const own = hashOf([kind, name, flags, isInitial])
   const keys = Array.from(files.values, ([file, { hash }]) => ({
-    ...{ kind: 'key', name: name + file, location: path.join(files.source.path, file) },
+    kind: 'key',
+    name: name + file,
+    location: path.join(files.source.path, file),
     hash: hash ^ own,
   }))
   return [{ kind, name, location, hash: own }, ...keys]

@@ -28,8 +28,15 @@ const versionOf = (node: string, { id, serviceId, written }: CheckDefinition): s
 /** Like an agent's check, it has no definition in the catalog. */
 const checkData = (node: string, { id, name, notes, status, serviceId, kind, written }: CheckDefinition): CheckData =>
   checkFields.read({
-    ...{ node, id, name, notes, status, serviceId, type: kind.type },
-    ...{ interval: text(written.Interval) || undefined, timeout: text(written.Timeout) || undefined },
+    node,
+    id,
+    name,
+    notes,
+    status,
+    serviceId,
+    type: kind.type,
+    interval: text(written.Interval) || undefined,
+    timeout: text(written.Timeout) || undefined,
   })
 
 function prepare({ definition: { name, node, services, checks }, origin }: DeclaredObject<NodeDefinition>) {
@@ -81,7 +88,9 @@ export class DeclaredNodes implements DeclaredKind {
 
   entries(): readonly DeclaredEntry[] {
     return this.#nodes.map(({ name, data, origin: { location, checks } }) => ({
-      ...{ kind: 'node', name, location },
+      kind: 'node',
+      name,
+      location,
       hash: hashOf([data, checks]),
     }))
   }

@@ -38,7 +38,9 @@ export class DeclaredQueries implements DeclaredKind {
 
   entries(): readonly DeclaredEntry[] {
     return this.#entries.map(({ definition: { kind, name, query }, origin }) => ({
-      ...{ kind, name, location: fileAndLine(origin) },
+      kind,
+      name,
+      location: fileAndLine(origin),
       hash: hashOf(query),
     }))
   }
@@ -54,8 +56,12 @@ export class DeclaredQueries implements DeclaredKind {
       return { op, kind, name, id: query.id, location, command: putDeclaredQuery(query, { location }) }
     })
     const deletions = [...undeclared].map((id): Change => ({
-      ...{ op: 'delete', kind: 'query', id, name: catalog.queries.get(id)?.name ?? id },
-      ...{ location: catalog.origins.locationOf('query', id) ?? '', command: deleteDeclaredQuery(id) },
+      op: 'delete',
+      kind: 'query',
+      id,
+      name: catalog.queries.get(id)?.name ?? id,
+      location: catalog.origins.locationOf('query', id) ?? '',
+      command: deleteDeclaredQuery(id),
     }))
     return [[...writes, ...deletions]]
   }

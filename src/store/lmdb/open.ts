@@ -126,6 +126,9 @@ async function create(directory: string): Promise<void> {
   }
 }
 
+/** Writes even the smallest batch immediately. The package documents this option, but its types omit it. */
+const untypedOptions = { txnStartThreshold: 1 }
+
 function openDatabase(directory: string, mapSize: number): Database {
   const database: Database = open({
     path: directory,
@@ -139,8 +142,7 @@ function openDatabase(directory: string, mapSize: number): Database {
     overlappingSync: false,
     // The store already batches writes. lmdb's own batching leaves an unhandleable rejection when a write fails.
     eventTurnBatching: false,
-    // Write even the smallest batch immediately. The package documents this option, but its types omit it.
-    ...{ txnStartThreshold: 1 },
+    ...untypedOptions,
   })
   padTruncatedFile(directory, (database.getStats() as { lastPageNumber: number }).lastPageNumber)
   return database

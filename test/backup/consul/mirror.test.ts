@@ -131,8 +131,14 @@ void t.test(
     const { end } = mirror(t, source, target)
     await until('the data is copied', () => names(catalog).length === 3 && catalog.kv.get('a') !== undefined)
     const info = {
-      ...{ id: '30c22b5c-7395-8093-6d45-d975ab1a970c', name: 'agent-1', datacenter: 'dc1', address: '192.0.2.50' },
-      ...{ wanAddress: '192.0.2.50', ports: { raft: 0, lan: 1, wan: 0 }, build: '1', server: false },
+      id: '30c22b5c-7395-8093-6d45-d975ab1a970c',
+      name: 'agent-1',
+      datacenter: 'dc1',
+      address: '192.0.2.50',
+      wanAddress: '192.0.2.50',
+      ports: { raft: 0, lan: 1, wan: 0 },
+      build: '1',
+      server: false,
     }
     await catalog.execute(memberAlive({ info, tags: {}, countsAsAlive: () => true }))
     t.match(catalog.nodes.find('agent-1'), { address: '192.0.2.50', id: info.id })

@@ -49,11 +49,14 @@ t.test('kv sync and the origins of keys, on an agent with ACLs and declared keys
     for (const key of ['app/same', 'app/stale', 'apple']) await cli(['kv', 'put', key, '1'])
     const lines = '+ app/a,b/c d\n+ app/empty\n~ app/flagged\n'
     t.strictSame(await sync(directory, 'app', '-plan'), {
-      ...{ code: 2, out: `${lines}Plan: 2 added, 1 changed, 0 deleted\n` },
+      code: 2,
+      out: `${lines}Plan: 2 added, 1 changed, 0 deleted\n`,
       err: 'note: -delete would also delete 1 key without a file\n',
     })
     t.strictSame(await sync(directory, '/app/', '-delete'), {
-      ...{ code: 0, out: `${lines}- app/stale\nSynced: 2 added, 1 changed, 1 deleted\n`, err: '' },
+      code: 0,
+      out: `${lines}- app/stale\nSynced: 2 added, 1 changed, 1 deleted\n`,
+      err: '',
     })
     const stored = (await (await api('kv/app/?recurse')).json()) as { Value: string; ModifyIndex: number }[]
     t.equal(stored[0]?.Value, bytes.toString('base64'))
@@ -91,7 +94,9 @@ t.test('kv sync and the origins of keys, on an agent with ACLs and declared keys
     const skipped = (mark: string): string =>
       `${mark} mixed/declared (skipped: it is declared at conf/data.json5:2)\n${mark} mixed/locked (skipped: it is locked by the session ${ID})\n`
     t.match(await sync(directoryOf(t, { a: '1', declared: 'x', locked: 'x' }), 'mixed'), {
-      ...{ code: 1, out: `+ mixed/a (not written)\n${skipped('~')}Stopped: 0 added`, err: /read-only/ },
+      code: 1,
+      out: `+ mixed/a (not written)\n${skipped('~')}Stopped: 0 added`,
+      err: /read-only/,
     })
     t.match(await sync(directoryOf(t, { a: '1' }), 'mixed', '-delete'), { code: 0, out: `+ mixed/a\n${skipped('-')}` })
     t.equal(await keysOf('mixed/'), 'mixed/a\nmixed/declared\nmixed/locked\n')
@@ -107,8 +112,11 @@ t.test('kv sync and the origins of keys, on an agent with ACLs and declared keys
     const { out, err } = await plan({ b: '1' })
     t.match(err, /cannot read some keys/)
     t.strictSame(JSON.parse(out), {
-      ...{ Changes: [{ Op: 'add', Key: 'app/b', State: 'planned' }], Skipped: [] },
-      ...{ WithoutFile: 3, FilteredByACLs: true, Error: '' },
+      Changes: [{ Op: 'add', Key: 'app/b', State: 'planned' }],
+      Skipped: [],
+      WithoutFile: 3,
+      FilteredByACLs: true,
+      Error: '',
     })
   })
 
@@ -159,7 +167,9 @@ t.test('kv sync guards a single write with the index that it has read, also thro
     'PUT /v1/kv/p%2Fa': { body: 'false' },
   })
   t.match(await commandLine(['kv', 'sync', directoryOf(t, { a: '1' }), 'p'], { port }), {
-    ...{ code: 1, out: '~ p/a (not written)\n', err: /it was changed after it was read/ },
+    code: 1,
+    out: '~ p/a (not written)\n',
+    err: /it was changed after it was read/,
   })
   t.equal(requests.at(-1), 'PUT /v1/kv/p%2Fa?cas=5&flags=7 1')
 })

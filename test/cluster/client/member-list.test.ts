@@ -24,7 +24,9 @@ async function datacenter(t: Test, clients: number) {
   }
   const cache = new MemberListCache({
     pool: { isDown: false, call: (method, body) => (pending[pending.length] = call(method, body)) },
-    ...{ clock, random: seeded(2), self: () => lanMember(infoOf(0), {}, 'alive') },
+    clock,
+    random: seeded(2),
+    self: () => lanMember(infoOf(0), {}, 'alive'),
   })
   /** Sends the first agent's heartbeat, and returns the bytes of the member lists that this fetched. */
   const heartbeat = async (): Promise<number> => {

@@ -49,9 +49,20 @@ async function connected(t: Test, ttl: number, others = 0) {
   })
   const membership = new ClientMembership({
     machine,
-    ...{ self: () => self, probeKey: 'key', agentRpc: { call }, server: server as RpcServer, port: 8301, clock },
-    ...{ startJoin: [], retryJoin: ['10.0.0.1'], retryInterval: 3_600_000, retryMax: 0, log: new RecordingLog() },
-    ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5 },
+    self: () => self,
+    probeKey: 'key',
+    agentRpc: { call },
+    server: server as RpcServer,
+    port: 8301,
+    clock,
+    startJoin: [],
+    retryJoin: ['10.0.0.1'],
+    retryInterval: 3_600_000,
+    retryMax: 0,
+    log: new RecordingLog(),
+    onConnected: () => undefined,
+    onJoinExhausted: () => undefined,
+    random: () => 0.5,
     pool,
   })
   await Promise.all([membership.start(), clock.advance(100)])

@@ -25,7 +25,10 @@ void t.test('a client agent serves the last result of a prepared query while no 
         return state.isDown
       },
     },
-    ...{ nodeName: 'c1', token: () => state.token, mayUseCache: () => state.mayUseCache, clock },
+    nodeName: 'c1',
+    token: () => state.token,
+    mayUseCache: () => state.mayUseCache,
+    clock,
   })
   /** Returns the number of instances or the error, and the milliseconds that it took. */
   const resolve = async (changes: Partial<typeof state>, maxAge = Infinity): Promise<string> => {
@@ -56,7 +59,10 @@ function connect(queriesOf: Parameters<typeof registerQueryHandler>[1]): ReturnT
     handler?.(body, { ...unrestrictedPeer, address: '', aborted: new LightSignal() })
   return remoteQueries({
     pool: { call, isDown: false },
-    ...{ nodeName: 'c1', token: () => '', mayUseCache: () => true, clock: new FakeClock() },
+    nodeName: 'c1',
+    token: () => '',
+    mayUseCache: () => true,
+    clock: new FakeClock(),
   })
 }
 

@@ -105,8 +105,16 @@ void t.test('an agent that cannot reach its peers slows down to the usual interv
   const peer: Member = { name: 'b', id: 'id-b', address: '127.0.0.1', port: 1, status: 'alive', tags: {} }
   let pings = 0
   const coordinates = createCoordinates({
-    ...{ enabled: true, id: 'id-a', node: 'a', members: () => [peer], datacenterSize: () => 2 },
-    ...{ server: testRpcServer({ log }), send: () => Promise.resolve(), clock, random: () => 0.5, log },
+    enabled: true,
+    id: 'id-a',
+    node: 'a',
+    members: () => [peer],
+    datacenterSize: () => 2,
+    server: testRpcServer({ log }),
+    send: () => Promise.resolve(),
+    clock,
+    random: () => 0.5,
+    log,
     client: {
       ...createRpcClient({ clock }),
       call: () => Promise.reject(new Error(`ping ${++pings} failed`)),

@@ -30,9 +30,17 @@ class RecentReloads {
     const count = (op: string): number => changes.filter(change => change.op === op).length
     const found = (severity: string): number => diagnostics.filter(one => one.severity === severity).length
     const summary: ReloadSummary = {
-      ...{ number, cause, at, took, outcome, settings },
-      ...{ added: count('add'), changed: count('change'), removed: count('remove') },
-      ...{ errors: found('error'), warnings: found('warning') },
+      number,
+      cause,
+      at,
+      took,
+      outcome,
+      settings,
+      added: count('add'),
+      changed: count('change'),
+      removed: count('remove'),
+      errors: found('error'),
+      warnings: found('warning'),
     }
     this.#summaries = [summary, ...this.#summaries].slice(0, maxReloads)
   }

@@ -35,7 +35,9 @@ export function completeNode(
     if (kind === 'service') contents.addService(item as WrittenService, path)
     else contents.addCheck(item as WrittenCheck, path)
   return {
-    ...{ kind: 'node', name, scriptPaths: contents.scriptPaths },
+    kind: 'node',
+    name,
+    scriptPaths: contents.scriptPaths,
     node: { node: name, id: declaredNodeId(name), address, taggedAddresses, meta, ...localityField(written.locality) },
     services: contents.services,
     checks: [...contents.checks.values()],

@@ -15,7 +15,11 @@ import type { ProblemCollector } from '../problem.js'
 export function completeQuery(written: WrittenQuery, problems: ProblemCollector): QueryDefinition {
   const { name, token = '', template, dns: { ttl = '' } = {} } = written
   const query: QueryData = {
-    ...{ id: derivedUuid(`declared query ${name.toLowerCase()}`), name, session: '', token, ttl },
+    id: derivedUuid(`declared query ${name.toLowerCase()}`),
+    name,
+    session: '',
+    token,
+    ttl,
     template: {
       type: template?.type ?? '',
       regexp: template?.regexp ?? '',

@@ -15,9 +15,19 @@ export function formatTime(time: Date, layout: string): string {
   const twoDigits = [month, day, String(Number(hour) % 12 || 12).padStart(2, '0'), minute, second, year.slice(2)]
   const half = Number(hour) < 12 ? 'AM' : 'PM'
   const texts: Readonly<Record<string, string>> = {
-    ...{ January: monthName, Jan: monthName.slice(0, 3), Monday: weekday, Mon: weekday.slice(0, 3), MST: 'UTC' },
-    ...{ '2006': year, '_2006': `_${year}`, '15': hour, 'PM': half, 'pm': half.toLowerCase() },
-    ...{ '002': yearDay.padStart(3, '0'), '__2': yearDay.padStart(3), '_2': day.replace(/^0/, ' ') },
+    'January': monthName,
+    'Jan': monthName.slice(0, 3),
+    'Monday': weekday,
+    'Mon': weekday.slice(0, 3),
+    'MST': 'UTC',
+    '2006': year,
+    '_2006': `_${year}`,
+    '15': hour,
+    'PM': half,
+    'pm': half.toLowerCase(),
+    '002': yearDay.padStart(3, '0'),
+    '__2': yearDay.padStart(3),
+    '_2': day.replace(/^0/, ' '),
   }
   return layout.replace(element, found => {
     if (/^0?\d$/.test(found)) return (twoDigits[Number(found) - 1] ?? '').replace(found.length === 1 ? /^0/ : /^/, '')

@@ -36,8 +36,13 @@ const check = (port: number, more: object = {}): Promise<CheckResult> =>
 function expiredCertificate(): TestCertificate {
   const { privateKey: key } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const cert = createCertificate({
-    ...{ commonName: 'check.test', names: { dns: ['check.test'] }, key, serial: Buffer.from([1]), kind: 'end' },
-    ...{ notBefore: Date.now() - 2 * day, notAfter: Date.now() - day },
+    commonName: 'check.test',
+    names: { dns: ['check.test'] },
+    key,
+    serial: Buffer.from([1]),
+    kind: 'end',
+    notBefore: Date.now() - 2 * day,
+    notAfter: Date.now() - day,
   })
   return { cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) }
 }

@@ -34,8 +34,15 @@ async function agentWithView(t: Test, first: Run = { token: secret }) {
     const permissions = token === undefined ? undefined : new RemoteTokenResolver(options)
     const log = new RecordingLog()
     const persisted = new PersistedViews({
-      ...{ dataDir, nodeId, datacenter, permissions, clock, log },
-      ...{ views: () => new Map([['', views]]), open: () => views, dnsToken: () => token ?? '' },
+      dataDir,
+      nodeId,
+      datacenter,
+      permissions,
+      clock,
+      log,
+      views: () => new Map([['', views]]),
+      open: () => views,
+      dnsToken: () => token ?? '',
     })
     persisted.start()
     const stop = async (): Promise<void> => {

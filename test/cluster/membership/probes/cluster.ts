@@ -47,16 +47,20 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
     const self = agentInfo(name, `c${name.slice(1)}`, { address: hostOf(name), ...given })
     const end = open(name)
     const membership = new ClientMembership({
-      ...{
-        self: () => self,
-        probeKey: `key of ${self.id}`,
-        machine,
-        agentRpc: end.client,
-        server: end.calls.server,
-        port: 8301,
-      },
-      ...{ startJoin: [], retryJoin: [], retryInterval: 1000, retryMax: 0 },
-      ...{ onConnected: () => undefined, onJoinExhausted: () => undefined, random: () => 0.5, log: new RecordingLog() },
+      self: () => self,
+      probeKey: `key of ${self.id}`,
+      machine,
+      agentRpc: end.client,
+      server: end.calls.server,
+      port: 8301,
+      startJoin: [],
+      retryJoin: [],
+      retryInterval: 1000,
+      retryMax: 0,
+      onConnected: () => undefined,
+      onJoinExhausted: () => undefined,
+      random: () => 0.5,
+      log: new RecordingLog(),
       pool: new ServerPool({
         agentId: self.id,
         initial: infos,
@@ -89,8 +93,19 @@ export async function memoryCluster(t: Test, size: { readonly servers: number; r
     return absence?.reason ?? state
   }
   return {
-    ...{ clock, network, servers, clients, catalog, membership, serverNames, clientNames },
-    ...{ start, kill, cut, statusOf, open },
+    clock,
+    network,
+    servers,
+    clients,
+    catalog,
+    membership,
+    serverNames,
+    clientNames,
+    start,
+    kill,
+    cut,
+    statusOf,
+    open,
     client: (name: string) => clients.get(name) ?? assert.fail(name),
     powerOff: (name: string): void => {
       cut([name], [...serverNames, ...clientNames])
