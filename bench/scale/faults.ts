@@ -16,7 +16,7 @@ import type { Fleet } from './fleet.js'
 import { openFiles } from './usage.js'
 
 /** By then, the leases of the servers that are gone have expired, and the leader has judged their agents. */
-const verdictMs = ({ running }: Fleet): number => 1.25 * memberTtl(running.size) + 20_000
+const detectionMs = ({ running }: Fleet): number => 1.25 * memberTtl(running.size) + 20_000
 
 const maxRebalanceMs = 300_000
 
@@ -26,7 +26,7 @@ export async function killLeader(cluster: Cluster, fleet: Fleet): Promise<void> 
   const leader = await cluster.leader()
   const killed = await falseFailuresDuring(cluster.servers, fleet, async () => {
     await leader.crash()
-    await setTimeout(verdictMs(fleet))
+    await setTimeout(detectionMs(fleet))
   })
   row('scale', `${sizeOf(fleet)}, leader and its etcd killed: agents marked as failed`, String(killed), '')
 
@@ -80,7 +80,7 @@ export async function restartAll({ servers }: Cluster, fleet: Fleet, isStarved: 
       disconnected = await fleet.disconnected()
       took = performance.now() - startedAt
     } while (disconnected > 0 && took < maxAbsenceMs)
-    await setTimeout(verdictMs(fleet))
+    await setTimeout(detectionMs(fleet))
   })
   const starved = isStarved ? `, short of CPU for ${starvedMs / 1000} s` : ''
   const outcome =

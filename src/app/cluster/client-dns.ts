@@ -49,7 +49,7 @@ export function openClientDns(
   }
   /** Whether DNS may serve cached data while no server can resolve the token. */
   const mayUseCache = (): boolean =>
-    permissions === undefined || (permissions.extendsCache && typeof permissions.lastVerdict(token()) === 'object')
+    permissions === undefined || (permissions.extendsCache && typeof permissions.lastResolution(token()) === 'object')
   const limitedPool = {
     call: rejectingOverLimit(pool, rpcLimiter, 'prepared queries over DNS'),
     get isDown() {

@@ -10,7 +10,7 @@ import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/inde
 import type { ServerPool } from './server-pool.js'
 
 /*
- * ACL token resolution on a client agent, and the server's RPC handler for it. A verdict is a server's last response
+ * Resolves ACL tokens on a client agent, and serves the RPC for that. A resolution is a server's last response
  * about a token: its permissions, or that it is unknown. The down policy is Consul's `acl.down_policy`.
  */
 
@@ -53,12 +53,12 @@ export interface RemoteTokenResolverDeps {
 }
 
 interface CachedToken {
-  /** A server's last verdict: the caller with its description, or the error for an unknown token. */
-  readonly verdict: { readonly caller: Caller; readonly described: DescribedToken } | MusterError | undefined
-  /** When the verdict is no longer fresh, and when it is next looked up, in monotonic ms. */
+  /** A server's last resolution: the caller with its description, or the error for an unknown token. */
+  readonly resolution: { readonly caller: Caller; readonly described: DescribedToken } | MusterError | undefined
+  /** When the resolution is no longer fresh, and when it is next looked up, in monotonic ms. */
   readonly expiresAt: number
   readonly refreshAt: number
-  /** Whether the down policy applies, because no server has responded in time since the verdict expired. */
+  /** Whether the down policy applies, because no server has responded in time since the resolution expired. */
   readonly isDown: boolean
 }
 
@@ -92,7 +92,7 @@ export class RemoteTokenResolver {
     this.#deps = deps
   }
 
-  /** Whether the down policy continues to use a token's last verdict while no server responds. */
+  /** Whether the down policy continues to use a token's last resolution while no server responds. */
   get extendsCache(): boolean {
     return this.#deps.downPolicy === 'extend-cache' || this.#deps.downPolicy === 'async-cache'
   }
@@ -138,28 +138,35 @@ export class RemoteTokenResolver {
     return this.#callerOf(secret, cached)
   }
 
-  /** Returns the authorizer from a server's last verdict, or undefined if the token is unknown or not cached. */
+  /** Returns the authorizer from a server's last resolution, or undefined if the token is unknown or not cached. */
   authorizerOf(secret: string): Caller['authorizer'] | undefined {
-    const verdict = this.#cache.get(secret)?.verdict
-    return verdict instanceof MusterError ? undefined : verdict?.caller.authorizer
+    const resolution = this.#cache.get(secret)?.resolution
+    return resolution instanceof MusterError ? undefined : resolution?.caller.authorizer
   }
 
-  /** Returns a server's last verdict on a token, or undefined if there is none. An expired token is `invalid`. */
-  lastVerdict(secret: string): DescribedToken | 'invalid' | undefined {
-    const verdict = this.#cache.get(secret)?.verdict
-    if (verdict === undefined) return undefined
-    return verdict instanceof MusterError || this.#hasExpired(verdict.described) ? 'invalid' : verdict.described
+  /** Returns a server's last resolution of a token, or undefined if there is none. An expired token is `invalid`. */
+  lastResolution(secret: string): DescribedToken | 'invalid' | undefined {
+    const resolution = this.#cache.get(secret)?.resolution
+    if (resolution === undefined) return undefined
+    return resolution instanceof MusterError || this.#hasExpired(resolution.described)
+      ? 'invalid'
+      : resolution.described
   }
 
-  /** Caches a verdict from before a restart as already stale, so that only the down policy can use it. */
+  /** Caches a resolution from before a restart as already stale, so that only the down policy can use it. */
   restore(secret: string, described: DescribedToken): void {
-    this.#store(secret, { verdict: this.#verdictOf(secret, described), expiresAt: 0, refreshAt: 0, isDown: false })
+    this.#store(secret, {
+      resolution: this.#resolutionOf(secret, described),
+      expiresAt: 0,
+      refreshAt: 0,
+      isDown: false,
+    })
   }
 
   /** Returns the secret of a cached token by its accessor, or undefined if it is not cached. */
   secretOf(accessor: string): string | undefined {
-    for (const [secret, { verdict }] of this.#cache)
-      if (!(verdict instanceof MusterError) && verdict?.caller.token?.accessor === accessor) return secret
+    for (const [secret, { resolution }] of this.#cache)
+      if (!(resolution instanceof MusterError) && resolution?.caller.token?.accessor === accessor) return secret
     return undefined
   }
 
@@ -177,8 +184,9 @@ export class RemoteTokenResolver {
   #maxWait(cached: CachedToken | undefined): number {
     const { pool, downPolicy } = this.#deps
     if (pool.isDown === true) return cached === undefined ? maxWaitMs : 0
-    const verdict = cached?.verdict
-    const isValid = verdict !== undefined && !(verdict instanceof MusterError) && !this.#hasExpired(verdict.described)
+    const resolution = cached?.resolution
+    const isValid =
+      resolution !== undefined && !(resolution instanceof MusterError) && !this.#hasExpired(resolution.described)
     if (isValid && downPolicy === 'async-cache') return 0
     return cached?.isDown === true || (isValid && this.extendsCache) ? maxWaitMs : Infinity
   }
@@ -186,16 +194,16 @@ export class RemoteTokenResolver {
   /** Applies the down policy, unless the lookup has replaced the entry `before` in the meantime. */
   #applyDownPolicy(secret: string, before: CachedToken | undefined): Caller {
     if (this.#cache.get(secret) === before && before?.isDown !== true)
-      this.#store(secret, { verdict: before?.verdict, expiresAt: 0, refreshAt: 0, isDown: true })
+      this.#store(secret, { resolution: before?.resolution, expiresAt: 0, refreshAt: 0, isDown: true })
     return this.known(secret)
   }
 
   /** @throws MusterError the server's error for an unknown token */
-  #callerOf(secret: string, { verdict, isDown }: CachedToken): Caller {
+  #callerOf(secret: string, { resolution, isDown }: CachedToken): Caller {
     const { downPolicy, defaultPolicy } = this.#deps
-    if (verdict !== undefined && (!isDown || this.extendsCache)) {
-      if (verdict instanceof MusterError) throw verdict
-      if (!isDown || !this.#hasExpired(verdict.described)) return verdict.caller
+    if (resolution !== undefined && (!isDown || this.extendsCache)) {
+      if (resolution instanceof MusterError) throw resolution
+      if (!isDown || !this.#hasExpired(resolution.described)) return resolution.caller
     }
     const policy = downPolicy === 'allow' || downPolicy === 'deny' ? downPolicy : defaultPolicy
     return {
@@ -227,9 +235,9 @@ export class RemoteTokenResolver {
       this.#onLookupFailed(secret)
       return
     }
-    const fresh = (verdict: CachedToken['verdict'], ms: number, fraction: number): CachedToken => {
+    const fresh = (resolution: CachedToken['resolution'], ms: number, fraction: number): CachedToken => {
       const now = clock.monotonic()
-      return { verdict, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
+      return { resolution, expiresAt: now + ms, refreshAt: now + ms * fraction, isDown: false }
     }
     try {
       const described = readDescribedToken(
@@ -238,7 +246,7 @@ export class RemoteTokenResolver {
       const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
       this.#store(
         secret,
-        fresh(this.#verdictOf(secret, described), remainingMs, remainingMs < ttl ? 1 : refreshFraction),
+        fresh(this.#resolutionOf(secret, described), remainingMs, remainingMs < ttl ? 1 : refreshFraction),
       )
     } catch (error) {
       if (error instanceof MusterError && isAclError(error) && !this.#isHeld(secret))
@@ -250,18 +258,18 @@ export class RemoteTokenResolver {
   /** After a change of cluster, a valid token stays so as in an outage. DNS would otherwise lose the held data. */
   #isHeld(secret: string): boolean {
     const isChanging = (this.#deps.pool.clusterChange?.remainingMs ?? 0) > 0
-    return isChanging && this.extendsCache && typeof this.lastVerdict(secret) === 'object'
+    return isChanging && this.extendsCache && typeof this.lastResolution(secret) === 'object'
   }
 
   #onLookupFailed(secret: string): void {
-    const { verdict, expiresAt = 0 } = this.#cache.get(secret) ?? {}
+    const { resolution, expiresAt = 0 } = this.#cache.get(secret) ?? {}
     const now = this.#deps.clock.monotonic()
     const isDown = now >= expiresAt
     const refreshAt = Math.min(now + retryMs, isDown ? Infinity : expiresAt)
-    this.#store(secret, { verdict, expiresAt, refreshAt, isDown })
+    this.#store(secret, { resolution, expiresAt, refreshAt, isDown })
   }
 
-  #verdictOf(secret: string, described: DescribedToken): CachedToken['verdict'] {
+  #resolutionOf(secret: string, described: DescribedToken): CachedToken['resolution'] {
     const { defaultPolicy, parts, accessor, binding } = described
     const token = accessor === undefined ? undefined : { accessor }
     const authorizer = this.#authorizers[defaultPolicy].get(parts, binding)
@@ -275,7 +283,7 @@ export class RemoteTokenResolver {
   }
 }
 
-/** Whether the error is a server's verdict on the token rather than a failed lookup. */
+/** Whether the error is a server's resolution of the token rather than a failed lookup. */
 const isAclError = ({ code }: MusterError): boolean => code.startsWith('ACL_')
 
 /** @throws MusterError CLUSTER_MESSAGE */

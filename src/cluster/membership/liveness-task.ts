@@ -16,7 +16,7 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import { fixedTimings, timingsOf } from '../timings.js'
 import { maxProbed } from './probes/probe-messages.js'
-import { isSilence, newSuspect, verdict, withFinding, type Finding, type Suspect } from './probes/suspects.js'
+import { isSilence, newSuspect, nextStatus, withFinding, type Finding, type Suspect } from './probes/suspects.js'
 import { leftMemberTtl } from './reconcile-task.js'
 import type { LeaderTask } from './types.js'
 import { silenceCause } from './causes.js'
@@ -25,7 +25,7 @@ import type { Cause, Change } from '../../model/changes.js'
 /*
  * Failure detection, run by the leader. A liveness marker is a leased store key that exists while a member's heartbeats
  * arrive. A member that is listed as alive but has no marker is a suspect. In an investigation, all servers probe it.
- * The result is a finding, from which `verdict` decides whether the member has failed, has left, or is silent (alive
+ * The result is a finding, from which `nextStatus` decides whether the member has failed, has left, or is silent (alive
  * without heartbeats).
  */
 
@@ -108,7 +108,7 @@ class Liveness {
       if (withScan) this.#idsWithoutMarker = catalog.members.all().map(({ info }) => info.id)
       const suspects = this.#updateSuspects()
       this.#startInvestigations(suspects)
-      await this.#writeVerdicts(suspects)
+      await this.#writeStatuses(suspects)
       if (withScan) await this.#reap()
     } catch (error) {
       if (this.#signal.aborted) return
@@ -184,14 +184,14 @@ class Liveness {
       })
   }
 
-  async #writeVerdicts(suspects: readonly MemberRecord[]): Promise<void> {
+  async #writeStatuses(suspects: readonly MemberRecord[]): Promise<void> {
     const { catalog, reconnectTimeout, clock, log } = this.#deps
-    const ids: Record<NonNullable<ReturnType<typeof verdict>>, string[]> = { failed: [], left: [], silent: [] }
+    const ids: Record<NonNullable<ReturnType<typeof nextStatus>>, string[]> = { failed: [], left: [], silent: [] }
     const causes = new Map<string, Cause>()
     for (const { info, absence } of suspects) {
       const suspect = this.#suspects.get(info.id)
       const now = { monotonic: clock.monotonic(), absenceLeftMs: catalog.members.absenceLeftMs(info.id) }
-      const status = suspect && verdict(suspect, absence, now, this.#lastReturnAt)
+      const status = suspect && nextStatus(suspect, absence, now, this.#lastReturnAt)
       if (status === undefined || suspect?.finding === undefined) continue
       ids[status].push(info.id)
       // A marker expires with the lease, but a closed connection ends it at once.

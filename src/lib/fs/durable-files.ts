@@ -67,11 +67,11 @@ export const replacePrivateFile = (file: string, content: string): Promise<void>
  * Like {@link replacePrivateFile}, but runs `verify` on the temporary file before the rename, and returns its result.
  * If `verify` rejects, so does this, and the file is unchanged.
  */
-export const replaceVerified = <Verdict>(
+export const replaceVerified = <Result>(
   file: string,
   content: string | Uint8Array,
-  verify: (temporary: string) => Promise<Verdict>,
-): Promise<Verdict> => replace(file, content, createPrivate, verify)
+  verify: (temporary: string) => Promise<Result>,
+): Promise<Result> => replace(file, content, createPrivate, verify)
 
 const nothing = (): Promise<void> => Promise.resolve()
 
@@ -90,14 +90,14 @@ async function createPrivate(file: string): Promise<FileHandle> {
   return handle
 }
 
-async function replace<Verdict>(
+async function replace<Result>(
   file: string,
   content: string | Uint8Array,
   create: (temporary: string) => Promise<FileHandle>,
-  verify: (temporary: string) => Promise<Verdict>,
-): Promise<Verdict> {
+  verify: (temporary: string) => Promise<Result>,
+): Promise<Result> {
   const temporary = `${file}${temporarySuffix}`
-  let verdict: Verdict
+  let result: Result
   try {
     const handle = await create(temporary)
     try {
@@ -106,7 +106,7 @@ async function replace<Verdict>(
     } finally {
       await handle.close()
     }
-    verdict = await verify(temporary)
+    result = await verify(temporary)
     await renameOver(temporary, file)
   } catch (error) {
     // Ignore cleanup errors: the first error is the relevant one.
@@ -114,7 +114,7 @@ async function replace<Verdict>(
     throw error
   }
   await flushFolder(path.dirname(file))
-  return verdict
+  return result
 }
 
 /** An append-only file. Data is on disk when {@link append} resolves. */

@@ -14,7 +14,7 @@ import { maxRestoredAgeMs, type Views } from './views-types.js'
 
 /*
  * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. DNS views are filtered by the agent's DNS token, so the file also holds the verdict on that token: its
+ * a stream. DNS views are filtered by the agent's DNS token, so the file also holds the resolution of that token: its
  * permissions as a server last reported them.
  */
 
@@ -24,7 +24,7 @@ export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacent
   readonly views: () => ReadonlyMap<string, Views>
   /** Opens the views of a datacenter. */
   readonly open: (datacenter: string) => Views
-  /** Resolves the DNS token and caches the verdict on it. Undefined if ACLs are disabled. */
+  /** Resolves the DNS token and caches the resolution of it. Undefined if ACLs are disabled. */
   readonly permissions: RemoteTokenResolver | undefined
   readonly dnsToken: () => string
   readonly clock: Clock
@@ -46,8 +46,8 @@ export class PersistedViews {
   #running: Promise<void> = Promise.resolve()
   /** The content version in the file ('': unknown), when it was written, and the earliest time for the next write. */
   #written = { version: '', at: 0, nextAt: 0 }
-  /** The verdict that was read from the file, and when it was current, in Unix ms. */
-  #restored: { readonly verdict: unknown; readonly at: number } | undefined
+  /** The resolution that was read from the file, and when it was current, in Unix ms. */
+  #restored: { readonly resolution: unknown; readonly at: number } | undefined
   #isDiscarded = false
 
   constructor(deps: PersistedViewsDeps) {
@@ -87,7 +87,7 @@ export class PersistedViews {
     if (permissions !== undefined) {
       if (!permissions.extendsCache || token?.hash !== hashOf(dnsToken())) return
       permissions.restore(dnsToken(), token)
-      this.#restored = { verdict: token, at: local.currentAt }
+      this.#restored = { resolution: token, at: local.currentAt }
     }
     for (const { name, currentAt, views } of recent)
       open(name).restore([...views], Math.max(0, clock.now() - currentAt))
@@ -111,13 +111,13 @@ export class PersistedViews {
 
   /**
    * Returns a string that changes whenever the views or the token's permissions do. Two values are special: `no-file`
-   * means that the file must be deleted, and `token-unresolved` that it stays as it is until there is a verdict.
+   * means that the file must be deleted, and `token-unresolved` that it stays as it is until there is a resolution.
    */
   #contentVersion(): string {
     const { permissions, dnsToken, views } = this.#deps
-    const verdict = permissions?.lastVerdict(dnsToken())
-    if (this.#isDiscarded || verdict === 'invalid' || permissions?.extendsCache === false) return 'no-file'
-    if (permissions !== undefined && verdict === undefined) return 'token-unresolved'
+    const resolution = permissions?.lastResolution(dnsToken())
+    if (this.#isDiscarded || resolution === 'invalid' || permissions?.extendsCache === false) return 'no-file'
+    if (permissions !== undefined && resolution === undefined) return 'token-unresolved'
     const revisions = [...views().values()].map(({ store }) => store.revision)
     return [hashOf(dnsToken()), permissions?.authorizerOf(dnsToken())?.fingerprint, ...revisions].join()
   }
@@ -144,20 +144,20 @@ export class PersistedViews {
     }
   }
 
-  /** Returns when the verdict from the file was current, in Unix ms; Infinity if there is none or it was replaced. */
+  /** Returns when the resolution from the file was current, in Unix ms; Infinity if there is none or it was replaced. */
   #restoredAt(): number {
-    const { verdict, at = Infinity } = this.#restored ?? {}
-    return verdict === this.#deps.permissions?.lastVerdict(this.#deps.dnsToken()) ? at : Infinity
+    const { resolution, at = Infinity } = this.#restored ?? {}
+    return resolution === this.#deps.permissions?.lastResolution(this.#deps.dnsToken()) ? at : Infinity
   }
 
   #content(): ViewsFile {
     const { nodeId, datacenter, permissions, dnsToken, views, clock } = this.#deps
-    const verdict = permissions?.lastVerdict(dnsToken())
+    const resolution = permissions?.lastResolution(dnsToken())
     const latest = this.#restoredAt()
     return {
       nodeId,
       datacenter,
-      ...(typeof verdict === 'object' && { token: { ...verdict, hash: hashOf(dnsToken()) } }),
+      ...(typeof resolution === 'object' && { token: { ...resolution, hash: hashOf(dnsToken()) } }),
       datacenters: [...views()].map(([name, open]) => ({
         name,
         currentAt: Math.min(latest, Math.round(clock.now() - (open.store.size === 0 ? 0 : open.age()))),

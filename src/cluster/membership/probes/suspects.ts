@@ -5,7 +5,7 @@ import { fixedTimings, type Timings } from '../../timings.js'
 /*
  * The leader's rules for suspects: members that are listed as alive but whose liveness marker, a leased key that
  * heartbeats maintain, is gone. In an investigation all servers probe a suspect. `withFinding` applies the result, and
- * `verdict` decides on the member's status.
+ * `nextStatus` decides on the member's status.
  */
 
 /**
@@ -77,7 +77,7 @@ export function withFinding(
  * @param lastReturnAt when another suspect was last heard again. While they keep returning, the servers are working
  * through a backlog of connections, in which this one may be waiting.
  */
-export function verdict(
+export function nextStatus(
   { since, deadline, finding }: Suspect,
   absence: Absence | undefined,
   now: { readonly monotonic: number; readonly absenceLeftMs: number },

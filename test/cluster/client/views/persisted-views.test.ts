@@ -110,7 +110,7 @@ void t.test(
     await pass(clock, 20_000)
     t.equal(await third.resolveDb(), undefined)
     await third.stop()
-    t.equal((await start({ token: secret })).permissions?.lastVerdict(secret), undefined, 'the token expires too')
+    t.equal((await start({ token: secret })).permissions?.lastResolution(secret), undefined, 'the token expires too')
   },
 )
 
