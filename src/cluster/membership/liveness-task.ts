@@ -23,10 +23,8 @@ import { silenceCause } from './causes.js'
 import type { Cause, Change } from '../../model/changes.js'
 
 /*
- * Failure detection, run by the leader. A liveness marker is a leased store key that exists while a member's heartbeats
- * arrive. A member that is listed as alive but has no marker is a suspect. In an investigation, all servers probe it.
- * The result is a finding, from which `nextStatus` decides whether the member has failed, has left, or is silent (alive
- * without heartbeats).
+ * Failure detection, run by the leader. It investigates each suspect, and `nextStatus` decides from the finding whether
+ * the member has failed, has left, or is silent (alive without heartbeats).
  */
 
 export interface LivenessDeps {

@@ -1,5 +1,6 @@
-// The side effects that the cluster formation state machine can request while it takes a server through bootstrapping,
-// joining and leaving an etcd cluster. The "record" is `servers.json`, the server's persisted formation state.
+/*
+ * The side effects that the state machine can request.
+ */
 
 import type { RecordChange } from '../formation-record.js'
 import type { SurvivingServer } from '../recovery/recovery-file.js'

@@ -1,5 +1,6 @@
-// The events of the cluster formation state machine, which takes a server through bootstrapping, joining and leaving an
-// etcd cluster. Most report the outcome of a "job", an asynchronous side effect listed in action.ts.
+/*
+ * The events of the state machine. Most report the outcome of a job.
+ */
 
 import type { JobName } from './action.js'
 import type { RaftPosition } from '../recovery/position.js'

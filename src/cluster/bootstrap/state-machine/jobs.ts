@@ -1,5 +1,6 @@
-// The asynchronous side effects ("jobs") of the cluster formation state machine, which takes a server through
-// bootstrapping, joining and leaving an etcd cluster. Each job resolves with the machine's next event; see action.ts.
+/*
+ * Performs the jobs of action.ts. Each resolves with the machine's next event.
+ */
 
 import { announceAddress, recordPeerUrl } from '../join/announce-address.js'
 import type { EffectDeps } from './effect-deps.js'

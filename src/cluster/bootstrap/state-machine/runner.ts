@@ -1,6 +1,3 @@
-// Drives the cluster formation state machine, which takes a server through bootstrapping, joining and leaving an etcd
-// cluster. Its actions are "steps" (synchronous) and "jobs" (asynchronous, each ending in an event).
-
 import { MachineRunner } from '../../../lib/async/machine-runner.js'
 import type { Action, FormationJob, JobName, FormationStep } from './action.js'
 import type { FormationEvent, JobOutcome } from './event.js'

@@ -1,7 +1,7 @@
-// The cluster formation state machine, which takes a server through bootstrapping, joining and leaving an etcd cluster.
-// Each table below maps one phase's events to the next state and its actions: "steps", which are synchronous, and at
-// most one asynchronous "job", whose outcome is the next event. See state.ts, event.ts and action.ts. The "record" is
-// `servers.json`, the server's persisted formation state.
+/*
+ * Takes a server through bootstrapping, joining and leaving an etcd cluster. Each table maps one phase's events to the
+ * next state, its steps and at most one job.
+ */
 
 import type { FormationEvent, FormationEventOf, JobOutcome } from './event.js'
 import {

@@ -1,9 +1,6 @@
 import type { RaftPosition } from '../recovery/position.js'
 
-/**
- * The state of the cluster formation state machine, which takes a server through bootstrapping, joining and leaving an
- * etcd cluster. `cluster` is a cluster ID, and a "job" is the asynchronous action that the machine is waiting for.
- */
+/** `cluster` is a cluster ID, and `job` is the one that the machine is waiting for. */
 export type FormationPhaseState =
   /** Reading the persisted state. */
   | { readonly phase: 'starting' }

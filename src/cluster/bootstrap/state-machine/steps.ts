@@ -1,5 +1,6 @@
-// The synchronous side effects ("steps") of the cluster formation state machine, which takes a server through
-// bootstrapping, joining and leaving an etcd cluster. state-machine.ts chooses the steps, and action.ts defines each.
+/*
+ * Performs the steps of action.ts.
+ */
 
 import { MusterError, errorMessage } from '../../../lib/errors.js'
 import { DeduplicatingLog } from '../../../lib/telemetry/index.js'

@@ -1,6 +1,6 @@
-// Building blocks for the transitions of the cluster formation state machine (state-machine.ts). A transition lists
-// "steps", which are synchronous actions, and at most one "job", an asynchronous action whose outcome is the next
-// event.
+/*
+ * Building blocks for the transitions in state-machine.ts.
+ */
 
 import { MusterError } from '../../../lib/errors.js'
 import type { Action, FormationJob, FormationStep } from './action.js'

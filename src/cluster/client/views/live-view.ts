@@ -5,9 +5,7 @@ import { isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
 
 /*
- * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. A row is one of its entries, and a line is one JSON message of the stream. A view's version is 0 before
- * its first build and grows by one with each change.
+ * A view's version is 0 before its first build and grows by one with each change.
  */
 
 /** The ACL resources whose rules filter a view. */

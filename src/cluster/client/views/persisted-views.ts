@@ -13,9 +13,8 @@ import { decodeViewsFile, encodeViewsFile, maxViewsFileBytes, type ViewsFile } f
 import { maxRestoredAgeMs, type Views } from './views-types.js'
 
 /*
- * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. DNS views are filtered by the agent's DNS token, so the file also holds the resolution of that token: its
- * permissions as a server last reported them.
+ * DNS views are filtered by the agent's DNS token, so the file also holds that token's permissions as a server last
+ * reported them.
  */
 
 export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacenter'> {

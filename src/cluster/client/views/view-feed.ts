@@ -21,10 +21,7 @@ import {
 import type { ViewsOptions } from './views-types.js'
 
 /*
- * The receiving end of the view stream. A view is a part of the catalog, such as the instances of one service, that an
- * agent caches and a server updates over a stream. Besides updates, the server sends regular status lines with the age
- * of its own data: 0 if it is current, more if the server is stale (cut off from the majority). A barrier is a request
- * that the server confirms on the stream once it has sent all earlier changes.
+ * The receiving end of the view stream.
  */
 
 /** How long a barrier may take, in ms. Shorter than resolver timeouts. */

@@ -27,10 +27,7 @@ import {
 } from './view-messages.js'
 
 /*
- * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. This file serves those streams. Exact views hold whole entries for the HTTP API; reduced ones hold only
- * what DNS needs. Agents with the same permissions share one view, which is built once. A barrier is a request to
- * confirm on the stream that all earlier changes have been sent.
+ * Serves view streams. Agents with the same permissions share one view, which is built once.
  */
 
 export interface ViewHubOptions {

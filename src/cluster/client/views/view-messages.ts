@@ -4,9 +4,7 @@ import { invalidMessage, MessageReader } from '../../rpc/index.js'
 import type { RateLimit } from '../../../lib/async/token-bucket.js'
 
 /*
- * The wire format of views. A view is a part of the catalog, such as the instances of one service, that an agent caches
- * and a server updates over a stream. Each line of the stream is a JSON {@link ViewUpdate} or {@link StreamStatus}.
- * Exact views hold whole entries for the HTTP API; the others hold only what DNS needs.
+ * The wire format of views. Each line of the stream is a JSON {@link ViewUpdate} or {@link StreamStatus}.
  */
 
 /**

@@ -19,9 +19,7 @@ import { storedCheckFields } from '../../../model/catalog/check-fields.js'
 import { serviceFields } from '../../../model/catalog/service-fields.js'
 
 /*
- * Selects and encodes the catalog entries (rows) of a view on a server. A view is a part of the catalog, such as the
- * instances of one service, that an agent caches and a server updates over a stream. Exact views hold whole entries for
- * the HTTP API; reduced ones hold only what DNS needs.
+ * Selects and encodes the rows of a view on a server.
  */
 
 /** A view's rows by store key, each as the JSON of a {@link ViewRow}. */

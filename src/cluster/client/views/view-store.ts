@@ -12,11 +12,6 @@ import {
 } from '../../../store/index.js'
 import { viewKey, type ViewId, type ViewRow } from './view-messages.js'
 
-/*
- * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. A row is one of its entries: a store key and its JSON value.
- */
-
 interface SharedEntry {
   readonly text: string
   readonly created: Revision

@@ -5,12 +5,6 @@ import { encodeAge } from '../../server-age.js'
 import { encodeDeniedView, viewKey, type StreamStatus, type ViewId, type ViewProtocol } from './view-messages.js'
 import { TokenBucket, type RateLimit } from '../../../lib/async/token-bucket.js'
 
-/*
- * A view is a part of the catalog, such as the instances of one service, that an agent caches and a server updates over
- * a stream. Status lines report the age of the server's data and serve as keepalives. A barrier is the agent's request
- * to confirm that all earlier changes have been sent.
- */
-
 /** Delay in ms before retrying a change whose token could not be resolved. */
 const retryMs = 1000
 

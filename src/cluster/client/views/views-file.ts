@@ -6,8 +6,7 @@ import { isExact, readUpdate } from './view-messages.js'
 import type { SavedView } from './views-types.js'
 
 /*
- * The format of the file that lets a client agent serve DNS after a restart during an outage. A view is a part of the
- * catalog, such as the instances of one service, that an agent caches and a server updates over a stream.
+ * The format of the file that lets a client agent serve DNS after a restart during an outage.
  */
 
 /** Size limit of the file. The least recently used views are left out. */

@@ -8,9 +8,7 @@ import type { ViewUpdate } from './view-messages.js'
 import type { ViewStore } from './view-store.js'
 
 /*
- * The interface of the view cache. A view is a part of the catalog, such as the instances of one service, that an agent
- * caches and a server updates over a stream. DNS views share one store; exact views hold whole entries for the HTTP
- * API. An ACL fingerprint is a string that is equal for tokens that may read the same nodes and services.
+ * The interface of the view cache.
  */
 
 /** How long views from before a restart are served while no server responds, in ms. */

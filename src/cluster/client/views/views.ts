@@ -6,13 +6,6 @@ import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewSubscrip
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
 
-/*
- * The view cache. A view is a part of the catalog, such as the instances of one service, that an agent caches and a
- * server updates over a stream. Reduced views hold only what DNS needs and share one store. Exact views hold whole
- * entries for the HTTP API. An ACL fingerprint is a string that is equal for tokens that may read the same nodes and
- * services.
- */
-
 /**
  * In ms: how long an idle view is retained if it has rows (`used`) or none (`empty`), and the interval of the sweep
  * that drops idle views. Both lifetimes exceed that of a cached DNS answer, which is served without using its view.

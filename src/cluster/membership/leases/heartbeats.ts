@@ -27,9 +27,7 @@ import type { Heartbeat } from '../types.js'
 import { heartbeatCause } from '../causes.js'
 
 /*
- * The server side of heartbeats. A liveness marker is a leased store key that exists while a member's heartbeats
- * arrive. A lease group is the client agents whose markers share one lease of this server. A member's arrival is the
- * data that a heartbeat writes to the catalog. Its `probeKey` is the secret that authenticates its probe responses.
+ * The server side of heartbeats. A member's arrival is the data that a heartbeat writes to the catalog.
  */
 
 export interface HeartbeatDeps {

@@ -13,11 +13,6 @@ import type { LeaseId, Revision } from '../../../store/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { timings, type Timings } from '../../timings.js'
 
-/*
- * A liveness marker is a leased store key that exists while a member's heartbeats arrive. When it is gone, the leader
- * probes the member and may mark it as failed. A lease group is the client agents whose markers share one store lease.
- */
-
 export interface LeaseGroupsDeps {
   readonly catalog: Catalog
   /** The ID of this server. */

@@ -5,11 +5,8 @@ import type { OverloadMonitor } from '../overload-monitor.js'
 import type { LeaseGroups } from './lease-groups.js'
 
 /*
- * Detects exited client agents early in a large cluster.
- *
- * Each live member has a liveness marker, a leased store key. When the marker is gone, the leader probes the member and
- * marks it as failed unless it responds. Normally that takes the member's TTL, which grows with the cluster. After a
- * lost connection, the shortest TTL applies instead.
+ * Detects exited client agents early in a large cluster. A liveness marker normally lasts for the member's TTL, which
+ * grows with the cluster. After a lost connection, the shortest TTL applies instead.
  */
 
 export interface LostConnectionsDeps {

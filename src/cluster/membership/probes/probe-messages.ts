@@ -3,9 +3,8 @@ import { MessageReader } from '../../rpc/index.js'
 import { renameKeys } from '../../../lib/data/plain-data.js'
 
 /*
- * The RPCs that check whether a member whose heartbeats have stopped (a suspect) is alive. The leader calls every
- * server, and each probes the suspect directly and through a few client agents (witnesses). A probe key is a secret
- * that one agent shares with the servers.
+ * The RPCs of an investigation. The leader calls every server, and each probes the suspect directly and through
+ * witnesses.
  */
 
 export const probeMethods = {

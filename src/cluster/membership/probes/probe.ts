@@ -11,9 +11,7 @@ import { maxProbed, probeMethods, proofOfLife, proofOfServer, readIds } from './
 import { readSealedReport, sealReport } from './sealed-report.js'
 
 /*
- * Liveness probes of a member whose heartbeats have stopped. The member responds with a proof of life: an HMAC of the
- * nonce with its probe key, a secret that it shares with the servers. A witness is a client agent that relays probes
- * for a server, like SWIM's indirect probes.
+ * A probed member responds with a proof of life: an HMAC of the nonce with its probe key.
  */
 
 /** `report` is a sealed status report, or ''. */

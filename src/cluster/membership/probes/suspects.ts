@@ -3,9 +3,8 @@ import { maxAbsenceMs } from '../../../model/catalog/health.js'
 import { fixedTimings, type Timings } from '../../timings.js'
 
 /*
- * The leader's rules for suspects: members that are listed as alive but whose liveness marker, a leased key that
- * heartbeats maintain, is gone. In an investigation all servers probe a suspect. `withFinding` applies the result, and
- * `nextStatus` decides on the member's status.
+ * The leader's rules for suspects. `withFinding` applies the result of an investigation, and `nextStatus` decides on
+ * the member's status.
  */
 
 /**

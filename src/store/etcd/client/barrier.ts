@@ -24,8 +24,8 @@ interface BarrierDeps {
 
 /**
  * Linearizable read barriers: each finds the latest committed revision and waits until this server's watch on etcd has
- * delivered it. The read lease lets one server know that revision without a quorum. A barrier resolves locally while
- * this server holds the lease; otherwise it queries the holder, or an etcd quorum if there is none.
+ * delivered it. A barrier resolves locally while this server holds the read lease; otherwise it queries the holder, or
+ * an etcd quorum if there is none.
  */
 export class Barrier {
   readonly #feed: WatchFeed

@@ -33,10 +33,7 @@ export interface SupervisorEffectsDeps {
   readonly stateChanged: (state: EtcdState) => void
 }
 
-/**
- * Performs the actions of the state machine that supervises the etcd child process. To "adopt" an etcd is to take over
- * one that a previous agent left running. `state-machine/runner.ts` documents each method.
- */
+/** Performs the actions of the state machine. `state-machine/runner.ts` documents each method. */
 export class EtcdSupervisorEffects implements SupervisorEffects {
   readonly #deps: SupervisorEffectsDeps
   readonly #reports: LifecycleLog

@@ -1,8 +1,7 @@
 import type { LeaseRecord, ServerRun } from './record.js'
 
 /*
- * The read lease lets one server serve linearizable reads from memory, without a quorum. It is not an etcd lease: its
- * holder writes a record to an etcd key, and every server derives the status from that record.
+ * The holder of the read lease writes a record to an etcd key, and every server derives the status from that record.
  */
 
 /** How long the holder may serve reads from memory after requesting or renewing the lease, in milliseconds. */

@@ -28,9 +28,8 @@ interface LocalLeaseDeps {
 }
 
 /**
- * This server's side of the read lease, which lets one server serve linearizable reads from memory. Acquires the lease
- * under read load, renews it and releases it. While it is valid, reads need no quorum, because all other servers wait
- * for this one before they expose or acknowledge a change.
+ * This server's side of the read lease. Acquires the lease under read load, renews it and releases it. While it is
+ * valid, reads need no quorum, because all other servers wait for this one before they expose or acknowledge a change.
  */
 export class LocalLease {
   readonly #deps: LocalLeaseDeps

@@ -1,7 +1,7 @@
 import { isObject, renameKeys } from '../../../../lib/data/plain-data.js'
 
 /*
- * The stored form of the read lease, which lets one server serve linearizable reads from memory, without a quorum.
+ * The stored form of the read lease.
  */
 
 /** Identifies a server process: `instance` is the server, and `runId` is a random ID that changes with each restart. */

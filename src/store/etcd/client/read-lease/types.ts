@@ -1,9 +1,8 @@
 import type { Subscription } from '../../../store.js'
 
 /*
- * The read lease lets one server, its holder, serve linearizable reads from memory, without a quorum. For such a read,
- * another server requests the holder's revision instead of querying a quorum. The other servers also watch the holder's
- * revision, and withhold each change from their own watchers until the holder has it.
+ * For a linearizable read, another server requests the holder's revision instead of querying a quorum. The other
+ * servers also watch the holder's revision, and withhold each change from their own watchers until the holder has it.
  */
 
 /** What a server offers its peers for the read lease. Revisions also count etcd writes outside the store's prefix. */

@@ -21,9 +21,8 @@ interface VisibilityGateDeps {
 }
 
 /**
- * The read lease lets one server serve linearizable reads from memory, without a quorum. This gate withholds changes on
- * every other server until the holder has them too, so nothing is visible or acknowledged here that a read there could
- * miss.
+ * Withholds changes on every other server until the holder of the read lease has them too, so nothing is visible or
+ * acknowledged here that a read there could miss.
  *
  * The holder acquires and renews the lease by writing a record to etcd, which every server sees in order with the
  * changes. A change before that record is safe: the holder serves reads only once it has seen its own record. A change

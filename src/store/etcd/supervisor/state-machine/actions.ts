@@ -4,9 +4,7 @@ import type { EtcdLine } from '../logs/log-line.js'
 import type { EtcdStart } from '../types.js'
 import type { SupervisedProcess } from './phases.js'
 
-/**
- * Actions of the state machine that supervises the etcd child process. Each asynchronous action results in one event.
- */
+/** Each asynchronous action results in one event. */
 export type SupervisorAction =
   /**
    * Checks the executable, locks etcd's directory and finds running etcd processes. Results in `directory-locked` or

@@ -4,9 +4,8 @@ import type { EtcdStart } from '../types.js'
 import type { SupervisedProcess } from './phases.js'
 
 /**
- * Inputs of the state machine that supervises the etcd child process: requests from its owner, and results of the
- * actions in `actions.ts`. `at` is monotonic milliseconds. `probeId` numbers the probes (status queries to etcd), so
- * that the result of an outdated one can be ignored.
+ * Requests from the supervisor's owner, and results of the actions in `actions.ts`. `at` is monotonic milliseconds.
+ * `probeId` numbers the probes, so that the result of an outdated one can be ignored.
  */
 export type SupervisorEvent =
   /** The agent requests a start; `start` specifies whether to bootstrap, join or use the existing data. */

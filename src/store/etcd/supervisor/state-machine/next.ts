@@ -22,9 +22,8 @@ const handlersByPhase: { readonly [Kind in SupervisorPhase['kind']]: PhaseHandle
 }
 
 /**
- * The transition function of the state machine that supervises the etcd child process: returns the next state and the
- * actions for an event. An event that the current phase does not handle is ignored. Pure: the caller performs the
- * actions and feeds their results back as events.
+ * Returns the next state and the actions for an event. An event that the current phase does not handle is ignored.
+ * Pure: the caller performs the actions and feeds their results back as events.
  */
 export function next(state: SupervisorState, event: SupervisorEvent): SupervisorTransition {
   // The compiler cannot tell that the handler matches both this phase and this event.

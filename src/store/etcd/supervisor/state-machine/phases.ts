@@ -10,11 +10,10 @@ export interface SupervisedProcess {
 }
 
 /**
- * The phases of the state machine that supervises the etcd child process. A supervised process runs only in `booting`,
- * `up`, `pre-stop` and `terminating`, and may start in `launching`, `relaunching` and `cancelling`. "First start" means
- * a start that the agent requested, as opposed to an automatic restart. `reportedState` is what callers see meanwhile,
- * `found` lists etcd processes that a previous agent left running, and `backOffMs` is the delay before the restart
- * after the next crash.
+ * A supervised process runs only in `booting`, `up`, `pre-stop` and `terminating`, and may start in `launching`,
+ * `relaunching` and `cancelling`. "First start" means a start that the agent requested, as opposed to an automatic
+ * restart. `reportedState` is what callers see meanwhile, `found` lists etcd processes that a previous agent left
+ * running, and `backOffMs` is the delay before the restart after the next crash.
  */
 export type SupervisorPhase =
   /** No process runs and no directory is locked. `isDamaged` is retained from the previous run until the next start. */

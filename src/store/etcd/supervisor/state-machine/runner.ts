@@ -71,10 +71,7 @@ interface StartCall {
   readonly reject: (error: unknown) => void
 }
 
-/**
- * Runs the state machine that supervises the etcd child process: performs the actions that `next` returns and feeds
- * their results back as events, one at a time.
- */
+/** Performs the actions that `next` returns and feeds their results back as events, one at a time. */
 export class SupervisorRunner {
   readonly #effects: SupervisorEffects
   readonly #clock: Clock

@@ -17,9 +17,8 @@ import {
 } from './transition.js'
 
 /*
- * Event handlers of the state machine that supervises the etcd child process, one table per phase (see `phases.ts`).
- * These cover a requested start, from no process to an etcd that responds to peers or clients. `found` lists etcd
- * processes that a previous agent left running: a single one may be adopted (taken over); otherwise they are stopped.
+ * One table of event handlers for each phase of a requested start, from no process to an etcd that responds to peers or
+ * clients. If a single process is in `found`, it may be adopted; otherwise they are stopped.
  */
 
 export const stopped: PhaseHandlers<'stopped'> = {

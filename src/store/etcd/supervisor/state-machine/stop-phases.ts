@@ -14,9 +14,9 @@ import {
 import { handleExit, relaunchAfterChange } from './up-phases.js'
 
 /**
- * Event handlers for the `terminating` phase of the state machine that supervises the etcd child process: etcd was sent
- * SIGTERM, and gets SIGKILL when the timer fires. The phase's `afterExit` specifies what follows, and its `found` lists
- * further etcd processes to stop, which a previous agent left running.
+ * Event handlers for the `terminating` phase: etcd was sent SIGTERM, and gets SIGKILL when the timer fires. The phase's
+ * `afterExit` specifies what follows, and its `found` lists further etcd processes to stop, which a previous agent left
+ * running.
  */
 export const terminating: PhaseHandlers<'terminating'> = {
   timer: current => stay(current, { do: 'signal', child: current.phase.child, signal: 'SIGKILL' }),

@@ -1,7 +1,3 @@
-/*
- * Intervals and timeouts of the state machine that supervises the etcd child process.
- */
-
 /**
  * Intervals between status queries to etcd. `starting`: while it does not serve clients. `settling`: while its cluster
  * has no leader or stores an outdated member address. `settled`: otherwise.

@@ -5,10 +5,6 @@ import type { EtcdState } from '../types.js'
 import type { FoundEtcd } from '../etcd-processes.js'
 import { stopTimeoutMs } from './timing.js'
 
-/*
- * Types and helpers for the transitions of the state machine that supervises the etcd child process.
- */
-
 /** The result of an event: the next state, and the actions in order. */
 export interface SupervisorTransition {
   readonly state: SupervisorState

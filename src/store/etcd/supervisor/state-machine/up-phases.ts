@@ -15,8 +15,8 @@ import {
 } from './transition.js'
 
 /*
- * Event handlers of the state machine that supervises the etcd child process, one table per phase (see `phases.ts`).
- * These cover a started etcd: polling it with probes (status queries), handling its exit and restarting it.
+ * One table of event handlers for each phase of a started etcd: polling it with probes, handling its exit and
+ * restarting it.
  */
 
 export const up: PhaseHandlers<'up'> = {
