@@ -5,37 +5,40 @@ import { expiriesOf, readTlsFiles, expiryWarning } from '../../lib/tls/index.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000
+const topic = 'certificates'
+
+type CaFiles = Pick<TlsFiles, 'caFile' | 'caPath'>
 
 /** Checks that the configured certificates and CAs are usable and not about to expire. */
 export function examineCertificates({ settings: { tls, etcd, mirror } }: DoctorContext): readonly DoctorResult[] {
-  const uses = [tls.https, tls.internalRpc].filter(({ certFile }) => certFile !== '')
-  const cas = [tls.https, tls.internalRpc, ...[etcd, mirror].map(({ caFile }) => ({ caFile, caPath: '' }))]
-  return [
-    ...[...new Map(uses.map(files => [files.certFile, files])).values()].map(examine),
-    ...[...new Map(cas.map(files => [files.caFile + files.caPath, files])).values()].flatMap(examineCas),
-  ]
+  // HTTPS and the cluster ports often use the same files, which are reported once.
+  const certificates = new Map<string, TlsFiles>()
+  const cas = new Map<string, CaFiles>()
+  for (const files of [tls.https, tls.internalRpc]) {
+    if (files.certFile !== '') certificates.set(files.certFile, files)
+    cas.set(files.caFile + files.caPath, files)
+  }
+  for (const { caFile } of [etcd, mirror]) cas.set(caFile, { caFile, caPath: '' })
+  return [...[...certificates.values()].map(examineCertificate), ...[...cas.values()].flatMap(examineCas)]
 }
 
-function examineCas({ caFile, caPath }: Pick<TlsFiles, 'caFile' | 'caPath'>): readonly DoctorResult[] {
-  const topic = 'certificates'
+/** Reports only the CAs that cannot be read, have expired or expire soon. */
+function examineCas({ caFile, caPath }: CaFiles): readonly DoctorResult[] {
+  const files = { caFile, caPath, certFile: '', keyFile: '' }
   try {
-    const files = { caFile, caPath, certFile: '', keyFile: '' }
-    return expiriesOf(
-      readTlsFiles(files),
-      files,
-    )(Date.now()).map(({ code, cause, remedy }) => ({
+    const problemsAt = expiriesOf(readTlsFiles(files), files)
+    return problemsAt(Date.now()).map(({ code, cause, remedy }) => ({
       topic,
+      state: code === 'certificate-expired' ? 'bad' : 'warning',
       message: cause,
       remedy,
-      state: code === 'certificate-expired' ? 'bad' : 'warning',
     }))
   } catch (error) {
     return [{ topic, state: 'warning', message: errorMessage(error) }]
   }
 }
 
-function examine(files: TlsFiles): DoctorResult {
-  const topic = 'certificates'
+function examineCertificate(files: TlsFiles): DoctorResult {
   try {
     const { pair } = readTlsFiles(files)
     if (pair === undefined) return { topic, state: 'bad', message: `there is no key_file for ${files.certFile}` }
