@@ -1,12 +1,12 @@
 import { Agent, resolveNodeId } from '../agent/index.js'
 import { RemoteExec } from '../consumers/exec/index.js'
 import { checkProxies, createCheckRunner } from '../checks/index.js'
-import { logChanges, rpcLimitOf, type Membership } from '../cluster/index.js'
+import { logMembers, rpcLimitOf, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
 import { createDnsServer, lookup, type DnsServer } from '../dns/index.js'
-import { createHttpServer, type HttpServer, type HttpServerOptions } from '../http/index.js'
-import type { Logger, LogHub, Metrics } from '../lib/telemetry/index.js'
+import { createHttpServer, type HttpServer } from '../http/index.js'
+import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
 import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
@@ -15,12 +15,12 @@ import { clientRole } from './roles/client-role.js'
 import { Closers } from './lifecycle/closers.js'
 import { registerClusterMetrics } from './cluster/cluster-metrics.js'
 import { RateLimitedViews } from './cluster/rate-limited-views.js'
-import { withEnrollment, type EnrollingRole } from './enrollment/enrolling-role.js'
+import { withEnrollment } from './enrollment/enrolling-role.js'
 import { markFormat, removeStaleTempFiles } from './lifecycle/data-dir.js'
 import { openMachine } from './cluster/open-machine.js'
 import { openIdentities } from './cluster/identity.js'
 import { persistRole } from './lifecycle/role-file.js'
-import { isSingleServer, type Settings } from '../config/index.js'
+import { isSingleServer } from '../config/index.js'
 import { openMetrics } from './open-metrics.js'
 import { openWebUi } from './web-ui-files.js'
 import { openDenials } from './acl/acl-denials.js'
@@ -89,10 +89,11 @@ export async function startDaemon(options: DaemonOptions): Promise<Daemon> {
 }
 
 async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> {
-  const { config, logs, clock, random, onFatal } = options
-  const { settings } = config
+  const { config, logs, clock, random, restart, onFatal } = options
+  const { settings, persistence } = config
   const log = logs.root
-  // Loaded now, not on first use: an upgrade may remove the files of a running agent.
+
+  // The node's identity. Server code is loaded now, not on first use: an upgrade may remove a running agent's files.
   const server = settings.engine === 'none' ? undefined : await import('./roles/open-server.js')
   const metrics = openMetrics(settings, { ...options, log: log.child('metrics'), closers })
   const singleServerStore = isSingleServer(settings)
@@ -101,14 +102,17 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   if (singleServerStore !== undefined) closers.add('store', () => singleServerStore.close())
   // Read after opening the store, which fails if another agent owns the directory.
   const nodeId = resolveNodeId(settings)
+
+  // What every role needs. Some of it notifies the agent, which depends on the role and so does not exist yet.
+  let running: Agent | undefined = undefined
   const denials = openDenials(clock, log.child('acl'))
-  let running: Agent | undefined
-  const onChange = (): void => running?.namedFilesChanged()
-  const certificates = openCertificates(settings, closers, { clock, metrics, onChange })
+  const certificates = new AgentCertificates(settings, { clock, metrics, onChange: () => running?.namedFilesChanged() })
+  closers.add('certificates', () => {
+    certificates.close()
+  })
   const tokens = new AgentTokens(settings, log.child('acl'))
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
   const rpc = await openAgentRpc(settings, { clock, log, metrics, closers, denials, identity: identities.agent })
-  const serversChanged = (): void => running?.serversChanged()
   const views = new RateLimitedViews(settings, tokens, metrics)
   const problems = new ProblemList(metrics)
   problems.add(() => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
@@ -131,7 +135,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     problems,
     closers,
     onFatal,
-    serversChanged,
+    serversChanged: () => running?.serversChanged(),
     secrets,
     proxies,
     checkTls: certificates.checks,
@@ -140,44 +144,99 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
   }
+
+  // The role: a server or a client agent.
   if (settings.engine !== 'etcd') deps.previousStore?.markUnused()
   const opened = await (server?.openRole(deps, options, singleServerStore)
-    ?? clientRole({ ...deps, persistence: config.persistence, restart: options.restart }))
-  const role = withEnrollment(opened, { ...deps, config, restart: options.restart })
+    ?? clientRole({ ...deps, persistence, restart }))
+  const role = withEnrollment(opened, { ...deps, config, restart })
+  const { catalog } = role
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
   const membership = server?.openMembership(role, deps, options) ?? role.membership
-  const context: DaemonContext = { options, nodeId, role, membership, metrics, problems, tokens, certificates }
-  const agent = (running = createAgent(context, deps))
+
+  // This node's services and checks.
+  const agent = new Agent({
+    settings,
+    nodeId,
+    initial: config.initial,
+    source: config.source,
+    configPaths: config.paths,
+    readsAnyName: config.format !== undefined,
+    catalog,
+    target: role.syncTarget,
+    tokens,
+    membership,
+    createRunner: runnerDeps =>
+      createCheckRunner({ ...runnerDeps, tls: certificates.checks, proxies, log: log.child('checks') }),
+    persistence,
+    clock,
+    random,
+    log,
+    metrics,
+    readNamedFiles: (next, origin) => certificates.update(next, origin),
+    stop: options.stop,
+  })
+  running = agent
   config.setKnownServices(() => agent.services().keys())
+
+  // DNS and HTTP. Templates and remote execution use the HTTP API, which in turn reports on or notifies them.
   const httpAcl = openHttpAcl(role, deps)
   const init = server && new server.ClusterInit({ ...options, ...deps, ...httpAcl, agent, membership })
-  const servers = createServers(context, agent, { ...httpAcl, init })
-  problems.add(...agentProblems({ ...options, ...deps, ...servers, agent, certificates }))
-  rpc.server.serveApi(servers.http.serve, servers.http.serveBatched)
-  propagateSettings(agent, servers, { ...deps, role }, options)
-  await startComponents(context, agent, servers, closers)
-  closers.add('requests forwarded by agents', () => rpc.server.drain())
-  return {
+  const dns = createDnsServer({
+    settings,
+    catalog,
+    ready: () => (role.isSingleServer ? agent.readiness().ready : catalog.loaded),
+    log: log.child('dns'),
+    metrics,
+    clock,
+    random,
+    ...role.dns,
+    ...(role.localEntries && { fallback: role.localEntries(agent) }),
+  })
+  const templates = new DeclaredTemplates({
+    agent,
+    api: () => http,
+    clusterChange: role.clusterChange,
+    tokens,
+    clock,
+    lastGood: persistence.templateSources,
+    baselines: persistence.templateBaselines,
+    log: log.child('template'),
+    metrics,
+  })
+  const http: HttpServer = createHttpServer({
+    ...role,
+    ...httpAcl,
+    init,
+    settings,
+    certificates: certificates.https,
     agent,
     membership,
-    nodeId,
-    http: servers.http,
-    dns: servers.dns,
+    logs,
+    metrics,
+    clock,
+    random,
+    templates,
     problems,
-    cluster: { ...rpc.server.ports, encrypted: identities.agent.keyring !== undefined },
-    close: () => closers.close(),
-  }
-}
+    webUi: openWebUi(settings),
+    lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
+    dnsQueries: () => dns.totalQueries,
+    stopAgent: options.stopOnCommand,
+    traceDns: name => dns.trace(name),
+    internalEvents: event => {
+      remoteExec?.handleEvent(event)
+    },
+  })
+  const remoteExec = settings.cluster.disableRemoteExec
+    ? undefined
+    : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
+  problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates }))
+  rpc.server.serveApi(http.serve, http.serveBatched)
+  registerClusterMetrics(metrics, membership, catalog)
 
-/** Propagates reloaded settings and agent token changes to every component. */
-function propagateSettings(
-  agent: Agent,
-  { dns, http }: Servers,
-  { tokens, role, views, rpc }: RoleDeps & { readonly role: AgentRole },
-  { logs }: DaemonOptions,
-): void {
+  // Reloads and new tokens reach every component.
   tokens.onSet(() => {
     agent.tokensChanged()
   })
@@ -203,163 +262,42 @@ function propagateSettings(
     })
     role.externalChecks?.update(agent.settings)
   })
-}
 
-interface DaemonContext {
-  readonly options: DaemonOptions
-  readonly nodeId: string
-  readonly role: EnrollingRole
-  readonly membership: Membership
-  readonly metrics: Metrics
-  readonly problems: ProblemList
-  readonly tokens: AgentTokens
-  readonly certificates: AgentCertificates
-}
-
-interface Servers {
-  readonly dns: DnsServer
-  readonly http: HttpServer
-  /** Runs remote exec jobs; undefined if remote exec is disabled. */
-  readonly remoteExec: RemoteExec | undefined
-  readonly templates: DeclaredTemplates
-}
-
-function openCertificates(
-  settings: Settings,
-  closers: Closers,
-  deps: ConstructorParameters<typeof AgentCertificates>[1],
-): AgentCertificates {
-  const certificates = new AgentCertificates(settings, deps)
-  closers.add('certificates', () => {
-    certificates.close()
-  })
-  return certificates
-}
-
-function createAgent(
-  { options, nodeId, role, membership, metrics, tokens, certificates }: DaemonContext,
-  { checkTls: tls, proxies }: RoleDeps,
-): Agent {
-  const { config, logs, clock, random, stop } = options
-  return new Agent({
-    settings: config.settings,
-    nodeId,
-    initial: config.initial,
-    source: config.source,
-    configPaths: config.paths,
-    readsAnyName: config.format !== undefined,
-    catalog: role.catalog,
-    target: role.syncTarget,
-    tokens,
-    membership,
-    createRunner: deps => createCheckRunner({ ...deps, tls, proxies, log: logs.root.child('checks') }),
-    persistence: config.persistence,
-    clock,
-    random,
-    log: logs.root,
-    metrics,
-    readNamedFiles: (settings, origin) => certificates.update(settings, origin),
-    stop,
-  })
-}
-
-const isDnsReady = ({ isSingleServer, catalog }: AgentRole, agent: Agent): boolean =>
-  isSingleServer ? agent.readiness().ready : catalog.loaded
-
-function createServers(
-  { options, role, membership, metrics, problems, certificates, tokens }: DaemonContext,
-  agent: Agent,
-  httpDeps: ReturnType<typeof openHttpAcl> & Pick<HttpServerOptions, 'init'>,
-): Servers {
-  const { config, logs, clock, random } = options
-  const { settings } = config
-  const { catalog } = role
-  const log = logs.root
-  const dns = createDnsServer({
-    settings,
-    catalog,
-    ready: () => isDnsReady(role, agent),
-    log: log.child('dns'),
-    metrics,
-    clock,
-    random,
-    ...role.dns,
-    ...(role.localEntries && { fallback: role.localEntries(agent) }),
-  })
-  const templates = new DeclaredTemplates({
-    agent,
-    api: () => http,
-    clusterChange: role.clusterChange,
-    tokens,
-    clock,
-    lastGood: config.persistence.templateSources,
-    baselines: config.persistence.templateBaselines,
-    log: log.child('template'),
-    metrics,
-  })
-  const http: HttpServer = createHttpServer({
-    ...role,
-    ...httpDeps,
-    settings,
-    certificates: certificates.https,
-    agent,
-    catalog,
-    membership,
-    logs,
-    metrics,
-    clock,
-    random,
-    templates,
-    problems,
-    webUi: openWebUi(settings),
-    lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
-    dnsQueries: () => dns.totalQueries,
-    stopAgent: options.stopOnCommand,
-    traceDns: name => dns.trace(name),
-    internalEvents: event => {
-      remoteExec?.handleEvent(event)
-    },
-  })
-  const remoteExec = settings.cluster.disableRemoteExec
-    ? undefined
-    : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
-  return { dns, http, remoteExec, templates }
-}
-
-/**
- * Starts the components. DNS and HTTP start before the role, so that they respond while it joins the cluster. Watches
- * and templates start last because they use the HTTP API.
- */
-async function startComponents(
-  { options, nodeId, role, membership, metrics, problems }: DaemonContext,
-  agent: Agent,
-  { dns, http, remoteExec, templates }: Servers,
-  closers: Closers,
-): Promise<void> {
-  const { config, logs, clock } = options
-  const log = logs.root
-  registerClusterMetrics(metrics, membership, role.catalog)
+  // DNS and HTTP start before the role, so that they respond while it joins the cluster.
   const onResolved = (): void => {
     agent.namedFilesChanged()
   }
-  const listeners = new ClientListeners({ settings: config.settings, dns, http, clock, log, onResolved })
+  const listeners = new ClientListeners({ settings, dns, http, clock, log, onResolved })
   problems.add(listeners.problems)
   closers.add('listeners', () => listeners.close())
   await listeners.start(options.isService)
   await role.start()
-  const changes = logChanges({ self: nodeId, membership, catalog: role.catalog, clock, log: log.child('cluster') })
+  const memberLog = logMembers({ self: nodeId, membership, catalog, clock, log: log.child('cluster') })
   closers.add('log of members', () => {
-    changes.close()
+    memberLog.close()
   })
-  persistRole(config.settings)
+  persistRole(settings)
   closers.add('agent', () => agent.close())
   await startAgent(agent, role, log.child('agent'))
+
+  // Watches and templates start last, because they use the HTTP API.
   const watches = new Watches({ source: http, log: log.child('watch'), clock, secrets: agent.expansion.secrets })
   closers.add('watches', () => watches.close())
   if (remoteExec !== undefined) closers.add('jobs of other agents', () => remoteExec.close())
   runDeclaredWatches(agent, watches, log.child('watch'))
   closers.add('templates', () => templates.close())
   templates.start()
+  closers.add('requests forwarded by agents', () => rpc.server.drain())
+  return {
+    agent,
+    membership,
+    nodeId,
+    http,
+    dns,
+    problems,
+    cluster: { ...rpc.server.ports, encrypted: identities.agent.keyring !== undefined },
+    close: () => closers.close(),
+  }
 }
 
 /**

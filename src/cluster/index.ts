@@ -55,7 +55,7 @@ export {
   serverLostContact,
   type ServerReadinessInput,
 } from './membership/server-readiness.js'
-export { logChanges } from './membership/change-log.js'
+export { logMembers } from './membership/member-log.js'
 export { memberMethods, type LeaderTask, type MembershipOptions } from './membership/types.js'
 export { ViewHub, type ViewHubOptions } from './client/views/view-hub.js'
 export { KnownDatacenters, registerDatacenters } from './client/datacenters.js'

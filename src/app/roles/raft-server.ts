@@ -1,15 +1,7 @@
 import path from 'node:path'
-import type { AutoJoin } from '../../auto-join/index.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { Catalog } from '../../catalog/index.js'
-import {
-  catalogAutopilotStore,
-  EtcdFailover,
-  openFormation,
-  type OpenedFormation,
-  type QuorumMonitor,
-  type ReadinessSource,
-} from '../../cluster/index.js'
+import { catalogAutopilotStore, EtcdFailover, openFormation, type OpenedFormation } from '../../cluster/index.js'
 import { openEtcdProcess, isDiskLow, type EtcdProcess } from '../../store/etcd/supervisor/index.js'
 import type { Store } from '../../store/index.js'
 import { openSharedCatalog, openQuorum, readinessSourceFrom } from './shared-catalog.js'
@@ -27,7 +19,9 @@ type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 
 /** A server in a cluster where each server runs its own etcd. */
 export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
-  const { closers } = deps
+  const { settings, nodeId, rpc, clock, log, closers } = deps
+  const { cluster } = settings
+  // Whether etcd last reported that it rejects writes for lack of space.
   const quota = { isExhausted: false }
   const store = deferred<Store>()
   const process = openProcess(deps)
@@ -35,14 +29,17 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   const changeLog = openChangeLog(deps, catalog)
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
-  const formation: OpenedFormation = openRaftMembership(
-    { ...deps, changeLog },
-    process,
-    catalog,
-    quota,
-    targets,
-    move.restart,
-    error => {
+  const peers = sharedPeers(deps, () => catalog)
+  const formation: OpenedFormation = openFormation({
+    self: selfServer(settings, nodeId, rpc.server),
+    dataDir: settings.dataDir,
+    expect: settings.bootstrapExpect,
+    etcdProcess: process,
+    openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
+    startJoin: cluster.startJoin,
+    retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
+    onJoinExhausted: deps.onFatal,
+    onBootstrapFailed: error => {
       if (deps.previousStore === undefined) return
       move.moveFailures.attemptFailed(error)
       if (!move.moveFailures.isPersistent || !revertToSingleServer(move, error)) return
@@ -50,8 +47,23 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
       formation.close().catch(() => undefined)
       move.restart()
     },
-  )
-  closers.add('place among the servers', () => formation.close())
+    restart: move.restart,
+    rejoinAfterLeave: cluster.rejoinAfterLeave,
+    aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
+    server: rpc.server,
+    client: rpc.client,
+    agentRpc: rpc.agentRpc,
+    onOtherCluster: (address, id) => rpc.guard.recordSkipped(address, id),
+    clock,
+    log: log.child('cluster'),
+    recordChange: changeLog.record,
+    autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
+    holdTimeout: cluster.rpcHoldTimeout,
+    enrollmentOf: id => catalog.enrollments.named(id),
+    memberStatus: id => statusOf(catalog, id),
+    ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
+  })
+  closers.add('formation', () => formation.close())
   closers.add('store', async () => {
     if (formation.state.phase === 'member') await (await formation.store).close()
   })
@@ -73,12 +85,27 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   )
   startFailover(deps, formation, process)
   const quorum = openQuorum(deps, catalog)
+  const readiness = readinessSourceFrom(deps, () => ({
+    state: formation.state,
+    hasLeader: formation.leader.address !== '',
+    msSinceQuorum: quorum.msSinceContact,
+    loaded: catalog.loaded,
+    isQuotaExhausted: quota.isExhausted,
+    isDiskFull: () => isDiskLow(settings.dataDir),
+    failures: () => withKeyringOverride([...formation.failures(), ...rpc.rejections.list()], deps),
+    lookupFailures: targets.autoJoin?.failures ?? [],
+    now: clock.now(),
+    reachable: formation
+      .servers()
+      .map(({ id }) => id)
+      .filter(id => formation.isReachable(id)),
+  }))
   return {
     store: 'raft',
     catalog,
     changeLog,
     formation,
-    readiness: raftReadiness(deps, formation, catalog, quorum, quota, targets.autoJoin),
+    readiness,
     start: () => formation.started,
     lastContact: () => (formation.leader.address === '' ? (quorum.msSinceContact ?? 0) : quorum.age),
   }
@@ -129,73 +156,6 @@ function openProcess({ settings, nodeId, identities, clock, log, metrics }: Role
     log: log.child('etcd'),
     metrics,
   })
-}
-
-/** `quota.isExhausted` is whether etcd last reported that it rejects writes for lack of space. */
-function openRaftMembership(
-  deps: RoleDeps & Pick<ServerBackend, 'changeLog'>,
-  process: EtcdProcess,
-  catalog: Catalog,
-  quota: { isExhausted: boolean },
-  targets: ReturnType<typeof openAutoJoin>,
-  restart: () => void,
-  onBootstrapFailed: (error: unknown) => void,
-): OpenedFormation {
-  const { settings, nodeId, rpc, clock, log, onFatal } = deps
-  const { cluster } = settings
-  const peers = sharedPeers(deps, () => catalog)
-  const formation: OpenedFormation = openFormation({
-    self: selfServer(settings, nodeId, rpc.server),
-    dataDir: settings.dataDir,
-    expect: settings.bootstrapExpect,
-    etcdProcess: process,
-    openStore: connection => openSharedStore(deps, quota, connection, peers, () => formation.isLeaving),
-    startJoin: cluster.startJoin,
-    retryJoin: { ...targets, interval: cluster.retryInterval, maxAttempts: cluster.retryMax },
-    onJoinExhausted: onFatal,
-    onBootstrapFailed,
-    restart,
-    rejoinAfterLeave: cluster.rejoinAfterLeave,
-    aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
-    server: rpc.server,
-    client: rpc.client,
-    agentRpc: rpc.agentRpc,
-    onOtherCluster: (address, id) => rpc.guard.recordSkipped(address, id),
-    clock,
-    log: log.child('cluster'),
-    recordChange: deps.changeLog.record,
-    autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
-    holdTimeout: cluster.rpcHoldTimeout,
-    enrollmentOf: id => catalog.enrollments.named(id),
-    memberStatus: id => statusOf(catalog, id),
-    ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
-  })
-  return formation
-}
-
-function raftReadiness(
-  deps: RoleDeps,
-  formation: OpenedFormation,
-  catalog: Catalog,
-  quorum: QuorumMonitor,
-  quota: { readonly isExhausted: boolean },
-  autoJoin: AutoJoin | undefined,
-): ReadinessSource {
-  return readinessSourceFrom(deps, () => ({
-    state: formation.state,
-    hasLeader: formation.leader.address !== '',
-    msSinceQuorum: quorum.msSinceContact,
-    loaded: catalog.loaded,
-    isQuotaExhausted: quota.isExhausted,
-    isDiskFull: () => isDiskLow(deps.settings.dataDir),
-    failures: () => withKeyringOverride([...formation.failures(), ...deps.rpc.rejections.list()], deps),
-    lookupFailures: autoJoin?.failures ?? [],
-    now: deps.clock.now(),
-    reachable: formation
-      .servers()
-      .map(({ id }) => id)
-      .filter(id => formation.isReachable(id)),
-  }))
 }
 
 /** Ignores the `left` state: a server that left removed itself from Raft, so if it is back in Raft it is rejoining. */

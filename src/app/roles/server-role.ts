@@ -41,7 +41,6 @@ import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
-import type { Declarations } from '../../declared/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerBackend {
@@ -58,44 +57,119 @@ export interface ServerBackend {
 
 /** Opens the role of a server, which stores the catalog and serves it to client agents and other datacenters. */
 export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRole {
-  const deps = withStallClock(roleDeps)
-  const { catalog } = backend
+  const { settings, nodeId, rpc, tokens, clock, random, log, problems, closers } = roleDeps
+  const { acl, datacenter } = settings
+  const { catalog, changeLog, store, lastContact = () => 0 } = backend
+  const isSingleServer = store === 'single-server'
+  const stalls = new StallClock(clock)
+  closers.add('stall clock', () => {
+    stalls.close()
+  })
+  const deps: ServerDeps = { ...roleDeps, stalls }
   const clusterId = new ServerClusterId(deps, catalog)
+
+  // The membership needs the WAN and the leader's tasks. Those read it in turn, but only once they have started.
   const wan: Wan = openWan(deps, catalog, () => membership)
-  const permissions = tokenPermissionsOf(deps, catalog)
-  const callers = permissions && serverPermissionsOf(deps, backend, permissions, wan)
-  const mirror = new MirrorTask({ ...deps, catalog, callers, log: deps.log.child('mirror') })
+  const permissions = acl.enabled
+    ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
+    : undefined
+  const callers =
+    permissions
+    && new ServerPermissions({
+      settings,
+      catalog,
+      local: permissions,
+      callers: callersOf(backend, permissions),
+      wan,
+      clock,
+    })
+  const mirror = new MirrorTask({ ...deps, catalog, callers, log: log.child('mirror') })
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
-  const readiness = afterDeclarations(backend, declarations)
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
-  const tasks = [mirror.start, () => externalChecks.start(), enrollmentReaperTask(deps, catalog)]
-  const membership: ClusterMembership = openClusterMembership(deps, backend, { wan, tasks, declarations })
+  const membership: ClusterMembership = new ClusterMembership({
+    self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
+    expect: settings.bootstrapExpect,
+    store,
+    catalog,
+    calls: rpc,
+    probeKey: openProbeKey(deps),
+    machine: deps.machine,
+    hostResponds,
+    ...(rpc.server.ports.wan > 0 && { wan }),
+    encrypted: deps.identities.agent.keyring !== undefined,
+    reconnectTimeout: settings.cluster.reconnectTimeout,
+    holdTimeout: settings.cluster.rpcHoldTimeout,
+    autopilot: settings.cluster.autopilot,
+    stalls,
+    clock,
+    random,
+    log: log.child('cluster'),
+    ...(backend.formation !== undefined && { formation: backend.formation }),
+    leaderTasks: [
+      () => startAclLeaderTask({ settings, catalog, clock, log: log.child('acl') }, declarations),
+      () => startAclReplication({ settings, catalog, wan, tokens, clock, log: log.child('acl') }),
+      mirror.start,
+      () => externalChecks.start(),
+      enrollmentReaperTask(deps, catalog),
+      ...(backend.leaderTasks ?? []),
+    ],
+  })
+  closers.add('membership', () => membership.close())
+  problems.add(
+    overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
+    rejectionProblems(() => membership.rejection, settings.nodeName),
+  )
   const snapshots = openSnapshots(deps, catalog, clusterId, membership)
-  const batch = openCoordinateBatch(deps, catalog)
+
+  // The coordinates of this server and of the client agents are written in batches.
+  const batch = createCoordinateBatch({ catalog, server: rpc.server, clock, log: log.child('coordinates') })
+  closers.add('batch of coordinates', () => {
+    batch.close()
+  })
   const coordinates = openCoordinates(deps, membership, update => {
     batch.add(update)
     return Promise.resolve()
   })
-  deps.rpc.key.setSource(() => catalog.clusterKey.get())
-  if (callers !== undefined) deps.rpc.access.setResolver(callers)
+
+  // The RPCs of client agents and other servers.
+  rpc.key.setSource(() => catalog.clusterKey.get())
+  if (callers !== undefined) rpc.access.setResolver(callers)
+  const readiness = afterDeclarations(backend, declarations)
   const queriesOf = queriesFor(deps, catalog, wan, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
-  monitorAcls(deps, backend, withWan(membership, wan))
+
+  const membershipWithWan = withWan(membership, wan)
+  monitorAcls(deps, backend, membershipWithWan)
+  const owner = (node: string) => nodeAgentUpstream(membership, rpc.agentRpc, node)
+  const dnsAccess =
+    callers
+    && new DnsPermissions({
+      permissions: { of: secret => callers.ofSync(secret) },
+      onDenied: recordDnsDenial(deps.denials),
+      token: () => tokens.dns,
+    })
   return {
     catalog,
-    membership: withWan(membership, wan),
+    membership: membershipWithWan,
     readiness: unlessRejected(readiness, () => membership.rejection),
     declarations,
     externalChecks,
     mirror,
     snapshots,
-    changeLog: backend.changeLog,
+    changeLog,
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
-    alwaysCurrent: backend.store === 'single-server',
-    isSingleServer: backend.store === 'single-server',
-    forward: forwardingOf(deps, catalog, membership, wan),
+    alwaysCurrent: isSingleServer,
+    isSingleServer,
+    forward: {
+      datacenter: name => wan.route(name),
+      owner,
+      leader: () => {
+        const name = otherLeader(catalog, membership, nodeId)?.name
+        return name === undefined ? undefined : owner(name)
+      },
+    },
     coordinates: {
       get local() {
         return coordinates.local
@@ -107,74 +181,25 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     ...(permissions && { permissions }),
     ...(callers && { callers }),
     dns: {
-      ...(callers && { access: dnsPermissionsOf(deps, callers) }),
-      queries: queriesOf(deps.settings.nodeName, () => deps.tokens.dns),
-      remote: datacenter => views.of(datacenter),
+      ...(dnsAccess && { access: dnsAccess }),
+      queries: queriesOf(settings.nodeName, () => tokens.dns),
+      remote: name => views.of(name),
       views,
-      ...freshnessOf(backend),
+      ...(!isSingleServer && { freshness: { barrier: () => catalog.barrier(), age: lastContact } }),
     },
-    ...(backend.lastContact !== undefined && { lastContact: backend.lastContact }),
+    ...(backend.lastContact !== undefined && { lastContact }),
     start: async () => {
-      await startMember(deps, backend, clusterId, membership)
+      changeLog.start()
+      await backend.start()
+      await clusterId.start()
+      if (isSingleServer) await membership.start()
+      else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()
       snapshots.start()
     },
   }
 }
-
-async function startMember(
-  deps: RoleDeps,
-  backend: ServerBackend,
-  clusterId: ServerClusterId,
-  membership: Membership,
-): Promise<void> {
-  backend.changeLog.start()
-  await backend.start()
-  await clusterId.start()
-  if (backend.store === 'single-server') await membership.start()
-  else startOnceLoaded(backend.catalog, membership, deps)
-}
-
-function withStallClock(deps: RoleDeps): ServerDeps {
-  const stalls = new StallClock(deps.clock)
-  deps.closers.add('stall clock', () => {
-    stalls.close()
-  })
-  return { ...deps, stalls }
-}
-
-function forwardingOf(
-  { rpc, nodeId }: RoleDeps,
-  catalog: Catalog,
-  membership: ClusterMembership,
-  wan: Wan,
-): AgentRole['forward'] {
-  const owner = (node: string) => nodeAgentUpstream(membership, rpc.agentRpc, node)
-  const leader = () => {
-    const name = otherLeader(catalog, membership, nodeId)?.name
-    return name === undefined ? undefined : owner(name)
-  }
-  return { datacenter: name => wan.route(name), owner, leader }
-}
-
-const freshnessOf = ({ store, catalog, lastContact: age = () => 0 }: ServerBackend) =>
-  store !== 'single-server' && { freshness: { barrier: () => catalog.barrier(), age } }
-
-const serverPermissionsOf = (
-  { settings, clock }: RoleDeps,
-  backend: ServerBackend,
-  local: TokenPermissions,
-  wan: Wan,
-) =>
-  new ServerPermissions({ settings, catalog: backend.catalog, local, callers: callersOf(backend, local), wan, clock })
-
-const dnsPermissionsOf = ({ denials, tokens }: RoleDeps, permissions: ServerPermissions): DnsPermissions =>
-  new DnsPermissions({
-    permissions: { of: secret => permissions.ofSync(secret) },
-    onDenied: recordDnsDenial(denials),
-    token: () => tokens.dns,
-  })
 
 /**
  * Returns the sync target for this server's own entries: its catalog, which authorizes them like requests. In a new
@@ -223,50 +248,6 @@ const callersOf = ({ catalog, store }: ServerBackend, permissions: TokenPermissi
   }
 }
 
-function openClusterMembership(
-  deps: ServerDeps,
-  backend: ServerBackend,
-  {
-    wan,
-    tasks,
-    declarations,
-  }: { readonly wan: Wan; readonly tasks: readonly LeaderTask[]; readonly declarations: Declarations },
-): ClusterMembership {
-  const { settings, nodeId, rpc, tokens, clock, random, log, closers } = deps
-  const membership = new ClusterMembership({
-    self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
-    expect: settings.bootstrapExpect,
-    store: backend.store,
-    catalog: backend.catalog,
-    calls: rpc,
-    probeKey: openProbeKey(deps),
-    machine: deps.machine,
-    hostResponds,
-    ...(rpc.server.ports.wan > 0 && { wan }),
-    encrypted: deps.identities.agent.keyring !== undefined,
-    reconnectTimeout: settings.cluster.reconnectTimeout,
-    holdTimeout: settings.cluster.rpcHoldTimeout,
-    autopilot: settings.cluster.autopilot,
-    stalls: deps.stalls,
-    clock,
-    random,
-    log: log.child('cluster'),
-    ...(backend.formation !== undefined && { formation: backend.formation }),
-    leaderTasks: [
-      () => startAclLeaderTask({ settings, catalog: backend.catalog, clock, log: log.child('acl') }, declarations),
-      () => startAclReplication({ settings, catalog: backend.catalog, wan, tokens, clock, log: log.child('acl') }),
-      ...tasks,
-      ...(backend.leaderTasks ?? []),
-    ],
-  })
-  closers.add('membership', () => membership.close())
-  deps.problems.add(
-    overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
-    rejectionProblems(() => membership.rejection, settings.nodeName),
-  )
-  return membership
-}
-
 /** Returns the cluster-wide keyring operator, if this agent has a keyring. */
 function keyringsOf(
   { settings, nodeId, rpc, identities, clock }: RoleDeps,
@@ -287,15 +268,6 @@ function keyringsOf(
   })
   return { keyrings }
 }
-
-/** Returns the token resolver; undefined if ACLs are disabled. */
-const tokenPermissionsOf = (
-  { settings: { acl, datacenter }, clock }: RoleDeps,
-  catalog: Catalog,
-): TokenPermissions | undefined =>
-  acl.enabled
-    ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })
-    : undefined
 
 function monitorAcls(
   { settings, problems }: RoleDeps,
@@ -334,13 +306,4 @@ function startOnceLoaded(catalog: Catalog, membership: Membership, { log, server
         return
       log.error('this server failed to join the cluster', { error: errorMessage(error) })
     })
-}
-
-/** Batches coordinate updates from client agents and this server into catalog writes. */
-function openCoordinateBatch({ rpc, clock, log, closers }: RoleDeps, catalog: Catalog) {
-  const batch = createCoordinateBatch({ catalog, server: rpc.server, clock, log: log.child('coordinates') })
-  closers.add('coordinates on their way', () => {
-    batch.close()
-  })
-  return batch
 }

@@ -143,7 +143,7 @@ export class PersistedViews {
     }
   }
 
-  /** Returns when the resolution from the file was current, in Unix ms; Infinity if there is none or it was replaced. */
+  /** When the resolution from the file was current, in Unix ms; Infinity if there is none or it was replaced. */
   #restoredAt(): number {
     const { resolution, at = Infinity } = this.#restored ?? {}
     return resolution === this.#deps.permissions?.lastResolution(this.#deps.dnsToken()) ? at : Infinity

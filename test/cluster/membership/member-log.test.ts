@@ -1,5 +1,5 @@
 import t from 'tap'
-import { leaderChange, logChanges, memberChanges } from '../../../src/cluster/membership/change-log.js'
+import { leaderChange, logMembers, memberChanges } from '../../../src/cluster/membership/member-log.js'
 import type { Member, MemberStatus } from '../../../src/cluster/types.js'
 import { Catalog } from '../../../src/catalog/index.js'
 import { openMemoryStore } from '../../../src/store/index.js'
@@ -70,7 +70,7 @@ void t.test('each member status change is logged on one line, and a burst of suc
   let members: readonly Member[] = [member('n1')]
   let leader = ''
   const parts = { self: 'id-me', catalog, clock, log }
-  const running = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
+  const running = logMembers({ ...parts, membership: { members: () => members, leader: () => leader } })
   const takeLogLines = async () => {
     await clock.advance(2500)
     return log.lines
@@ -99,7 +99,7 @@ void t.test('each member status change is logged on one line, and a burst of suc
   t.strictSame(await takeLogLines(), [], 'nothing is logged after close')
   members = [member('me')]
   leader = '192.0.2.1:8300'
-  const leaving = logChanges({ ...parts, membership: { members: () => members, leader: () => leader } })
+  const leaving = logMembers({ ...parts, membership: { members: () => members, leader: () => leader } })
   await takeLogLines()
   members = [member('me', 'left')]
   leader = ''

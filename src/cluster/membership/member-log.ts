@@ -109,7 +109,7 @@ interface ChangeLogDeps {
 }
 
 /** Logs one line for each change of a member's status or of the leader that this agent sees. */
-export const logChanges = (deps: ChangeLogDeps): { close(): void } => untilClosed(closed => run(deps, closed))
+export const logMembers = (deps: ChangeLogDeps): { close(): void } => untilClosed(closed => run(deps, closed))
 
 async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, signal: AbortSignal): Promise<void> {
   let members = membership.members()
