@@ -66,6 +66,7 @@ const headlines = [
   'client agent: PUT /v1/kv, 32 connections',
   'client agent: PUT /v1/kv, 1 connection',
   'single server: resident memory after the KV load',
+  'client agent: resident memory when idle',
 ]
 
 /** Replaces the table in the README's section on performance. */
