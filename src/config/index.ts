@@ -24,6 +24,7 @@ export { defineService, parseServiceText, serviceValueFromText } from './foreign
 export { readRedactedFile } from './redacted-file.js'
 export { ConfigSource, type ConfigLoad, type LastGoodStore, type SourceInput } from './source.js'
 export type { ConfigFormat } from './read/syntax/index.js'
+export { maskExpanded } from './read/mask-diagnostics.js'
 export { expandEnvFlag } from './read/expand.js'
 export { loadOnce, validatePaths, validateText, type Validation } from './validate.js'
 export { possibleObjects, type FileSubject } from './file-subjects.js'

@@ -47,6 +47,14 @@ export function maskDiagnostics(
   })
 }
 
+/** Masks the secrets that references have yielded, in diagnostics that quote no source text. */
+export const maskExpanded = (diagnostics: readonly Diagnostic[], expanded: SecretValues): readonly Diagnostic[] =>
+  diagnostics.map(({ message, hint, ...rest }) => ({
+    ...rest,
+    message: expanded.mask(message),
+    ...(hint !== undefined && { hint: expanded.mask(hint) }),
+  }))
+
 function maskParts(text: string, secrets: readonly string[]): string {
   if (secrets.length === 0) return text
   const all = secrets.join('\n')

@@ -48,6 +48,9 @@ export async function serve(
       | 'keyrings'
       | 'unreadLimits'
       | 'problems'
+      | 'declarations'
+      | 'externalChecks'
+      | 'joinTokens'
     >
   > & {
     readonly otherServers?: ChangeLogs['otherServers']
@@ -88,6 +91,9 @@ export async function serve(
     keyrings: options.keyrings,
     unreadLimits: options.unreadLimits,
     problems: options.problems,
+    declarations: options.declarations,
+    externalChecks: options.externalChecks,
+    joinTokens: options.joinTokens,
     ...(options.forward && { forward: options.forward }),
     ...(options.lastContact && { lastContact: options.lastContact }),
   })

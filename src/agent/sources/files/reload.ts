@@ -4,7 +4,15 @@ import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
-import type { ConfigLoad, DeclaredChange, Diagnostic, LoadedFile, Origin, Settings } from '../../../config/index.js'
+import {
+  maskExpanded,
+  type ConfigLoad,
+  type DeclaredChange,
+  type Diagnostic,
+  type LoadedFile,
+  type Origin,
+  type Settings,
+} from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
 import type { AgentApi, ReloadReport, ReloadSummary } from '../../api.js'
@@ -324,10 +332,7 @@ export class Reloader {
     update: SettingsUpdate,
     extraDiagnostics: readonly Diagnostic[] = [],
   ): ReloadReport {
-    const diagnostics = [
-      ...load.diagnostics,
-      ...extraDiagnostics.map(one => ({ ...one, message: load.secrets.mask(one.message) })),
-    ]
+    const diagnostics = [...load.diagnostics, ...maskExpanded(extraDiagnostics, load.secrets)]
     const failed = diagnostics.some(({ severity }) => severity === 'error')
     return {
       number,

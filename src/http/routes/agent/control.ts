@@ -6,7 +6,7 @@ import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
-import type { AgentToken, Diagnostic } from '../../../config/index.js'
+import { maskExpanded, type AgentToken } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { diagnosticText, planJson, reloadJson } from '../../serializers/reload-json.js'
 import { revealTo, templatePreviewJson } from '../../serializers/template-json.js'
@@ -185,7 +185,10 @@ async function plan(
   const report = new ConfigFilter(caller, agent).plan({
     ...planned,
     changes: [...planned.changes.filter(({ kind }) => kind !== 'key' || inCatalog === undefined), ...edited],
-    diagnostics: [...planned.diagnostics, ...masked([...diagnostics, ...(inCatalog?.diagnostics ?? [])], agent)],
+    diagnostics: [
+      ...planned.diagnostics,
+      ...maskExpanded([...diagnostics, ...(inCatalog?.diagnostics ?? [])], secrets),
+    ],
   })
   const reveal = revealTo(caller)
   return json({
@@ -194,16 +197,13 @@ async function plan(
   })
 }
 
-const masked = (diagnostics: readonly Diagnostic[], { expansion }: RouteDeps['agent']): readonly Diagnostic[] =>
-  diagnostics.map(one => ({ ...one, message: expansion.secrets.mask(one.message) }))
-
 /**
  * Responds with 200 if everything was applied. Otherwise responds with 500 and one diagnostic per line; the rest may
  * still have been applied.
  */
 async function reload({ agent, declarations }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
   const loaded = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
-  const unwritten = masked((await declarations?.settle(caller)) ?? [], agent)
+  const unwritten = maskExpanded((await declarations?.settle(caller)) ?? [], agent.expansion.secrets)
   const isIncomplete = loaded.outcome === 'applied' && unwritten.some(({ severity }) => severity === 'error')
   const report = {
     ...loaded,
