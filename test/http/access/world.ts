@@ -112,8 +112,8 @@ const commands: readonly CatalogCommand<unknown>[] = [
 ]
 
 /** Starts a world that closes with the test. `debug` enables debug logging. */
-export async function startWorld(t: Test, { debug = false } = {}): Promise<World> {
-  const served = await serve(t, {}, { acl: true, debug })
+export async function startWorld(t: Test, options: Parameters<typeof serve>[2] = {}): Promise<World> {
+  const served = await serve(t, {}, { ...options, acl: true })
   const { agent, catalog, membership, settings } = served
   const operator = new FakeOperator()
   membership.operator = operator

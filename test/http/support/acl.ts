@@ -10,6 +10,9 @@ import { providerFetch, Logins } from '../../../src/acl/auth/index.js'
 
 const nobody = { call: () => Promise.reject(new Error('there is no other agent')) }
 
+/** The local credential of every server with ACLs. No file has it. */
+export const localCredential = { secret: 'a'.repeat(64), path: '/none', write: () => Promise.resolve() }
+
 /** Builds the ACL options of an HTTP server. The default policy is deny, unless the settings enable ACLs. */
 export function aclFor(
   t: Test,
@@ -33,6 +36,12 @@ export function aclFor(
       defaultPolicy: 'deny',
       downPolicy: 'extend-cache',
     },
-    access: { permissions, denials, nodeName: 'n1', tokens: { ...acl.tokens, set: () => Promise.resolve(false) } },
+    access: {
+      permissions,
+      denials,
+      localCredential,
+      nodeName: 'n1',
+      tokens: { ...acl.tokens, set: () => Promise.resolve(false) },
+    },
   }
 }
