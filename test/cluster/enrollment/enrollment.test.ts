@@ -4,6 +4,7 @@ import tls from 'node:tls'
 import type { Test } from 'tap'
 import t from 'tap'
 import { maxWaitingEnrollments, unknownTokenLimit } from '../../../src/cluster/enrollment/handler.js'
+import { readEnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
 import { enrollmentHandler, requestEnrollment } from '../../../src/cluster/index.js'
 import { enrollmentProtocol } from '../../../src/cluster/rpc/enrollment-channel.js'
 import type { EnrollmentHandler } from '../../../src/cluster/rpc/types.js'
@@ -192,4 +193,17 @@ void t.test('a malformed request gets a client error, changes nothing and reveal
   })
   await fc.assert(property, { numRuns: propertyRuns(400) })
   t.equal((await enrollAt(valid, lan)).key, key.joinKey)
+})
+
+void t.test('a request needs a valid name, a UUID as its node ID, and three different UUIDs as secrets', async t => {
+  const request = { ...newMachine('web'), secret: newJoinSecret(), server: false }
+  const { secrets } = request
+  t.strictSame(readEnrollmentRequest(request), request)
+  for (const change of [
+    { node: 'web/../db' },
+    { nodeId: 'web' },
+    { secrets: { ...secrets, dns: 'anonymous' } },
+    { secrets: { ...secrets, dns: secrets.agent } },
+  ])
+    t.throws(() => readEnrollmentRequest({ ...request, ...change }), { name: 'MusterError' }, JSON.stringify(change))
 })

@@ -2,6 +2,7 @@ import t, { type Test } from 'tap'
 import { createSession, memberAlive, pushNode } from '../../../src/catalog/index.js'
 import { memberMethods, type AgentInfo } from '../../../src/cluster/index.js'
 import { replacedAgent } from '../../../src/cluster/membership/clone-guard.js'
+import type { Finding } from '../../../src/cluster/membership/probes/suspects.js'
 import { milliseconds, seconds } from '../../../src/lib/time/duration.js'
 import { idOf, memoryCluster } from './probes/cluster.js'
 import { agentInfo, heartbeatOf, pass, serverInfo, startServer, uuid } from './samples.js'
@@ -182,4 +183,24 @@ void t.test('a server that has just started draws no conclusion from the silence
   const beat = heartbeatOf(agentInfo('c9', 'c1'))
   await t.rejects(replacedAgent(after(1000), beat), { code: 'CLUSTER_ID_IN_USE' })
   t.match(await replacedAgent(after(5000), beat), { name: 'c1' })
+})
+
+void t.test('an original is replaced only if the servers have found that it has stopped', async t => {
+  const { catalog, clock, network } = await startServer(t, serverInfo('s1', 'a'))
+  const info = agentInfo('web', '1')
+  await catalog.execute(memberAlive({ info, tags: {} }))
+  const replace = (finding: Finding) =>
+    replacedAgent(
+      {
+        catalog,
+        clock,
+        agentRpc: network.client,
+        investigate: () => Promise.resolve([finding]),
+        respondingSince: () => -Infinity,
+      },
+      heartbeatOf({ ...info, name: 'clone', address: '192.0.2.9' }),
+    )
+  for (const finding of ['heartbeating', 'reached', 'overloaded'] as const)
+    await t.rejects(replace(finding), { code: 'CLUSTER_ID_IN_USE' }, finding)
+  t.strictSame(await replace('dead'), info)
 })

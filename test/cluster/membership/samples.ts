@@ -11,6 +11,7 @@ import {
 } from '../../../src/cluster/index.js'
 import { StallClock } from '../../../src/lib/async/stall-clock.js'
 import { hours, milliseconds } from '../../../src/lib/time/duration.js'
+import { unrestrictedCaller } from '../../../src/policy/index.js'
 import { openMemoryStore, type Store } from '../../../src/store/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -52,17 +53,17 @@ export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) 
 
 /** An RPC server without a network. `call` invokes a registered handler directly. */
 export function fakeRpcServer() {
-  const handlers = new Map<string, (body: unknown) => Promise<unknown>>()
+  const handlers = new Map<string, RpcHandler>()
   const caller = { ...unrestrictedPeer, address: '127.0.0.9', aborted: new AbortController().signal }
   return {
-    call: async (method: string, body: unknown): Promise<unknown> => {
+    call: async (method: string, body: unknown, holder = unrestrictedCaller): Promise<unknown> => {
       const handler = handlers.get(method)
       if (handler === undefined) throw new Error(`no method ${method}`)
-      return handler(body)
+      return handler(body, { ...caller, authorize: () => holder })
     },
     server: {
       handle: (method: string, _requirements: RpcRequirements, handler: RpcHandler) => {
-        handlers.set(method, body => handler(body, caller))
+        handlers.set(method, handler)
       },
       handleStream: () => undefined,
       handleEnrollments: () => undefined,

@@ -1,4 +1,5 @@
 import t from 'tap'
+import { FormationRecord } from '../../../../src/cluster/bootstrap/formation-record.js'
 import { MemoryServers, type MemoryServer } from '../memory-servers.js'
 
 /** Returns the survivor of three servers, with a recovery file in a directory where writes fail with `code`. */
@@ -49,3 +50,17 @@ void t.test(
     t.equal(server.files.read('raft/peers.json'), undefined)
   },
 )
+
+void t.test('a raft/peers.json that does not list this server fails the start before etcd runs', async t => {
+  const world = new MemoryServers()
+  const server = await survivor(world, 'EACCES')
+  server.files.texts.set('raft/peers.json', '["192.0.2.99:8300"]')
+  await t.rejects(world.settle(server.start().formation.started), { message: /does not list this server/ })
+  t.strictSame(server.starts, [])
+})
+
+void t.test('a record of the cluster that a newer version wrote is an error', async t => {
+  const { files, persisted } = await survivor(new MemoryServers(), 'EACCES')
+  files.texts.set('servers.json', JSON.stringify({ ...persisted, version: 2 }))
+  t.throws(() => FormationRecord.open(files), { code: 'CLUSTER_RECORD' })
+})

@@ -1,0 +1,53 @@
+import t from 'tap'
+import { changeKeyring, listKeys } from '../../../src/cluster/keyring/keyring-handlers.js'
+import type { KeyChange } from '../../../src/cluster/keyring/keyring-messages.js'
+import { Keyrings, type KeyringsDeps } from '../../../src/cluster/keyring/keyrings.js'
+import { readEncryptionKey } from '../../../src/lib/tls/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { testIdentity, testKeys } from '../../support/identity.js'
+import { agentInfo, fakeRpcServer, serverInfo } from '../membership/samples.js'
+
+const { one, other } = testKeys
+const [self, client] = [serverInfo('s1', 'a'), agentInfo('c1', 'c')]
+
+/** A server with these keys, and a client agent that has the first one. */
+function openCluster(keys: readonly string[], verifyOutgoing = true) {
+  const [{ keyring }, { keyring: ofClient }] = [testIdentity({ keys }), testIdentity({ keys: keys.slice(0, 1) })]
+  const sent: unknown[] = []
+  const call = (_address: string, _method: string, change: KeyChange | undefined): Promise<unknown> => {
+    sent.push(change)
+    if (change !== undefined) changeKeyring(ofClient, change)
+    return Promise.resolve({ keys: listKeys(ofClient) })
+  }
+  const deps = {
+    keyring,
+    verifyOutgoing,
+    self: () => self,
+    members: () => [self, client].map(info => ({ ...info, port: 8301, status: 'alive' })),
+    servers: () => [self],
+    wan: { datacenters: () => ['dc1'] },
+    server: fakeRpcServer().server,
+    agentRpc: { call },
+    clock: new FakeClock(),
+  }
+  return { keyring, sent, keyrings: new Keyrings(deps as unknown as KeyringsDeps) }
+}
+
+void t.test('a client agent is sent only the join key of a new key', async t => {
+  const { keyrings, sent } = openCluster([one])
+  await keyrings.change('install', other)
+  t.strictSame(sent, [{ change: 'install', key: readEncryptionKey(other).joinKey }])
+})
+
+void t.test('no agent starts using a key that another one lacks', async t => {
+  const { keyrings, keyring } = openCluster([one, other])
+  await t.rejects(keyrings.change('use', other), /not in the keyring/)
+  t.equal(keyring.keys[0].text, one)
+})
+
+void t.test('keys are neither listed nor sent over plaintext', async t => {
+  const { keyrings, sent } = openCluster([one], false)
+  await t.rejects(keyrings.list(true), { code: 'KEYRING_CLEAR' })
+  await t.rejects(keyrings.change('install', other), { code: 'KEYRING_CLEAR' })
+  t.strictSame(sent, [])
+})
