@@ -292,3 +292,13 @@ t.test('each result of a transaction is visible only with read permission on its
   }
   t.strictSame(['key:read:k', 'node:read:n1', 'service:read:web'].map(visibleWith), [[0], [1, 3], [2, 4]])
 })
+
+t.test('anti-entropy writes no check that its token may not write', async t => {
+  const catalog = await setup(t)
+  const none = { services: [], checks: [] }
+  const put = { ...none, checks: [checkData({ id: 'disk', status: 'warning' })] }
+  const request = { node: nodeData({ node: 'n1', id: uuid('a') }), skipNodeUpdate: true, put, remove: none }
+  const before = catalog.checks.get('n1', 'disk')
+  await pushNode(catalog, request, undefined, callerAllowed(web))
+  t.equal(catalog.checks.get('n1', 'disk'), before)
+})

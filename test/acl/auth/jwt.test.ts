@@ -1,5 +1,7 @@
 import t, { type Test } from 'tap'
 import type { JWTPayload } from 'jose'
+import { assertIssuedClaims } from '../../../src/acl/auth/claims.js'
+import { seconds } from '../../../src/lib/time/duration.js'
 import { EmptyArray } from '../../support/empty.js'
 import { keySet, signed, signingKey } from './signing.js'
 import { startIdentityServer } from './identity-server.js'
@@ -240,4 +242,28 @@ void t.test('OIDC discovery verifies the issuer and accepts only the configured 
     logins.assertReachable(method(config)),
     /Invalid Auth Method: error checking OIDCDiscoveryURL: oidc: issuer did not match/,
   )
+})
+
+void t.test('a login gets nothing from the binding rules of another auth method', async t => {
+  const rules = [rule(), rule({ id: 'other', authMethod: 'other', bindName: 'db' })]
+  const { logins } = loginsWith(stopping(t), method({ JWTValidationPubKeys: [rs256.pem], ...bounds }), rules)
+  const { serviceIdentities } = await logins.login({ method: 'm', bearer: await signed(good, rs256), meta: {} })
+  t.strictSame(
+    serviceIdentities.map(({ service }) => service),
+    ['web'],
+  )
+})
+
+void t.test("an OIDC provider's token for another audience is rejected", async t => {
+  const times = { clockSkewLeeway: seconds(0), expirationLeeway: seconds(0), notBeforeLeeway: seconds(0) }
+  const check = (audience: string) =>
+    assertIssuedClaims.bind(
+      undefined,
+      good,
+      { ...times, boundIssuer: '', boundAudiences: [audience] },
+      'https://ci',
+      now * 1000,
+    )
+  t.doesNotThrow(check('muster'))
+  t.throws(check('another'), /audience/)
 })

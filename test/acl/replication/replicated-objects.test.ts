@@ -197,6 +197,7 @@ void t.test('a local or expired token is not handed out, even if another datacen
   const tokens = [await addToken(catalog, { local: true }), await addToken(catalog, { expirationTime: now + 60_000 })]
   const accessors = tokens.map(({ accessor }) => accessor)
   t.strictSame(encodeReplicated(catalog, 'tokens', accessors, now + 60_000), [])
+  t.strictSame(listReplicated(catalog, 'tokens', now + 60_000), [])
 })
 
 void t.test(

@@ -20,7 +20,7 @@ import {
 } from '../../../src/catalog/index.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { declaredNodeId } from '../../../src/model/catalog/declared.js'
-import { nodeData, openCatalog, raceWith } from '../../catalog/samples.js'
+import { nodeData, openCatalog, raceWith, uuid } from '../../catalog/samples.js'
 import { agentInfo } from '../../cluster/membership/samples.js'
 import { EmptyArray } from '../../support/empty.js'
 import {
@@ -327,3 +327,15 @@ void t.test('a join token for an earlier encryption key is listed as rotated', a
     ['valid', 'key-rotated'],
   )
 })
+
+void t.test(
+  "a machine with a running member's probe key, or its secrets, but another node ID is a stranger",
+  async t => {
+    const { catalog } = await openCatalog(t)
+    const [member, enrolled, token] = [newMachine('a'), newMachine('b'), await addJoinToken(catalog)]
+    await addMember(catalog, member)
+    await tryEnroll(catalog, enrolled, token)
+    for (const original of [member, enrolled])
+      t.equal(await tryEnroll(catalog, { ...original, nodeId: uuid('f') }, token), 'ENROLL_NAME_IN_USE', original.node)
+  },
+)

@@ -5,17 +5,39 @@ import {
   cloneToken,
   createBindingRule,
   createLoginToken,
+  createPolicy,
+  createRole,
   createToken,
   deleteAuthMethod,
+  deleteBindingRule,
+  deletePolicy,
+  deleteRole,
+  deleteToken,
   logout,
   setAuthMethod,
+  TokenPermissions,
+  updateBindingRule,
+  updatePolicy,
+  updateRole,
   updateToken,
 } from '../../../src/acl/store/index.js'
 import type { Catalog } from '../../../src/catalog/index.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { EmptyArray } from '../../support/empty.js'
 import { openCatalog, outcomeOf, raceWith } from '../../catalog/samples.js'
-import { addToken, assertRejected, ids, methodRequest, now, ruleRequest, run, tokenRequest } from './requests.js'
+import {
+  addToken,
+  assertRejected,
+  byId,
+  ids,
+  methodRequest,
+  now,
+  policyData,
+  roleRequest,
+  ruleRequest,
+  run,
+  tokenRequest,
+} from './requests.js'
 
 const grants = { roles: [], policies: [], nodeIdentities: [], templatedPolicies: [] }
 const loginTo = (method: string, made = ids()) =>
@@ -98,4 +120,41 @@ void t.test('of two concurrent requests for one secret or for the bootstrap, onl
   t.equal(await raceWith(catalog, create(), create()), 'ACL_INVALID')
   const bootstrap = () => bootstrapAcl(ids(), now)
   t.equal(await raceWith(catalog, bootstrap(), bootstrap()), 'ACL_DENIED')
+})
+
+void t.test('an update does not bring back an ACL object that is deleted at the same time', async t => {
+  const { catalog } = await openCatalog(t)
+  const [policy, role, rule] = [policyData({}), roleRequest({}), ruleRequest({})]
+  const { accessor } = await addToken(catalog)
+  const anySelector = () => undefined
+  const creations = [createPolicy(policy), createRole(role), setAuthMethod(methodRequest(), 'first')]
+  for (const command of [...creations, createBindingRule(rule, anySelector)]) await run(catalog, command)
+  const description = 'changed'
+  for (const [update, deletion] of [
+    [updateToken(tokenRequest({ accessor, description }), now), deleteToken(accessor, '')],
+    [updatePolicy({ ...policy, description }), deletePolicy(policy.id)],
+    [updateRole({ ...role, description }), deleteRole(role.id)],
+    [updateBindingRule({ ...rule, description }, anySelector), deleteBindingRule(rule.id)],
+  ] as const)
+    t.equal(await raceWith<unknown>(catalog, update, deletion), 'ACL_INVALID')
+  await raceWith(catalog, setAuthMethod(methodRequest({ description }), 'second'), deleteAuthMethod('m'))
+  t.equal(catalog.authMethods.get('m')?.instance, 'second', 'the tokens of the deleted method stay invalid')
+})
+
+void t.test("the bootstrap token cannot have another token's secret", async t => {
+  const { catalog } = await openCatalog(t)
+  const { secret } = await addToken(catalog)
+  await assertRejected(catalog, bootstrapAcl({ ...ids(), secret }, now), 'Invalid Token: SecretID is already in use')
+})
+
+void t.test('a token loses a permission as soon as its role does', async t => {
+  const { catalog } = await openCatalog(t)
+  const role = roleRequest({ serviceIdentities: [{ service: 'web', datacenters: [] }] })
+  await run(catalog, createRole(role))
+  const { secret } = await addToken(catalog, { roles: [byId(role.id)] })
+  const permissions = new TokenPermissions({ state: catalog, datacenter: 'dc1', defaultPolicy: 'deny', now: () => now })
+  const mayWrite = () => permissions.of(secret).authorizer.allows('service', 'write', 'web')
+  t.ok(mayWrite())
+  await run(catalog, updateRole({ ...role, serviceIdentities: [] }))
+  t.notOk(mayWrite())
 })

@@ -190,3 +190,11 @@ void t.test('a status report does nothing once the member is back, also in a rac
   t.equal(await raceWith(catalog, applyStatusReport(web.id, { checks: [], services: [] }, 0), beat(web)), undefined)
   t.strictSame(services(), ['shop'])
 })
+
+void t.test('a node whose agent comes back meanwhile does not lose its name to a registration', async t => {
+  const { catalog, arrive } = await setup(t)
+  await catalog.execute(arrive(web))
+  await catalog.execute(membersFailed([web.id], hours(1)))
+  await raceWith(catalog, register({ node: 'web', id: rival.id, address: '192.0.2.9' }), arrive(web))
+  t.equal(catalog.nodes.find('web')?.id, web.id)
+})
