@@ -47,7 +47,13 @@ export function agentDirs(t: Test, files: Readonly<Record<string, unknown>> = {}
 export async function startNode(
   t: Test,
   { conf, dataDir }: AgentDirs,
-  options: { dev?: boolean; watch?: boolean; catalog?: Catalog; onRunner?: (deps: RunnerDependencies) => void } = {},
+  options: {
+    env?: Readonly<Record<string, string>>
+    dev?: boolean
+    watch?: boolean
+    catalog?: Catalog
+    onRunner?: (deps: RunnerDependencies) => void
+  } = {},
 ) {
   const log = new RecordingLog()
   const metrics = new RecordingMetrics()
@@ -72,6 +78,7 @@ export async function startNode(
     paths: configPaths(flags),
     flags,
     hostname: 'host',
+    ...(options.env && { expandFrom: options.env }),
     lastGood: persistence.lastGood,
     knownServices: () => known.agent?.services().keys() ?? knownServices,
   })

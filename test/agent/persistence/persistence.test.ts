@@ -2,12 +2,14 @@ import { spawn } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { EntryLog } from '../../../src/agent/persistence/entry-log.js'
 import { Journal } from '../../../src/agent/persistence/journal.js'
-import { hostNodeId, resolveNodeId } from '../../../src/agent/persistence/node-id.js'
+import { hostNodeId, replaceNodeId, resolveNodeId } from '../../../src/agent/persistence/node-id.js'
 import { noPersistence, openPersistence, type Persistence } from '../../../src/agent/persistence/persistence.js'
 import { systemClock, type Timer } from '../../../src/lib/async/clock.js'
 import { builtProgram } from '../../support/built-program.js'
 import { FakeClock } from '../../support/fake-clock.js'
+import { needs } from '../../support/needs.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { until } from '../../support/until.js'
@@ -404,4 +406,37 @@ t.test('only registrations that were made under another node name are moved asid
   t.strictSame([services.map(({ id }) => id).sort(), checks], [['both', 'own'], []])
   const moved = JSON.parse(fs.readFileSync(file, 'utf8')) as object
   t.strictSame(Object.keys(moved), ['service web', 'check _node_maintenance'])
+})
+
+t.test(
+  'the directories of the node ID, the registrations and the check states are private',
+  needs('Linux'),
+  async t => {
+    const [id, entries, states] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
+    resolveNodeId({ nodeId: '', dataDir: `${id}/new` })
+    await new EntryLog(`${entries}/new/journal`, systemClock, new RecordingLog()).close()
+    await new Journal(`${states}/new/journal`, systemClock, new RecordingLog()).close()
+    for (const parent of [id, entries, states]) t.equal(fs.statSync(`${parent}/new`).mode & 0o777, 0o700)
+  },
+)
+
+t.test('a replaced node ID is the one of the next start', async t => {
+  const settings = { nodeId: '', dataDir: temporaryDirectory(t) }
+  const before = resolveNodeId(settings)
+  const replaced = replaceNodeId(settings.dataDir)
+  t.not(replaced, before)
+  t.equal(resolveNodeId(settings), replaced)
+})
+
+t.test('a registration is not appended to a line that has lost its end', async t => {
+  const file = path.join(temporaryDirectory(t), 'journal')
+  for (const key of ['a', 'b']) {
+    const log = new EntryLog(file, systemClock, new RecordingLog())
+    await log.put(key, 1)
+    await log.close()
+    fs.truncateSync(file, fs.statSync(file).size - 1)
+  }
+  const log = new EntryLog(file, systemClock, new RecordingLog())
+  t.strictSame(Object.fromEntries(log.entries()), { a: 1, b: 1 })
+  await log.close()
 })

@@ -287,3 +287,15 @@ t.test('the agent reloads when a config file is added, edited, broken or removed
   at.write('web.json', { service: { ...web.service, port: 81 } })
   await until('a change to its own file restores the service', () => catalog.services.get('n1', 'web')?.port === 81)
 })
+
+t.test('a setting that needs a restart is reported and logged without the secrets in its values', async t => {
+  const at = agentDirs(t, { 'old.txt': 'hunter2-before', 'new.txt': 'hunter2-after' })
+  const refer = (name: string): void => {
+    at.write('agent.json', { pid_file: `/run/\${file:${path.join(at.conf, name)}}` })
+  }
+  refer('old.txt')
+  const { agent, log } = await startNode(t, at, { env: {} })
+  refer('new.txt')
+  t.match((await agent.reload('api')).needsRestart, [{ running: '/run/<hidden>', written: '/run/<hidden>' }])
+  t.notMatch(JSON.stringify(log.lines), 'hunter2')
+})

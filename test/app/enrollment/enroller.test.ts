@@ -1,0 +1,138 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { Enroller, type EnrollerDeps } from '../../../src/app/enrollment/enroller.js'
+import { readEnrollment } from '../../../src/app/enrollment/enrollment-file.js'
+import { readEnrollmentRequest, type EnrollmentRequest } from '../../../src/cluster/enrollment/messages.js'
+import type { Settings } from '../../../src/config/index.js'
+import { systemClock } from '../../../src/lib/async/clock.js'
+import { MusterError } from '../../../src/lib/errors.js'
+import { readEncryptionKey } from '../../../src/lib/tls/index.js'
+import { formatJoinString, newJoinSecret } from '../../../src/model/acl/join-string.js'
+import { newMachine } from '../../acl/store/enrollments.js'
+import { testIdentity, testKeys } from '../../support/identity.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { until } from '../../support/until.js'
+import { startConfig } from '../start-config.js'
+
+const key = readEncryptionKey(testKeys.one)
+const { nodeId, secrets } = newMachine('web')
+const grant = {
+  key: key.joinKey,
+  servers: ['127.0.0.1:1'],
+  datacenter: 'dc1',
+  primaryDatacenter: 'dc1',
+  domain: 'consul',
+  defaultPolicy: 'deny',
+  downPolicy: 'deny',
+  enableKeyListPolicy: false,
+  enableTokenReplication: false,
+}
+const enrollment = { ...grant, node: 'web', server: false, address: '127.0.0.1', secrets }
+
+interface Machine {
+  readonly settings?: Partial<Settings>
+  readonly ownKey?: string
+  readonly leader?: string
+  /** The code with which the agent's token fails to resolve. */
+  readonly tokenError?: string
+  /** The code with which the server rejects the first request. */
+  readonly rejection?: string
+}
+
+/** An enrolled client agent without a leader, and a server that records the requests to enroll. */
+async function open(t: Test, { settings, ownKey = testKeys.one, leader = '', tokenError, rejection }: Machine) {
+  const requests: EnrollmentRequest[] = []
+  const rpc = testRpcServer({ secured: { identity: testIdentity(), handshakeMs: 60_000 } })
+  rpc.handleEnrollments(async body => {
+    if (requests.push(readEnrollmentRequest(body)) === 1 && rejection !== undefined)
+      throw new MusterError(rejection, 'rejected', { status: 409 })
+    return grant
+  })
+  await rpc.start()
+  t.teardown(() => rpc.close())
+  const addresses = [`127.0.0.1:${rpc.ports.lan}`]
+  const token = (server = false) =>
+    formatJoinString({ server, ca: key.servers.publicKey, secret: newJoinSecret(), addresses })
+  const config = startConfig(t, {}, { 'enrollment.json': enrollment, 'join.token': token() })
+  const { dataDir, cluster } = config.settings
+  const joinTokenFile = path.join(dataDir, 'join.token')
+  const deps = {
+    settings: { ...config.settings, joinTokenFile, cluster: { ...cluster, retryJoin: [] }, ...settings },
+    config,
+    nodeId,
+    identities: { agent: { keyring: { keys: [readEncryptionKey(ownKey)] } } },
+    tokens: secrets,
+    problems: new Set(),
+    closers: { add: (_name: string, close: () => Promise<void>) => t.teardown(close) },
+    clock: systemClock,
+    random: () => 0.5,
+    log: new RecordingLog(),
+    restart: () => undefined,
+  }
+  const of = async (): Promise<void> => {
+    if (tokenError !== undefined) throw new MusterError(tokenError, '')
+  }
+  const role = { catalog: { loaded: false }, membership: { leader: () => leader }, callers: { of } }
+  const enroller = new Enroller(deps as unknown as EnrollerDeps, role as never)
+  return { enroller, requests, dataDir, join: (server = false) => enroller.enroll(token(server), []) }
+}
+
+void t.test('an enrolled agent spends no join token unless the servers report its tokens as unknown', async t => {
+  for (const machine of [{}, { tokenError: 'STORE_NO_LEADER' }, { tokenError: 'ACL_NOT_FOUND', leader: 's1' }]) {
+    const { enroller, join, requests } = await open(t, machine)
+    enroller.start()
+    t.strictSame([await join(), requests], [false, []], JSON.stringify(machine))
+  }
+})
+
+void t.test('a removed agent enrolls once, and persists its new secrets', async t => {
+  const { join, requests, dataDir } = await open(t, { tokenError: 'ACL_NOT_FOUND' })
+  t.strictSame([await join(), await join(), requests.length], [true, true, 1])
+  t.not(requests[0]?.secrets.agent, secrets.agent)
+  t.strictSame(readEnrollment(dataDir)?.secrets, requests[0]?.secrets)
+})
+
+void t.test("an agent's secrets are sent again only to its own cluster, under its own name", async t => {
+  for (const [machine, isReused] of [
+    [{}, true],
+    [{ ownKey: testKeys.other }, false],
+    [{ settings: { enrollment: 'pending' } }, false],
+  ] as const) {
+    const { enroller, requests } = await open(t, { ...machine, tokenError: 'ACL_NOT_FOUND' })
+    enroller.start()
+    await until('the agent has sent a request', () => requests.length > 0)
+    t.equal(requests[0]?.secrets.agent === secrets.agent, isReused, JSON.stringify(machine))
+  }
+  for (const machine of [{ ownKey: testKeys.other }, { settings: { enrollment: 'pending' } }] as const) {
+    const { join, requests } = await open(t, machine)
+    t.equal(await join(), true)
+    t.not(requests[0]?.secrets.agent, secrets.agent)
+  }
+})
+
+void t.test('a server that enrolls as a client agent does not reuse its secrets', async t => {
+  const { join, requests } = await open(t, { settings: { server: true } })
+  t.equal(await join(), true)
+  t.not(requests[0]?.secrets.agent, secrets.agent)
+})
+
+void t.test('a clone gets a new node ID, unless the ID is configured or belongs to an etcd member', async t => {
+  const clone = { tokenError: 'ACL_NOT_FOUND', rejection: 'ENROLL_ID_IN_USE' }
+  for (const machine of [
+    { ...clone, rejection: 'ENROLL_NAME_IN_USE' },
+    { ...clone, settings: { nodeId } },
+    { ...clone, settings: { engine: 'etcd' } },
+  ] as const) {
+    const { join, dataDir } = await open(t, machine)
+    await t.rejects(join(), { code: machine.rejection })
+    t.notOk(fs.existsSync(path.join(dataDir, 'node-id')))
+  }
+  const { join, requests, dataDir } = await open(t, clone)
+  await join()
+  t.strictSame(
+    requests.map(request => request.nodeId),
+    [nodeId, fs.readFileSync(path.join(dataDir, 'node-id'), 'utf8')],
+  )
+})

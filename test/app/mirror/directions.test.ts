@@ -1,0 +1,63 @@
+import t, { type Test } from 'tap'
+import { MirrorExport } from '../../../src/app/mirror/export.js'
+import { startMirroring } from '../../../src/app/mirror/inbound.js'
+import { memberAlive } from '../../../src/catalog/index.js'
+import { nextTurn } from '../../../src/lib/async/next-turn.js'
+import { unrestrictedCaller } from '../../../src/policy/index.js'
+import { openCatalog } from '../../catalog/samples.js'
+import { serverInfo } from '../../cluster/membership/samples.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { startApiStub } from '../../support/api-stub.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { until } from '../../support/until.js'
+
+async function open(t: Test) {
+  const { catalog } = await openCatalog(t)
+  const { port } = await startApiStub(t, {})
+  const settings = settingsWith({ mirror: { ...settingsWith().mirror, address: `http://127.0.0.1:${port}` } })
+  return { catalog, settings, clock: new FakeClock(), log: new RecordingLog(), metrics: new RecordingMetrics() }
+}
+
+void t.test('the mirror copies nothing until the data would be protected here', async t => {
+  const deps = await open(t)
+  const seen: string[] = []
+  const results = [false, true]
+  const check = async (_source: unknown, isRunning: boolean) => {
+    seen.push(isRunning ? 'check again' : 'check')
+    return results.shift()
+  }
+  const ignore = (): void => undefined
+  const running = startMirroring({
+    ...deps,
+    protection: { check, clear: ignore },
+    failures: { clear: ignore, failed: ignore, succeeded: ignore },
+    beforeCopying: () => seen.push('copy'),
+  } as never)
+  for (const expected of [['check'], ['check', 'check', 'copy'], ['check', 'check', 'copy', 'check again']]) {
+    await nextTurn()
+    t.strictSame(seen, expected)
+    await deps.clock.advance(5000)
+  }
+  running.close()
+})
+
+void t.test('the export runs only if it is enabled, and not beside a server that would copy it back', async t => {
+  const deps = await open(t)
+  await deps.catalog.execute(memberAlive({ info: serverInfo('s1', 'a', { build: '0.3.0' }), tags: {} }))
+  const exporting = new MirrorExport({ ...deps, anyone: async () => [] })
+  const problems = () => exporting.problems(unrestrictedCaller)
+  const disabled = exporting.start(deps.settings.mirror)
+  await nextTurn()
+  await deps.clock.advance(60_000)
+  t.strictSame(problems(), [])
+  disabled.close()
+  const enabled = exporting.start({ ...deps.settings.mirror, export: true })
+  await until('there is a problem', async () => {
+    await deps.clock.advance(1000)
+    return problems().length > 0
+  })
+  t.match(problems(), [{ cause: 'a server still runs muster 0.3.0' }])
+  enabled.close()
+})
