@@ -8,11 +8,12 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 const agentIn = (dataDir: string) =>
   ({ secret: '', file: path.join(dataDir, 'local-credential'), target: { kind: 'unix', path: '/socket' } }) as const
 
-t.test('a saved token belongs to one data directory and one node ID', async t => {
+t.test('a saved token is private, and belongs to one data directory and one node ID', async t => {
   const [HOME, own, other] = [temporaryDirectory(t), temporaryDirectory(t), temporaryDirectory(t)]
   for (const dataDir of [own, other]) fs.writeFileSync(path.join(dataDir, 'node-id'), 'first')
   const tokens = new SavedTokens({ HOME })
-  await tokens.write(agentIn(own), 'secret')
+  const file = await tokens.write(agentIn(own), 'secret')
+  t.equal(fs.statSync(path.dirname(file)).mode & 0o777, 0o700)
   t.equal(tokens.read(agentIn(own))?.token, 'secret')
   t.equal(tokens.read(agentIn(other)), undefined)
   fs.writeFileSync(path.join(own, 'node-id'), 'second')

@@ -4,7 +4,7 @@ import fs from 'node:fs'
 import net from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { readSmallFile } from '../../../src/lib/fs/small-files.js'
+import { readSmallFile, readSmallFileBytes } from '../../../src/lib/fs/small-files.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 t.test('readSmallFile reads regular files, and rejects pipes, devices and huge files without blocking', async t => {
@@ -42,4 +42,13 @@ t.test('readSmallFile reads regular files, and rejects pipes, devices and huge f
   }
   t.throws(() => readSmallFile('/dev/zero'), { code: 'NOT_A_FILE', message: /is a device/ })
   t.throws(() => readSmallFile(path.join(at('file'), 'below')), { code: 'ENOTDIR' })
+})
+
+t.test("a file is not read if the caller's check of the open file fails", async t => {
+  const file = path.join(temporaryDirectory(t), 'file')
+  fs.writeFileSync(file, 'four')
+  const verify = (descriptor: number): void => {
+    throw new Error(`${fs.fstatSync(descriptor).size} bytes`)
+  }
+  t.throws(() => readSmallFileBytes(file, 100, verify), { message: '4 bytes' })
 })

@@ -75,3 +75,7 @@ void t.test('an HTTP redirect is followed only with a 3xx redirect status and a 
   t.throws(() => afterRedirect(get, 302, 'http://'), { message: '"http://" is not a URL' })
   t.end()
 })
+
+void t.test('the error for an invalid URL masks its password', async t => {
+  t.throws(() => target('http://me:hunter2@a.test:port/'), { message: /^(?!.*hunter2).*a\.test.* is not a URL/ })
+})

@@ -2,6 +2,7 @@ import { Writable } from 'node:stream'
 import t from 'tap'
 import { formatText } from '../../../src/lib/telemetry/log-format.js'
 import { createLogHub, type LogHubOptions, type LogLine } from '../../../src/lib/telemetry/index.js'
+import { SecretValues } from '../../../src/lib/text/secret-values.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import fc from '../../support/fast-check.js'
 import { until } from '../../support/until.js'
@@ -176,4 +177,13 @@ void t.test('logging to a broken stream writes nothing and does not throw', asyn
   hub.root.info('into the void')
   t.strictSame(lines, [])
   await hub.close()
+})
+
+void t.test("a child logger masks known secrets in a line's message and fields", async t => {
+  const secrets = new SecretValues()
+  secrets.add('hunter2-hunter2')
+  const { hub, lines } = setup({ secrets })
+  hub.root.child('dns').info('a hunter2-hunter2', { b: 'hunter2-hunter2' })
+  await until('the line is written', () => lines.length > 0)
+  t.match(lines.join(''), /a <hidden>.*b=.*<hidden>/)
 })
