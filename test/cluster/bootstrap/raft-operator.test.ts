@@ -68,3 +68,14 @@ void t.test('without a quorum, only a stale read lists the Raft servers', async 
   await t.rejects(world.settle(operator.raft({})), { code: 'STORE_NO_LEADER', message: 'No cluster leader' })
   t.equal((await operator.raft({ stale: true })).servers.length, 3)
 })
+
+void t.test('neither the only voter nor one that the remaining majority needs is removed from Raft', async t => {
+  const [world, leader, follower, gone] = await calmCluster()
+  await gone.kill()
+  await world.clock.advance(5000)
+  await t.rejects(world.settle(leader.formation.operator.removePeer({ id: follower.id })), { code: 'CLUSTER_UNSAFE' })
+  for (const { id } of [gone, follower]) await world.settle(leader.formation.operator.removePeer({ id }))
+  await t.rejects(world.settle(leader.formation.operator.removePeer({ id: leader.id })), {
+    code: 'CLUSTER_LAST_SERVER',
+  })
+})

@@ -23,6 +23,7 @@ import {
   type Trusted,
 } from '../../../src/lib/tls/index.js'
 import { connect } from '../../../src/cluster/rpc/connect.js'
+import { removedKeyGraceMs } from '../../../src/cluster/rpc/peer-acceptor.js'
 import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
@@ -270,4 +271,22 @@ void t.test('closing the RPC server does not wait for pending TLS handshakes', a
   await once(socket, 'connect')
   await calls(t, testIdentity()).call(lan, 'test/echo', 1)
   await Promise.all([once(socket, 'close'), server.close()])
+})
+
+void t.test('an RPC server closes the connection of a peer that still uses a removed key', async t => {
+  const clock = new FakeClock()
+  const called = testIdentity({ keys: [testKeys.one, testKeys.other] })
+  const { server, lan } = await open(t, called, 60_000, clock)
+  const [started, never] = [deferred(), deferred()]
+  server.handle('test/never', noRequirements, () => {
+    started.resolve()
+    return never.promise
+  })
+  const cut = failure(calls(t, testIdentity()).call(lan, 'test/never', {}, { timeout: 0 }))
+  await started.promise
+  called.keyring.use(readEncryptionKey(testKeys.other).id)
+  called.keyring.remove(readEncryptionKey(testKeys.one).id)
+  await clock.advance(removedKeyGraceMs)
+  t.ok(isUnreachable(await cut))
+  never.resolve()
 })

@@ -1,4 +1,5 @@
 import t from 'tap'
+import type { Enrollment } from '../../../../src/catalog/index.js'
 import { registerSecondServerHandler } from '../../../../src/cluster/bootstrap/discovery/second-server.js'
 import type { RpcHandler } from '../../../../src/cluster/rpc/index.js'
 import { LightSignal } from '../../../../src/lib/async/light-signal.js'
@@ -7,14 +8,14 @@ import { unrestrictedPeer } from '../../../support/rpc-without-acls.js'
 import { serverInfo } from '../../membership/samples.js'
 
 /** Returns a function that sends a single server a join request, and the names of the servers that it admitted. */
-function singleServer() {
+function singleServer(enrollment?: Enrollment) {
   const admitted: string[] = []
   const handlers: RpcHandler[] = []
   registerSecondServerHandler(
     { handle: (_method, _requirements, handler) => void handlers.push(handler) },
     () => serverInfo('s1', '1'),
     async ({ name }) => void admitted.push(name),
-    () => undefined,
+    () => enrollment,
   )
   const join = (rules: string, datacenter = 'dc1') =>
     handlers[0]!(
@@ -35,5 +36,11 @@ t.test("a single-server cluster admits a second server only if the joining serve
 t.test('a single server rejects a second server of another datacenter', async t => {
   const { admitted, join } = singleServer()
   await t.rejects(join('acl = "write"', 'dc2'), { code: 'CLUSTER_WRONG_DATACENTER' })
+  t.strictSame(admitted, [])
+})
+
+t.test('a single server rejects a second server that was removed, whatever its token', async t => {
+  const { admitted, join } = singleServer({ removeTime: 1 } as unknown as Enrollment)
+  await t.rejects(join('acl = "write"'), /was removed/)
   t.strictSame(admitted, [])
 })

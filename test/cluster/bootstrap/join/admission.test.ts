@@ -22,6 +22,7 @@ function admission({ holder = server.id, isReachable = false, isJoining = true }
     knownServers: { get: (id: string) => (id === server.id ? server : undefined), isReachable: () => isReachable },
     rpc: { call: () => Promise.resolve({ entering: isJoining }) },
     log: new RecordingLog(),
+    recordRaftChange: () => undefined,
   }
   return { removed, cluster: new Admission(options as unknown as AdmissionOptions) }
 }
