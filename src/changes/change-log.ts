@@ -119,6 +119,12 @@ export class ChangeLog {
     if (this.#repeats.size >= maxDifferentChanges) this.#startPeriod()
   }
 
+  /** Records that another server has taken its log with it. */
+  serverRemoved(node: string): void {
+    const reason = 'the server was removed from the cluster, so the changes that it recorded may be missing'
+    this.append({ ...this.#gap(0, this.#deps.clock.now(), reason), Node: node })
+  }
+
   /** Records that entries were lost. */
   drop(entries: number, cause: string, since = this.#deps.clock.now()): void {
     if (!this.settings.enabled) return

@@ -106,7 +106,7 @@ export interface ChangeLogs extends Pick<ChangeLog, 'read'> {
   otherServers(): readonly {
     readonly id: string
     readonly name: string
-    readonly hasFailed: boolean
+    readonly isDown: boolean
     readonly request: RouteDeps['dispatch']
   }[]
 }

@@ -124,7 +124,7 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
   await s3.start()
   await expect(/log of s3 gap the server stopped unexpectedly/)
   await until('the server can leave', () => call(s3, 'PUT', 'agent/leave').then(() => true))
-  await expect(/Raft member s3 removed it left the cluster/)
+  await expect(/Raft member s3 removed it left the cluster/, /log of s3 gap the server was removed/)
 
   await until('the last change is followed', () => /"Kind":"raft","Action":"removed"/.test(following.out()))
   const followed = following.out().match(/^\{.*/gm) ?? []

@@ -92,19 +92,26 @@ t.test('each kind of change requires the permission to read its object', async t
   }
 })
 
+t.test('a gap names only the servers that the token may read', async t => {
+  const gap: ChangeEntry = { Time: '', Server: 's1', Kind: 'gap', Action: 'gap', Node: 's2' }
+  t.match(new ChangeFilter(callerAllowed('node:read:s1')).redact(gap), { Server: 's1', Node: 'a server' })
+  t.match(new ChangeFilter(callerAllowed('node:read:s2')).redact(gap), { Server: 'a server', Node: 's2' })
+})
+
 t.test('the logs of the other servers are merged, and those that do not respond are named', async t => {
   const other = await serve(t, { nodeName: 's2' })
   Object.assign(other.agent, { nodeId: 'second' })
-  let isDown = false
+  let isCutOff = false
   const otherServers: ChangeLogs['otherServers'] = () => [
     {
       id: 'second',
       name: 's2',
-      hasFailed: false,
-      request: ({ target }, signal) => (isDown ? Promise.reject(new Error('down')) : other.server.get(target, signal)),
+      isDown: false,
+      request: ({ target }, signal) =>
+        isCutOff ? Promise.reject(new Error('down')) : other.server.get(target, signal),
     },
-    { id: '3', name: 'old', hasFailed: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
-    { id: '4', name: 'failed', hasFailed: true, request: () => Promise.reject(t.fail('a failed server is skipped')) },
+    { id: '3', name: 'old', isDown: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
+    { id: '4', name: 'failed', isDown: true, request: () => Promise.reject(t.fail('a failed server is skipped')) },
   ]
   const served = await serve(t, {}, { otherServers })
   await other.catalog.execute(register({ node: 'a', address: '10.0.0.1' }))
@@ -112,10 +119,10 @@ t.test('the logs of the other servers are merged, and those that do not respond 
   t.strictSame([lines(first), first.Unresponsive], [['a registered'], ['failed', 'old']])
   await other.catalog.execute(register({ node: 'b', address: '10.0.0.1' }))
   await served.catalog.execute(register({ node: 'c', address: '10.0.0.1' }))
-  isDown = true
+  isCutOff = true
   const second = await changes(served, `after=${first.Cursor}`)
   t.strictSame([lines(second), second.Unresponsive], [['c registered'], ['failed', 'old', 's2']])
-  isDown = false
+  isCutOff = false
   t.strictSame(lines(await changes(served, `after=${second.Cursor}`)), ['b registered'], 'nothing is lost or repeated')
 })
 
@@ -129,7 +136,7 @@ t.test("the caller's token goes to the other servers, but the recovery token doe
   const served = await serve(
     t,
     { acl: { ...acl, tokens: { ...acl.tokens, agentRecovery: 'recovery' } } },
-    { acl: true, otherServers: () => [{ id: '2', name: 's2', hasFailed: false, request }] },
+    { acl: true, otherServers: () => [{ id: '2', name: 's2', isDown: false, request }] },
   )
   const { secret } = await addToken(served.catalog, {})
   t.strictSame((await changes(served, `node=a&token=${secret}`)).Unresponsive, ['a server'])

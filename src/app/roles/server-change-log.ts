@@ -21,16 +21,21 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
     () => false,
   )
   return {
-    record: recorder.record,
+    record: (change, cause) => {
+      recorder.record(change, cause)
+      const { Kind, Action, Node } = change
+      if (Kind === 'raft' && Action === 'removed' && Node !== undefined) changeLog.serverRemoved(Node)
+    },
     read: (query, signal) => changeLog.read(query, signal),
     otherServers: () =>
       catalog.members
         .servers()
-        .filter(({ info, state }) => info.id !== nodeId && state !== 'left')
+        // With an external etcd, no gap records that a server has left.
+        .filter(({ info, state }) => info.id !== nodeId && (state !== 'left' || settings.engine === 'external'))
         .map(({ info, state }) => ({
           id: info.id,
           name: info.name,
-          hasFailed: state === 'failed',
+          isDown: state === 'failed' || state === 'left',
           request: (request, signal) => rpc.client.request(lanAddress(info), request, signal),
         })),
     start: () => {

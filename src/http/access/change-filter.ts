@@ -61,6 +61,7 @@ export class ChangeFilter {
     return {
       ...entry,
       Server: this.serverName(entry.Server),
+      ...(entry.Kind === 'gap' && entry.Node !== undefined && { Node: this.serverName(entry.Node) }),
       Services: entry.Services?.filter(name => authorizer.allows('service', 'read', name)),
       Actor: this.#allows('acl') ? entry.Actor : undefined,
     }

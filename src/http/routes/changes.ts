@@ -70,7 +70,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     })
   const results = await Promise.all([
     attempt(readOwn(deps, changeLog, request, done.signal)),
-    ...others.map(async server => (server.hasFailed ? undefined : attempt(readOther(server, request, done.signal)))),
+    ...others.map(async server => (server.isDown ? undefined : attempt(readOther(server, request, done.signal)))),
   ]).finally(() => {
     done.abort()
   })

@@ -20,7 +20,7 @@ function subjectOf({ Kind, Action, Server, Node = '', Service = '', ServiceID, I
   if (Kind === 'maintenance' || Kind === 'enrollment') return `${Kind} of ${owner}`
   if (Kind === 'session') return `session ${label} on ${Node}`
   if (Kind === 'raft') return `Raft member ${Node || label}`
-  if (Kind === 'gap') return `log of ${Server}`
+  if (Kind === 'gap') return `log of ${Node || Server}`
   if (Kind === 'token' && Name !== undefined) return `token ${label} (${ID.slice(0, 8)})`
   return `${Kind.replace('-', ' ')} ${Kind === 'snapshot' ? ID : label}`.trim()
 }
