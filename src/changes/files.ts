@@ -1,3 +1,4 @@
+import type { StatsFs } from 'node:fs'
 import fs from 'node:fs/promises'
 import path from 'node:path'
 import type { Clock } from '../lib/async/clock.js'
@@ -13,6 +14,8 @@ export const reservedBytes = 256 * 1024 ** 2
 /** An empty file that exists only while the log is complete. */
 const closedMarker = 'closed'
 
+type DiskUsage = Pick<StatsFs, 'bsize' | 'blocks' | 'bavail'>
+
 interface LogFile {
   /** When it was started. Later files have higher values, whatever the clock does. */
   readonly id: number
@@ -27,11 +30,13 @@ interface LogFile {
 export class ChangeFiles implements ChangeStorage {
   readonly #directory: string
   readonly #clock: Clock
+  readonly #usageOf: (directory: string) => Promise<DiskUsage>
   /** Oldest first. Undefined until the first write, and after one has failed. */
   #files: LogFile[] | undefined
 
-  constructor(directory: string, clock: Clock) {
+  constructor(directory: string, clock: Clock, usageOf = (of: string): Promise<DiskUsage> => fs.statfs(of)) {
     this.#directory = directory
+    this.#usageOf = usageOf
     this.#clock = clock
   }
 
@@ -129,7 +134,7 @@ export class ChangeFiles implements ChangeStorage {
   }
 
   async #assertSpace(): Promise<void> {
-    const { bsize, blocks, bavail } = await fs.statfs(this.#directory)
+    const { bsize, blocks, bavail } = await this.#usageOf(this.#directory)
     if (bavail * bsize < Math.min(reservedBytes, (blocks * bsize) / 10))
       throw new MusterError('CHANGES_NO_SPACE', 'the disk is nearly full, and the rest is left to the store')
   }

@@ -1,6 +1,7 @@
 import t from 'tap'
 import {
   Catalog,
+  createQuery,
   createSession,
   deregister,
   kvAcquire,
@@ -9,6 +10,7 @@ import {
   memberRestarting,
   membersFailed,
   plannedChanges,
+  queryFromApi,
   register,
   type CatalogCommand,
 } from '../../src/catalog/index.js'
@@ -113,6 +115,21 @@ t.test('each write is described by the changes that do not follow from another',
     t.strictSame(changes.sort(), expected, name)
     await catalog.execute(command)
   }
+})
+
+t.test('only a prefix of the ID of a prepared query is recorded, and only once the write is committed', async t => {
+  const store = openMemoryStore()
+  const catalog = await Catalog.open({ store, clock: systemClock })
+  t.teardown(() => store.close())
+  const recorded: unknown[] = []
+  catalog.observeCommits(writes => {
+    const changes = [...plannedChanges(catalog, writes, [])]
+    return revision => recorded.push([revision, changes])
+  })
+  await catalog.execute(createQuery({ ...queryFromApi({ Name: 'q', Service: { Service: 'web' } }), id }))
+  store.commit = () => Promise.resolve({ ok: false, revision: catalog.revision })
+  await t.rejects(catalog.execute(register(node)), { code: 'CATALOG_CONFLICT' })
+  t.strictSame(recorded, [[2, [{ Kind: 'query', Action: 'created', ID: 'a0000000', Name: 'q' }]]])
 })
 
 t.test('the components of a store key are unescaped', async t => {

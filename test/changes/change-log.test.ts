@@ -99,13 +99,12 @@ t.test('the files stay within max_bytes, and a reader learns that earlier change
   await changeLog.close()
 })
 
-t.test('entries older than max_age are deleted, and other files are not', async t => {
+t.test('entries older than max_age are deleted', async t => {
   const { directory, files } = onDisk(t)
   const clock = new FakeClock()
   const storage = new ChangeFiles(directory, clock)
   const retention = { maxBytes: 1_000_000, maxAge: 60_000 }
   await storage.append(['old'], retention)
-  fs.writeFileSync(path.join(directory, 'changes-1.jsonl.gz'), '')
   clock.jump(50_000)
   await storage.append(['new'], retention)
   t.equal(files().length, 2)
@@ -115,7 +114,51 @@ t.test('entries older than max_age are deleted, and other files are not', async 
     files().map(file => fs.readFileSync(file, 'utf8')),
     ['new\n'],
   )
-  t.ok(fs.existsSync(path.join(directory, 'changes-1.jsonl.gz')))
+})
+
+t.test('other files in the directory are neither read nor deleted', async t => {
+  const { directory } = onDisk(t)
+  fs.mkdirSync(path.join(directory, 'changes-1.jsonl'), { recursive: true })
+  fs.writeFileSync(path.join(directory, 'changes-2.jsonl.gz'), 'x'.repeat(2000))
+  await new ChangeFiles(directory, systemClock).append(['new'], { maxBytes: 1000, maxAge: 60_000 })
+  t.match(fs.readdirSync(directory).sort().join(), /^changes-1\.jsonl,changes-\d{13}\.jsonl,changes-2\.jsonl\.gz$/)
+})
+
+t.test('the last free space of a disk is left to the store', async t => {
+  const append = (blocks: number, bavail: number) =>
+    new ChangeFiles(onDisk(t).directory, systemClock, () =>
+      Promise.resolve({ bsize: 1024 ** 2, blocks, bavail }),
+    ).append(['new'], { maxBytes: 1000, maxAge: 60_000 })
+  await t.rejects(append(100_000, 255), { code: 'CHANGES_NO_SPACE' })
+  await t.rejects(append(400, 39), { code: 'CHANGES_NO_SPACE' })
+  await t.resolves(append(100_000, 256))
+  await t.resolves(append(400, 40))
+})
+
+t.test('an entry older than max_age is not returned, even if its file remains', async t => {
+  const clock = new FakeClock()
+  const { changeLog, entries } = startChangeLog({ clock, maxAge: 60_000 })
+  changeLog.append(entry(clock, 'old'))
+  await clock.advance(61_000)
+  changeLog.append(entry(clock, 'new'))
+  t.strictSame(names(await entries()), ['new'])
+})
+
+t.test('a log whose gap could not be written is not marked as complete', async t => {
+  const storage = storageWith(() => Promise.reject(new Error('broken')))
+  storage.close = () => Promise.resolve(void t.fail('it was marked'))
+  const { changeLog } = startChangeLog({ storage })
+  changeLog.append(entry(systemClock, 'a'))
+  await changeLog.close()
+  t.equal(changeLog.problems().length, 1)
+})
+
+t.test('reads beyond the limit are rejected while the disk hangs', async t => {
+  const disk = deferred<Awaited<ReturnType<ChangeStorage['scan']>>>()
+  const { read } = startChangeLog({ storage: Object.assign(new MemoryStorage(), { scan: () => disk.promise }) })
+  const outcomes = Promise.allSettled(Array.from({ length: 36 }, () => read()))
+  disk.resolve({ end: { file: 0, offset: 0 } })
+  t.equal((await outcomes).filter(({ status }) => status === 'rejected').length, 2)
 })
 
 for (const kind of ['files', 'memory'])

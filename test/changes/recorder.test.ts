@@ -87,3 +87,13 @@ t.test('an error in the change log leaves a gap, and does not fail the write', a
   t.ok(catalog.kv.get('a'))
   t.match(await entries(), [{ Kind: 'gap', Reason: /a write could not be described/ }])
 })
+
+t.test('a write with too many changes is recorded in part, with a gap', async t => {
+  const { catalog, recorder, changeLog } = await open(t, { keyPrefixes: [''] })
+  const writes = Array.from(
+    { length: 20_001 },
+    (_, at) => ({ kind: 'put', key: `kv/${at}`, value: Buffer.alloc(0) }) as const,
+  )
+  recorder.observe(writes, {})?.(catalog.revision)
+  t.match(changeLog.problems(), [{ cause: /one write made more than 20000 changes/ }])
+})

@@ -92,6 +92,12 @@ t.test('each kind of change requires the permission to read its object', async t
   }
 })
 
+t.test('the rest of a path is not recorded, since it can be a secret', async t => {
+  const served = await serve(t)
+  await served.put('/v1/kv/a/b', '1')
+  t.match((await changes(served)).Changes, [{ Request: /^PUT \/v1\/kv$/ }])
+})
+
 t.test('a gap names only the servers that the token may read', async t => {
   const gap: ChangeEntry = { Time: '', Server: 's1', Kind: 'gap', Action: 'gap', Node: 's2' }
   t.match(new ChangeFilter(callerAllowed('node:read:s1')).redact(gap), { Server: 's1', Node: 'a server' })
