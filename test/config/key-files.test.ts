@@ -21,6 +21,12 @@ function sourceWith(t: Test, files: Files, targets: Readonly<Record<string, stri
 const listed = (source: KeySource): Record<string, string> =>
   Object.fromEntries(Array.from(listKeyFiles(source), one => [one.name, one.type === 'error' ? one.code : one.type]))
 
+/** As text, since `t.match` accepts a Buffer for any object pattern. */
+function outcomeOf(source: KeySource, name: string): string {
+  const read = readKeyFile(source, name)
+  return Buffer.isBuffer(read) ? read.toString() : `${read?.code}: ${read?.reason}`
+}
+
 for (const method of ['readdirSync', 'lstatSync'] as const)
   void t.test(`a subdirectory for which ${method} fails is an error, and not empty or absent`, async t => {
     const source = sourceWith(t, { 'values/a': '1', 'values/sub/b': '2' })
@@ -69,11 +75,11 @@ void t.test('a link is followed only to a visible file within the directory', li
     'dangling': 'missing-file',
   })
   t.strictSame(readKeyFile(source, 'mounted'), Buffer.from('1'))
-  for (const name of ['git', 'out']) t.match(readKeyFile(source, name), { code: 'unreadable' }, `reading ${name}`)
+  for (const name of ['git', 'out']) t.match(outcomeOf(source, name), /^unreadable/, `reading ${name}`)
 })
 
 void t.test('a file is not read if its name leads to another file once it is open', links, async t => {
   const source = sourceWith(t, { 'values/harmless': '1', 'outside': '2' }, { 'values/a': '../outside' })
   t.capture(fs.realpathSync, 'native', (file: fs.PathLike) => String(file).replace(/a$/, 'harmless'))
-  t.match(readKeyFile(source, 'a'), { code: 'unreadable', reason: /it was replaced while it was read/ })
+  t.match(outcomeOf(source, 'a'), /^unreadable: .*it was replaced while it was read/)
 })

@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { listKeyFiles, loadOnce, PrivateFiles, readKeyFile } from '../../../src/config/index.js'
+import { formatSnapshotName } from '../../../src/model/snapshot-name.js'
 import { writeFiles, type Files } from '../../declared/datacenter.js'
 import { needs } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
@@ -114,12 +115,14 @@ void t.test('a private file, or one that contains a secret of the settings, has 
     etcd: { ...settings.etcd, password: secrets.etcd },
     sources: { ...settings.sources, docker: { ...settings.sources.docker, token: secrets.docker } },
   })
-  const read = (name: string) =>
-    readKeyFile({ path: at('keys'), isDirectory: true, prefix: '', maxValueSize: 99, privateFiles }, name)
-  t.match(read('web'), { code: 'private-file', reason: /is a secret file/ })
-  for (const name of Object.keys(secrets))
-    t.match(read(name), { code: 'private-file', reason: /contains a secret/ }, name)
-  t.strictSame(read('short'), Buffer.from('keys/short'), 'a short secret may occur by chance')
+  const source = { path: at('keys'), isDirectory: true, prefix: '', maxValueSize: 99, privateFiles }
+  const read = (name: string): string => {
+    const found = readKeyFile(source, name)
+    return Buffer.isBuffer(found) ? found.toString() : `${found?.code}: ${found?.reason}`
+  }
+  t.match(read('web'), /^private-file: .*is a secret file/)
+  for (const name of Object.keys(secrets)) t.match(read(name), /^private-file: .*contains a secret/, name)
+  t.equal(read('short'), 'keys/short', 'a short secret may occur by chance')
 })
 
 void t.test('a stored value counts as leaked only if it came from a file that holds secrets', async t => {
@@ -133,4 +136,10 @@ void t.test('a stored value counts as leaked only if it came from a file that ho
   t.notOk(isLeaked('data/mine'), "the user's own file in the data directory")
   t.notOk(isLeaked('www/a', 'a\0'))
   t.notOk(isLeaked('data/cluster-key'), 'a missing file')
+})
+
+void t.test('a scheduled snapshot is private in any directory', async t => {
+  const { at, files } = openAgent(t, [])
+  const name = formatSnapshotName({ time: 0, node: 's1', clusterId: secrets.agent, sequence: 1 })
+  t.match(files.describe(at(`keys/${name}`)), /snapshot/)
 })
