@@ -7,6 +7,7 @@ import { resolveHost } from '../lib/net/host-resolver.js'
 import { pause } from '../lib/async/pause.js'
 import { retryDelay } from '../lib/async/retry-delay.js'
 import { isJoinString } from '../model/acl/join-string.js'
+import { isAborted } from '../lib/async/light-signal.js'
 
 /*
  * Joining by address: once (`muster join`, `start_join`) or until it succeeds (`retry_join`). A handshake is the
@@ -132,12 +133,11 @@ export async function retryJoin(
     readonly onFailure: (error: unknown, attempt: number) => void
   },
 ): Promise<number> {
-  const isAborted = (): boolean => signal.aborted
-  for (let attempt = 1; !isAborted(); attempt++) {
+  for (let attempt = 1; !isAborted(signal); attempt++) {
     try {
       return await (autoJoin?.join(addresses, join) ?? join(addresses))
     } catch (error) {
-      if (isAborted()) break
+      if (isAborted(signal)) break
       if (maxAttempts > 0 && attempt >= maxAttempts) {
         throw new MusterError('CLUSTER_JOIN_EXHAUSTED', 'agent: max join LAN retry exhausted, exiting', {
           hint: `none of ${describeTargets(addresses, autoJoin)} responded in ${attempt} attempts; last error: ${errorMessage(error)}`,

@@ -7,6 +7,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { Enrollment } from '../../catalog/acl/enrollment-codec.js'
 import type { CatalogReads, CatalogWrites } from '../../catalog/api.js'
 import { forgetEnrollment } from './commands/remove-machine.js'
+import { isAborted } from '../../lib/async/light-signal.js'
 
 export interface EnrollmentReaperDeps {
   readonly catalog: CatalogReads & Pick<CatalogWrites, 'execute'>
@@ -42,8 +43,6 @@ export const startEnrollmentReaper = (deps: EnrollmentReaperDeps): { close(): vo
       await catalog.wait(catalog.members.topics.all(), index, waitMs.max, closed)
     }
   })
-
-const isAborted = (signal: AbortSignal): boolean => signal.aborted
 
 /** @param deadlines when each enrollment is due without a member, in monotonic ms; updated */
 function dueEnrollments(

@@ -11,6 +11,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import type { RpcCallOptions, RpcServer } from '../rpc/index.js'
 import { delayToSlot } from '../heartbeat-slots.js'
 import type { EventFeed } from './event-log.js'
+import { isAborted } from '../../lib/async/light-signal.js'
 
 /*
  * How user events (`/v1/event/fire`) reach every agent: they are written to the catalog, which servers watch and client
@@ -52,9 +53,6 @@ async function watchCatalog(
     for (const event of events) listener(event)
   }
 }
-
-// A function, since the compiler would assume that `aborted` stays false across the await.
-const isAborted = (signal: AbortSignal): boolean => signal.aborted
 
 const eventResources = ['event'] as const
 

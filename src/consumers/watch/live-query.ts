@@ -5,6 +5,7 @@ import { pause } from '../../lib/async/pause.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import type { WatchQuery, WatchSource } from './types.js'
+import { isAborted } from '../../lib/async/light-signal.js'
 
 /** A catalog query that watches for changes, on a server or through the views of a client agent. */
 export interface LiveQuery<Result> {
@@ -43,16 +44,15 @@ const retry = { base: 5000, max: 10_000 }
 export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<WatchResult> => ({
   async *results(signal) {
     const pacer = new PollPacer(deps.clock, deps.pollInterval)
-    const isAborted = (): boolean => signal.aborted
     let cursor: Cursor | undefined
     let previous: string | undefined
-    for (let failures = 0; !isAborted();) {
+    for (let failures = 0; !isAborted(signal);) {
       let data: unknown
       try {
         await pacer.next(cursor?.[1] ?? '', signal)
         ;({ data, cursor } = await request(query, cursor, deps.source, signal))
       } catch (error) {
-        if (isAborted()) return
+        if (isAborted(signal)) return
         deps.onError(error, ++failures)
         cursor = undefined
         await pause(deps.clock, deps.retryDelay?.(failures) ?? Math.min(retry.base * failures ** 2, retry.max), signal)

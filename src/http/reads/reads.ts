@@ -5,7 +5,7 @@ import type { CatalogReads, CatalogWrites, Topic, ViewedCatalog } from '../../ca
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
 import type { Revocations } from '../access/revocations.js'
-import { isAborted } from '../request/aborted.js'
+import { isAbortError } from '../request/aborted.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { fromParameter } from '../middleware/forwarding.js'
@@ -239,7 +239,7 @@ export class HttpReads {
       inFlight.waiting.push(request.abortSignal)
       // The shared build may have been aborted because all its earlier clients disconnected; start a new one.
       return inFlight.body.catch((error: unknown) => {
-        if (!isAborted(error) || request.abortSignal().aborted) throw error
+        if (!isAbortError(error) || request.abortSignal().aborted) throw error
         return this.#prepare(request, source, read, key, aclFilter)
       })
     }

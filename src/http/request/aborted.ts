@@ -4,4 +4,4 @@ import { MusterError } from '../../lib/errors.js'
 export const aborted = (message: string): MusterError => new MusterError('HTTP_ABORTED', message, { status: 400 })
 
 /** Whether work was aborted because its client has disconnected. */
-export const isAborted = (error: unknown): boolean => error instanceof MusterError && error.code === 'HTTP_ABORTED'
+export const isAbortError = (error: unknown): boolean => error instanceof MusterError && error.code === 'HTTP_ABORTED'

@@ -14,7 +14,7 @@ import type {
   CompleteResponse,
 } from '../../cluster/rpc/index.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
-import { isAborted } from '../request/aborted.js'
+import { isAbortError } from '../request/aborted.js'
 import { checkAgentWrite } from '../access/bound-tokens.js'
 import { type Callers, secretOf } from '../access/caller.js'
 import { empty, headerText, text, type ApiResponse } from '../response/api-response.js'
@@ -118,7 +118,7 @@ export class Endpoints {
         requested.earlyResponse
         ?? (await this.#dispatch(exchangeOf(request, response, clusterPort, this.#deps), requested))
     } catch (error) {
-      if (isAborted(error)) response.destroy()
+      if (isAbortError(error)) response.destroy()
       else result = this.#errors.of(request.method ?? 'GET', error, requested)
     }
     if (result === undefined) return
@@ -149,7 +149,7 @@ export class Endpoints {
     try {
       response = await this.#dispatch(exchange, requested)
     } catch (error) {
-      if (isAborted(error)) throw error
+      if (isAbortError(error)) throw error
       response = this.#errors.of(request.method, error, requested)
     }
     if (response === undefined) return undefined

@@ -44,3 +44,6 @@ export const untilAborted = (signal: AbortSignalLike): Promise<void> =>
         { once: true },
       )
   })
+
+/** A function, since the compiler assumes that `signal.aborted` stays false across an await. */
+export const isAborted = (signal: AbortSignalLike): boolean => signal.aborted

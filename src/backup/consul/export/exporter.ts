@@ -14,6 +14,7 @@ import { livenessRemoval, nodeRemoval, nodeUpdate, type NodeUpdate } from './ope
 import { planExport, type ExportPlan } from './plan.js'
 import { ExportProtection, type ProtectedCopies } from './protection.js'
 import { writeUpdates, type Rejection } from './write.js'
+import { isAborted } from '../../../lib/async/light-signal.js'
 
 export interface ExporterDeps {
   readonly catalog: Catalog
@@ -205,7 +206,6 @@ export class Exporter {
   }
 }
 
-const isAborted = (signal: AbortSignal): boolean => signal.aborted
 const noMachines: Machines = new Map()
 /** Equals no mark. */
 const noClusterId = 'none'
