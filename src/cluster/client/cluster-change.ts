@@ -41,7 +41,8 @@ export class ClusterChange {
         code: 'cluster-changed',
         subject: this.#last.id,
         cause: `this agent has moved to another cluster; DNS and templates use the previous data for another ${seconds} s`,
-        remedy: 'wait; if it should not have changed its cluster, correct retry_join and run "muster join ADDRESS" on this agent',
+        remedy:
+          'wait; if it should not have changed its cluster, correct retry_join and run "muster join ADDRESS" on this agent',
         since: this.#last.since,
       },
     ]
