@@ -29,6 +29,7 @@ const modules = {
       'consumers/exec',
       'consumers/template',
       'backup/consul',
+      'backup/snapshot',
       'changes',
       'declared',
       'agent',

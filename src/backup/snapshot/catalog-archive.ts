@@ -1,6 +1,11 @@
-import type { Snapshot } from '../../store/index.js'
 import { version } from '../../version.js'
 import { writeArchive } from './archive.js'
+import type { SnapshotRecord } from './types.js'
+
+interface SavedCatalog {
+  readonly revision: number
+  readonly entries: readonly SnapshotRecord[]
+}
 
 interface ArchiveOrigin {
   readonly datacenter: string
@@ -12,7 +17,7 @@ interface ArchiveOrigin {
 
 /** Returns the archive of a catalog that this server has saved. */
 export function catalogArchive(
-  { revision, entries }: Snapshot,
+  { revision, entries }: SavedCatalog,
   { datacenter, term, now }: ArchiveOrigin,
 ): Promise<Buffer> {
   const id = `${term}-${revision}-${Math.floor(now)}`
