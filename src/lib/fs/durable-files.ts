@@ -42,7 +42,8 @@ const privateMode = 0o600
 export function replaceFileSync(file: string, content: string): void {
   const temporary = `${file}${temporarySuffix}`
   try {
-    writeFileSync(temporary, content, { mode: privateMode, flush: true })
+    rmSync(temporary, { force: true })
+    writeFileSync(temporary, content, { flag: 'wx', mode: privateMode, flush: true })
     renameOverSync(temporary, file)
   } catch (error) {
     try {
@@ -57,7 +58,7 @@ export function replaceFileSync(file: string, content: string): void {
 
 /** Asynchronous {@link replaceFileSync}. Calls for the same file must not overlap. Rejects with the system error. */
 export const replaceFile = (file: string, content: string | Uint8Array): Promise<void> =>
-  replace(file, content, openInDataDirectory, nothing)
+  replace(file, content, createExclusive, nothing)
 
 /** Like {@link replaceFile}, for a file outside the data directory, where it may inherit wider permissions. */
 export const replacePrivateFile = (file: string, content: string): Promise<void> =>
@@ -75,12 +76,14 @@ export const replaceVerified = <Result>(
 
 const nothing = (): Promise<void> => Promise.resolve()
 
-const openInDataDirectory = (file: string): Promise<FileHandle> => open(file, 'w', privateMode)
-
-/** Never writes into a file or through a link that someone else has put there. */
-async function createPrivate(file: string): Promise<FileHandle> {
+/** Never writes through a link, or into a leftover file, which would retain its owner and its mode. */
+async function createExclusive(file: string): Promise<FileHandle> {
   await rm(file, { force: true })
-  const handle = await open(file, 'wx', privateMode)
+  return open(file, 'wx', privateMode)
+}
+
+async function createPrivate(file: string): Promise<FileHandle> {
+  const handle = await createExclusive(file)
   try {
     await makePrivate(file)
   } catch (error) {

@@ -30,6 +30,17 @@ const ways: readonly (readonly [string, (file: string, content: string) => Promi
 ]
 
 for (const [way, replace] of ways) {
+  t.test(`${way} does not write into a leftover temporary file, which others may be able to read`, async t => {
+    const folder = temporaryDirectory(t)
+    const [file, other] = [path.join(folder, 'file'), path.join(folder, 'other')]
+    fs.writeFileSync(other, 'old')
+    fs.chmodSync(other, 0o644)
+    fs.linkSync(other, `${file}.tmp`)
+    await replace(file, 'secret')
+    t.strictSame([fs.readFileSync(file, 'utf8'), fs.readFileSync(other, 'utf8')], ['secret', 'old'])
+    assertPrivateMode(t, file)
+  })
+
   t.test(`${way} replaces a file completely or not at all`, async t => {
     const folder = temporaryDirectory(t)
     const file = path.join(folder, 'file')
