@@ -52,6 +52,7 @@ export async function startNode(
     dev?: boolean
     watch?: boolean
     catalog?: Catalog
+    beforeStart?: (agent: Agent) => Promise<void>
     onRunner?: (deps: RunnerDependencies) => void
   } = {},
 ) {
@@ -151,6 +152,7 @@ export async function startNode(
     catalog.close()
     await store.close()
   })
+  await options.beforeStart?.(agent)
   await agent.start()
   /** Stops the agent; the catalog stays open, as it would on other servers. */
   const stop = async (): Promise<void> => {

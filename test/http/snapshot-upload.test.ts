@@ -81,3 +81,13 @@ void t.test('snapshot saves run one at a time, and a queued save is skipped if i
   for (const reply of await Promise.all(pending)) t.equal(reply.status, 200)
   t.strictSame([most, made], [1, 3])
 })
+
+void t.test('a cluster without ACLs restores a Consul snapshot with ACLs only with allow-unprotected', async t => {
+  const { put, catalog } = await serve(t, { dataDir: t.testdir() })
+  const archive = fs.readFileSync('test/fixtures/snapshots/consul-1.10-acl.snap')
+  await put('/v1/kv/before', 'one')
+  t.match(await put('/v1/snapshot', archive), { status: 409, body: /without a token; nothing was restored/ })
+  t.ok(catalog.kv.get('before'))
+  t.equal((await put('/v1/snapshot?allow-unprotected', archive)).status, 200)
+  t.notOk(catalog.kv.get('before'))
+})

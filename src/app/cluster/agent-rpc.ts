@@ -34,7 +34,7 @@ const rejectionTtlMs = 45_000
  * Opens the key with which this server authenticates to the other servers, starting from its persisted value. A server
  * that restarts on a new address needs the key before its catalog is loaded.
  */
-function openClusterKey({ server, dataDir, acl }: Settings, log: Logger): ClusterKey {
+export function openClusterKey({ server, dataDir, acl }: Settings, log: Logger): ClusterKey {
   const isPersisted = server && acl.enabled && dataDir !== ''
   const file = path.join(dataDir, fileName)
   return new ClusterKey(isPersisted ? (readSmallFile(file)?.trim() ?? '') : '', secret => {
