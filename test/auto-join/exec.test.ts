@@ -84,3 +84,10 @@ void t.test('repeated auto-join lookups back off with jitter, and the delay rese
     [250, 1000 + 500, 2000 + 1000, 4000 + 2000, 8000 + 2000, 100_000 + 250],
   )
 })
+
+void t.test("a failed lookup's error masks a bare secret from its entry, and a token in a URL", async t => {
+  const failing = scriptEntry(t, 'echo "bad $2 at /v1/nodes?token=Kp4Jm2" >&2; exit 1')
+  const autoJoin = newAutoJoin(t, [`${failing.entry} --password Zq9Xw7`])
+  await autoJoin.join(['a'], count)
+  t.match(autoJoin.failures, ['bad <hidden> at /v1/nodes?token=<hidden>'])
+})

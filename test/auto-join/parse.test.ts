@@ -122,3 +122,10 @@ void t.test("Kubernetes auto-join returns a running pod's address, with the port
     t.equal(podAddress(pod, onHost), expected, JSON.stringify([port, status, onHost]))
   }
 })
+
+void t.test('an AWS endpoint with a password is rejected, since errors name the endpoint', async t => {
+  t.throws(
+    () => parseLookup('provider=aws tag_key=a tag_value=b endpoint=https://u:p@h.test'),
+    /without a query or a password/,
+  )
+})

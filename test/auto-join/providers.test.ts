@@ -120,3 +120,9 @@ void t.test('GCE auto-join returns the first interface of each running instance 
   await t.rejects(find('tag_value=a zone_pattern=west1'), { message: /no addresses/ }, 'the whole name must match')
   await t.rejects(find('tag_value=a project_name=foreign'), { message: /403: Required 'compute.instances.list'/ })
 })
+
+void t.test('an error from GCE does not repeat the access token', async t => {
+  const mock = await startCloudMock(t)
+  mock.api = ({ path }) => (path.startsWith('/compute/') ? [403, { error: { message: 'Bad: gce-bearer' } }] : undefined)
+  await t.rejects(runLookup(t, 'provider=gce tag_value=a', mock.env), { message: /Bad: <hidden>/ })
+})

@@ -251,6 +251,13 @@ void t.test('deregister_critical_service_after reaps a service that stays critic
       t.equal(clock.pending, 0)
     },
   )
+  void t.test('a deregister_critical_service_after of 0 never reaps', async t => {
+    const { clock, reaped, runner } = setup()
+    runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 0 }))
+    runner.heartbeat('c', 'critical', '')
+    await clock.advance(200_000)
+    t.strictSame(reaped, [])
+  })
   void t.test('a non-critical result or replacing the check resets deregister_critical_service_after', async t => {
     const { clock, reaped, runner } = setup()
     runner.start(definition(ttl(3_600_000), { deregisterCriticalServiceAfter: 60_000 }))

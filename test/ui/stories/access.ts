@@ -29,6 +29,8 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await put('/v1/acl/role', { Name: 'web-team', Policies: [{ Name: 'web-team' }] })
   await put('/v1/acl/binding-rule', { AuthMethod: 'ci', BindType: 'role', BindName: 'web-team' })
   const { page, errors, go } = await visit(browser, agent)
+  const urls: string[] = []
+  page.on('request', request => urls.push(request.url()))
   await page.getByText('You do not have permission to view this').first().waitFor()
   await go('#/files')
   await page.getByText('You do not have permission to do this').waitFor()
@@ -48,6 +50,10 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await go('#/services')
   await page.getByRole('link', { name: 'web' }).waitFor()
   t.equal(await page.getByText('1 service', { exact: true }).count(), 1, 'db is hidden')
+  const token = await page.evaluate<string>('sessionStorage.getItem("muster-token")')
+  t.match(token, /^[0-9a-f-]{36}$/, 'the token is stored for the tab')
+  const exposed = JSON.stringify([urls, page.url(), await page.context().storageState()])
+  t.notMatch(exposed, token, 'it is in no URL, cookie or lasting storage')
   await go('#/services/db')
   await page.getByText('ACLs hide entries from your token.').waitFor()
   await go('#/services/absent')
@@ -57,6 +63,7 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   await go('#/access')
   await page.getByRole('button', { name: 'Log out' }).click()
   await page.getByText('You have not logged in').waitFor()
+  t.equal(await page.evaluate('sessionStorage.getItem("muster-token")'), null, 'logging out removes it')
   const left = await agent.api('/v1/acl/tokens?authmethod=ci', { headers: { 'X-Consul-Token': secret } })
   t.strictSame(await left.json(), [], 'logging out deletes the token')
 

@@ -1,0 +1,71 @@
+import { createServer } from 'node:http'
+import t from 'tap'
+import { createCheckRunner, kinds } from '../../src/checks/index.js'
+import { findMismatch } from '../../src/checks/kinds/http/compare-response.js'
+import { expectationsOf } from '../../src/checks/kinds/http/expect-schema.js'
+import { PolledChecks } from '../../src/checks/polled-checks.js'
+import { SecretValues } from '../../src/lib/text/secret-values.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { listening } from '../support/listening.js'
+import { context, definition, plainTls, someTcp } from './definition.js'
+
+const secret = 'open-sesame'
+const secrets = new SecretValues()
+secrets.add(secret)
+const common = { random: () => 0, concurrency: 1, tls: plainTls, secrets }
+
+void t.test('a secret in the output of a TTL, container or alias check is masked before it is truncated', async t => {
+  const [clock, outputs] = [new FakeClock(), new Map<string, string>()]
+  const runner = createCheckRunner({
+    ...common,
+    clock,
+    reports: { report: (id, _status, output) => void outputs.set(id, output), reap: () => undefined },
+    aliases: {
+      statusOf: () => [{ name: 'up', status: 'critical', output: secret }],
+      onChange: () => ({ close: () => undefined }),
+    },
+  })
+  runner.start(definition({ type: 'ttl', ttl: 60_000 }, { id: 'ttl', outputMaxSize: 8 }))
+  runner.heartbeat('ttl', 'passing', secret)
+  runner.start({
+    ...definition(someTcp(1000), { id: 'container', outputMaxSize: 8 }),
+    kind: { type: 'container', status: 'passing', output: secret },
+  })
+  runner.start(definition({ type: 'alias', service: 'db', node: '' }, { id: 'alias' }))
+  await clock.advance(1000)
+  t.match(Object.fromEntries(outputs), { ttl: '<hidden>', container: '<hidden>', alias: '<hidden>' })
+})
+
+void t.test('a secret in the output of a check that a container declares is masked', async t => {
+  const [clock, outputs, kind] = [new FakeClock(), new Set<string>(), someTcp(1000)]
+  const checks = new PolledChecks(
+    { ...common, clock },
+    (_check, { output }) => void outputs.add(output),
+    () => Promise.resolve({ status: 'passing', output: `got ${secret}` }),
+  )
+  checks.start(definition(kind, { container: 'web' }), kind, false)
+  await clock.advance(2000)
+  t.strictSame([...outputs], ['got <hidden>'])
+})
+
+void t.test('a secret in the response to an HTTP check is masked before it is quoted or truncated', async t => {
+  const response = { code: 200, headers: {}, body: Buffer.from(`got ${secret}`), latency: 0 }
+  const expect = { ...expectationsOf({ body: '^ready$' }) }
+  t.match(findMismatch(expect, response, secrets), 'found "got <hidden>"')
+  const port = await listening(
+    t,
+    createServer((_request, reply) => reply.end(response.body)),
+  )
+  const options = {
+    ...someTcp(1000),
+    type: 'http',
+    url: `http://127.0.0.1:${port}/`,
+    method: 'GET',
+    header: {},
+    body: '',
+    disableRedirects: false,
+  } as const
+  const { status, output } = await kinds.http.run(options, { ...context(6), secrets })
+  t.equal(status, 'passing')
+  t.notMatch(output, 'sesame')
+})
