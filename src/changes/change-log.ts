@@ -50,7 +50,7 @@ const retryDelayMs = 5000
 /** How long a read or a shutdown waits for the disk. */
 const diskWaitMs = 1000
 /** Characters that may wait for the disk. Later entries are dropped. */
-export const maxBufferedLength = 16 * 1024 ** 2
+const maxBufferedLength = 16 * 1024 ** 2
 /** A period of {@link Repeats} lasts at least this long, unless it has too many different changes. */
 const minPeriodMs = 600_000
 const maxDifferentChanges = 20_000
@@ -58,7 +58,7 @@ const maxDifferentChanges = 20_000
 const flappingBytes = 9000
 /** Each read occupies one of the four threads that also write to the store. */
 const concurrentReads = 2
-export const maxWaitingReads = 32
+const maxWaitingReads = 32
 
 /** Entries that were lost, until the gap is written. */
 interface Loss {

@@ -10,7 +10,7 @@ import type { ChangeStorage, Position, Retention, Scan } from './storage.js'
 /** A file gets this share of the retention, in bytes and in age. */
 const fileShare = 0.1
 /** Nothing is written to a disk with less free space than this, or than a tenth of its size if that is less. */
-export const reservedBytes = 256 * 1024 ** 2
+const reservedBytes = 256 * 1024 ** 2
 /** An empty file that exists only while the log is complete. */
 const closedMarker = 'closed'
 

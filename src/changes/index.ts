@@ -1,4 +1,4 @@
-export { ChangeLog, type ChangeLogSettings, type ChangeQuery } from './change-log.js'
+export { ChangeLog, type ChangeLogSettings } from './change-log.js'
 export { ChangeFiles } from './files.js'
 export { MemoryStorage } from './memory.js'
 export { mergeEntries } from './merge.js'

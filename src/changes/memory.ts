@@ -1,7 +1,7 @@
 import type { ChangeStorage, Position, Scan } from './storage.js'
 
 /** Lines that a server without a data directory retains. */
-export const maxLinesInMemory = 10_000
+const maxLinesInMemory = 10_000
 
 /** The storage of a server in development mode. */
 export class MemoryStorage implements ChangeStorage {

@@ -18,9 +18,9 @@ export interface RecorderDeps {
 }
 
 /** More changes of one write would delay other requests. */
-export const maxChangesPerWrite = 20_000
+const maxChangesPerWrite = 20_000
 /** Characters of a text that a user has written, such as a check's output. */
-export const maxTextLength = 200
+const maxTextLength = 200
 
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
 

@@ -1,7 +1,7 @@
 import type { ChangeEntry } from '../model/changes.js'
 
 /** How often the same change of an object is recorded in a period. The rest is summarized at its end. */
-export const maxRepeats = 10
+const maxRepeats = 10
 
 /** Counts the changes of one period, so that an object that flaps cannot push the others out of the log. */
 export class Repeats {

@@ -119,14 +119,14 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
   const [, , s3] = agents
   await s3.crash()
   await until('the server is reported as missing', async () =>
-    /that s3 recorded are missing/.test((await changes()).err),
+    (await changes()).err.includes('that s3 recorded are missing'),
   )
   await s3.start()
   await expect(/log of s3 gap the server stopped unexpectedly/)
   await until('the server can leave', () => call(s3, 'PUT', 'agent/leave').then(() => true))
   await expect(/Raft member s3 removed it left the cluster/, /log of s3 gap the server was removed/)
 
-  await until('the last change is followed', () => /"Kind":"raft","Action":"removed"/.test(following.out()))
+  await until('the last change is followed', () => following.out().includes('"Kind":"raft","Action":"removed"'))
   const followed = following.out().match(/^\{.*/gm) ?? []
   t.equal(new Set(followed).size, followed.length, 'each change is followed once')
   const files = agents.flatMap(({ dataDir }) =>

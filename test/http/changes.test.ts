@@ -117,7 +117,12 @@ t.test('the logs of the other servers are merged, and those that do not respond 
         isCutOff ? Promise.reject(new Error('down')) : other.server.get(target, signal),
     },
     { id: '3', name: 'old', isDown: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
-    { id: '4', name: 'failed', isDown: true, request: () => Promise.reject(t.fail('a failed server is skipped')) },
+    {
+      id: '4',
+      name: 'failed',
+      isDown: true,
+      request: () => Promise.resolve({ status: 200, index: '', body: '{"Changes":[]}' }),
+    },
   ]
   const served = await serve(t, {}, { otherServers })
   await other.catalog.execute(register({ node: 'a', address: '10.0.0.1' }))

@@ -8,7 +8,7 @@ import { nodeNamed } from '../named-node.js'
 import { changedFields, written, type PlannedRows } from './planned-rows.js'
 
 /** Maximum service names in the change of a node. */
-export const maxListedServices = 200
+const maxListedServices = 200
 
 /** See {@link Change.Services}. */
 export function serviceNames({ services }: CatalogReads, node: string): readonly string[] | undefined {

@@ -5,7 +5,7 @@ import { isOfWholeNode, type ChangeEntry } from '../../model/changes.js'
 import type { RequestQuery } from './query.js'
 
 const defaultLimit = 100
-export const maxChangesPerResponse = 10_000
+const maxChangesPerResponse = 10_000
 
 /** Times are Unix milliseconds. */
 export interface ChangeSelection {

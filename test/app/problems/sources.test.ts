@@ -116,6 +116,6 @@ void t.test('a deregistered service is listed only for a caller who may read it'
     since: 0,
   }
   const source = reapedServiceProblems({ reapedServices: () => [reaped] } as never)
-  t.match(await source(callerAllowed('service:read:web')), [{ subject: 'service "web1"' }])
-  t.strictSame(await source(callerAllowed('service:read:db')), [])
+  t.match(source(callerAllowed('service:read:web')), [{ subject: 'service "web1"' }])
+  t.strictSame(source(callerAllowed('service:read:db')), [])
 })
