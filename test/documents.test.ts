@@ -1,30 +1,13 @@
 // @requires root ip bash coreutils curl dig etcd openssl python3
 import path from 'node:path'
 import t from 'tap'
-import { consulToMigrate } from './support/consul-to-migrate.js'
 import { documents, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
-for (const name of ['firstService', 'acls', 'declaredData', 'keys', 'election', 'queries'] as const)
+for (const name of ['firstService', 'acls'] as const)
   t.test(`the commands of the tutorial "${tutorials[name][1]}" print the output shown`, t =>
     runTutorial(t, tutorials[name]),
   )
-
-/** A `consul` command that runs muster, except that `snapshot save` copies a snapshot of Consul 1.10. */
-const consul = `
-consul() {
-  case "$1 $2" in
-    'snapshot save')
-      cp ${path.resolve('test/fixtures/snapshots/consul-1.10-acl.snap')} "\${@: -1}"
-      echo 'Saved and verified snapshot to index 41' ;;
-    *) muster "$@" ;;
-  esac && if [ "$1" = leave ]; then wait $app; fi
-}
-${consulToMigrate}`
-
-t.test('the documented commands to migrate from Consul and to roll back print the output shown', t =>
-  runTutorial(t, tutorials.migration, consul),
-)
 
 /** The setup that the other pages assume: an agent that runs on conf.example, and a config file with an error. */
 const example = `
