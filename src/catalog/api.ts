@@ -8,6 +8,7 @@ import type { HealthReads } from './service-health.js'
 import type { Session } from './sessions/types.js'
 import type { TableReads } from './tables.js'
 import type { Topic } from './topics.js'
+import type { ServiceData } from './types.js'
 
 export type { Topic } from './topics.js'
 
@@ -49,6 +50,8 @@ export type PlannedWrite =
       readonly kind: 'put'
       readonly key: string
       readonly value: Uint8Array
+      /** The service that `value` encodes, so that the change log need not decode it. */
+      readonly service?: ServiceData | undefined
       readonly ttl?: Duration
       readonly lease?: LeaseId
     }

@@ -22,6 +22,8 @@ const maxChangesPerWrite = 20_000
 /** Characters of a text that a user has written, such as a check's output. */
 const maxTextLength = 200
 
+/** Such as `changed meta`. It has no URL, header or token, and searching for those would double an entry's cost. */
+const plainWords = /^[a-z][a-z ,]{0,99}$/i
 const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] }
@@ -111,7 +113,9 @@ export class ChangeRecorder {
     if (text === undefined || text === '') return undefined
     const { secrets, catalog } = this.#deps
     // A secret that the cut would split must still be recognized.
-    const masked = withoutRequestSecrets(secrets.mask(text, 0, 10 * maxTextLength)).replace(uuid, id =>
+    const start = secrets.mask(text, 0, 10 * maxTextLength)
+    if (plainWords.test(start)) return start
+    const masked = withoutRequestSecrets(start).replace(uuid, id =>
       catalog.tokens.withSecret(id) === undefined ? id : '<hidden>',
     )
     const [line = ''] = masked.trim().split(/[\r\n]/, 1)

@@ -14,7 +14,7 @@ import {
   sessionChange,
   tokenChange,
 } from './object-changes.js'
-import type { PlannedRows } from './planned-rows.js'
+import type { PlannedPut, PlannedRows } from './planned-rows.js'
 import { checkChange, serviceChange } from './service-changes.js'
 
 /** The tables whose changes are recorded, by the prefix of their keys. */
@@ -48,13 +48,12 @@ export function* plannedChanges(
     const table = tableOf(key)
     return table === 'kv' ? keyPrefixes.some(prefix => key.startsWith(kvKey(prefix))) : describers.has(table)
   }
-  const values = new Map<string, Uint8Array | undefined>()
+  const values = new Map<string, PlannedPut | undefined>()
   const keys: string[] = []
   for (const write of writes) {
-    const value = write.kind === 'put' ? write.value : undefined
     for (const key of write.kind === 'delete-range' ? write.keys : [write.key]) {
       if (!isRecorded(key)) continue
-      values.set(key, value)
+      values.set(key, write.kind === 'put' ? write : undefined)
       // The change of a member is the cause of the others.
       if (key.startsWith('member/')) keys.unshift(key)
       else keys.push(key)

@@ -1,12 +1,14 @@
 import { revision, type StoreEntry } from '../../store/index.js'
-import type { CatalogReads } from '../api.js'
+import type { CatalogReads, PlannedWrite } from '../api.js'
 import { sameData, type Fields } from '../../lib/data/plain-data.js'
+
+export type PlannedPut = Extract<PlannedWrite, { readonly kind: 'put' }>
 
 /** The rows that a plan writes, and the state before it. */
 export interface PlannedRows {
   readonly state: CatalogReads
-  /** By store key. A deleted row has no value. */
-  readonly values: ReadonlyMap<string, Uint8Array | undefined>
+  /** By store key. A deleted row has no put. */
+  readonly values: ReadonlyMap<string, PlannedPut | undefined>
 }
 
 export const isDeleted = ({ values }: PlannedRows, key: string): boolean =>
@@ -18,7 +20,7 @@ export function written<Row>(
   key: string,
   decode: (entry: StoreEntry) => Row,
 ): Row | undefined {
-  const value = values.get(key)
+  const value = values.get(key)?.value
   return value && decode({ key, value, created: revision(0), modified: revision(0) })
 }
 
@@ -26,9 +28,13 @@ export function written<Row>(
 const shownFields = new Set(['name', 'address', 'port', 'tags'])
 
 /** Describes an update, such as `changed meta, port from 80 to 81`. Returns undefined if nothing differs. */
-export function changedFields(before: object, after: object): string | undefined {
+export function changedFields(
+  before: object,
+  after: object,
+  fields: readonly string[] = Object.keys({ ...before, ...after }),
+): string | undefined {
   const [previous, next] = [before as Fields, after as Fields]
-  const changed = Object.keys({ ...previous, ...next })
+  const changed = fields
     .filter(field => field !== 'created' && field !== 'modified' && !sameData(previous[field], next[field]))
     .map(field =>
       shownFields.has(field)

@@ -6,10 +6,13 @@ import { nodeNamed } from '../named-node.js'
 import type { Check } from '../types.js'
 import { actionOnMember, serviceNames } from './node-changes.js'
 import { changedFields, isDeleted, written, type PlannedRows } from './planned-rows.js'
+import { serviceFields } from '../../model/catalog/service-fields.js'
+
+const serviceFieldNames = serviceFields.fields.map(({ key }) => key)
 
 /** A service that goes with its node has no change of its own. */
 export function serviceChange(plan: PlannedRows, key: string): Change | undefined {
-  const after = written(plan, key, decodeService)
+  const after = plan.values.get(key)?.service ?? written(plan, key, decodeService)
   const [node = '', id = ''] = after === undefined ? keyComponents(key) : [after.node, after.id]
   const before = plan.state.services.get(node, id)
   const service = after ?? before
@@ -20,7 +23,7 @@ export function serviceChange(plan: PlannedRows, key: string): Change | undefine
     Node: service.node,
     Service: service.name,
     ServiceID: service.id,
-    Detail: before && after && changedFields(before, after),
+    Detail: before && after && changedFields(before, after, serviceFieldNames),
   }
 }
 

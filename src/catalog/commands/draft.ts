@@ -75,9 +75,8 @@ export class CatalogDraft extends KeyDraft {
     const key = serviceKey(data.node, data.id)
     this.#services.set(key, data)
     const existing = this.state.services.get(data.node, data.id)
-    this.#putIfChanged(key, existing, existing !== undefined && serviceFields.equal(existing, data), () =>
-      encodeService(data),
-    )
+    const isSame = existing !== undefined && serviceFields.equal(existing, data)
+    this.#putIfChanged(key, existing, isSame, () => encodeService(data), data)
   }
 
   /**
@@ -186,13 +185,14 @@ export class CatalogDraft extends KeyDraft {
     existing: { readonly modified: Revision } | undefined,
     same: boolean,
     encode: () => Uint8Array,
+    service?: ServiceData,
   ): boolean {
     this.unchanged.delete(key)
     // An entry that this draft deletes must be written even if it equals the stored one.
     if (existing === undefined || !same || this.writes.deletes(key)) {
       const value = encode()
       this.#bytes += value.length
-      this.writes.add({ kind: 'put', key, value })
+      this.writes.add({ kind: 'put', key, value, service })
       return true
     }
     this.writes.drop(key)
