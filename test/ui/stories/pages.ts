@@ -78,7 +78,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   for (const hash of ['#/nodes/rds', '#/services/db']) {
     await go(hash)
     await page.getByRole('heading', { name: hash.split('/')[2] ?? '', level: 1 }).waitFor()
-    await page.getByText('conf/nodes.json5:1').waitFor()
+    await page.getByText('conf/nodes.json5:1', { exact: true }).waitFor()
   }
   await go('#/services/batch')
   await page.getByText('This agent prefers its own node, and leaves 1 instance out').waitFor()
