@@ -5,29 +5,33 @@ const maxRepeats = 10
 
 /** Counts the changes of one period, so that an object that flaps cannot push the others out of the log. */
 export class Repeats {
-  readonly #counts = new Map<string, number>()
-  /** The latest of the changes that were held back. */
-  readonly #held = new Map<string, ChangeEntry>()
+  /** `held` is the latest change that was held back. */
+  readonly #changes = new Map<string, { count: number; held: ChangeEntry | undefined }>()
 
   /** The number of different changes. */
   get size(): number {
-    return this.#counts.size
+    return this.#changes.size
   }
 
   /** Returns the entry to write now, or undefined if it is held back. */
   admit(entry: ChangeEntry): ChangeEntry | undefined {
     const key = keyOf(entry)
-    const count = (this.#counts.get(key) ?? 0) + 1
-    this.#counts.set(key, count)
-    if (count < maxRepeats) return entry
-    if (count === maxRepeats) return { ...entry, Frequent: true }
-    this.#held.set(key, entry)
+    const repeats = this.#changes.get(key)
+    if (repeats === undefined) {
+      this.#changes.set(key, { count: 1, held: undefined })
+      return entry
+    }
+    if (++repeats.count < maxRepeats) return entry
+    if (repeats.count === maxRepeats) return { ...entry, Frequent: true }
+    repeats.held = entry
     return undefined
   }
 
   /** The last of each change that was held back, with the number of those before it. */
   summaries(): readonly ChangeEntry[] {
-    return [...this.#held].map(([key, entry]) => ({ ...entry, Skipped: (this.#counts.get(key) ?? 0) - maxRepeats - 1 }))
+    return [...this.#changes.values()].flatMap(({ count, held }) =>
+      held === undefined ? [] : { ...held, Skipped: count - maxRepeats - 1 },
+    )
   }
 }
 

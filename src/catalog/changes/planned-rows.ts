@@ -34,12 +34,12 @@ export function changedFields(
   fields: readonly string[] = Object.keys({ ...before, ...after }),
 ): string | undefined {
   const [previous, next] = [before as Fields, after as Fields]
-  const changed = fields
-    .filter(field => field !== 'created' && field !== 'modified' && !sameData(previous[field], next[field]))
-    .map(field =>
-      shownFields.has(field)
-        ? `${field} from ${JSON.stringify(previous[field])} to ${JSON.stringify(next[field])}`
-        : field.replace(/[A-Z]/g, letter => ` ${letter.toLowerCase()}`),
-    )
-  return changed.length === 0 ? undefined : `changed ${changed.join(', ')}`
+  let changed: string | undefined
+  for (const field of fields) {
+    const [from, to] = [previous[field], next[field]]
+    if (from === to || field === 'created' || field === 'modified' || sameData(from, to)) continue
+    const text = shownFields.has(field) ? `${field} from ${JSON.stringify(from)} to ${JSON.stringify(to)}` : field
+    changed = changed === undefined ? `changed ${text}` : `${changed}, ${text}`
+  }
+  return changed
 }
