@@ -8,8 +8,11 @@ import { platform } from '../../lib/platform/index.js'
 /** Out-of-space codes, as numbers from LMDB (the system's, MDB_MAP_FULL and MDB_TXN_FULL) and as names from Node. */
 const fullCodes = new Set<unknown>([...platform.files.diskFullNumbers, -30792, -30788, 'ENOSPC', 'EDQUOT', 'EFBIG'])
 
-/** LMDB codes for a foreign or corrupt file: MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH. */
-const corruptCodes = new Set<unknown>([-30796, -30797, -30793, -30794])
+/**
+ * LMDB codes for a foreign or corrupt file: MDB_CORRUPTED, MDB_PAGE_NOTFOUND, MDB_INVALID, MDB_VERSION_MISMATCH, and
+ * MDB_BAD_TXN, with which the first write fails if the list of free pages is unreadable.
+ */
+const corruptCodes = new Set<unknown>([-30796, -30797, -30793, -30794, -30782])
 
 const codeOf = (error: unknown): unknown =>
   typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
