@@ -46,14 +46,20 @@ const types: Readonly<Record<string, string>> = {
   'cluster-id': 'SystemMetadata',
 }
 
+/** The records of these tables belong to an object of another. They add to its size, but not to the count. */
+const dependentTables = new Set(['lock', 'query-name', 'acl-policy-name', 'acl-role-name', 'acl-claim'])
+
+const tableOf = (key: string): string => key.split('/')[0] ?? ''
+
 /** Returns the type name of a muster record. */
-export const recordType = (key: string): string => types[key.split('/')[0] ?? ''] ?? 'Other'
+export const recordType = (key: string): string => types[tableOf(key)] ?? 'Other'
 
 /** `key` is set for KV entries. */
 interface Counted {
   readonly type: string
   readonly size: number
   readonly key?: string
+  readonly isDependent?: boolean
 }
 
 function* counted(saved: SavedRecords): Generator<Counted> {
@@ -69,14 +75,15 @@ function* counted(saved: SavedRecords): Generator<Counted> {
   for (const { key, value } of saved.records) {
     const type = recordType(key)
     const size = Buffer.byteLength(key) + value.length
-    yield key.startsWith('kv/') ? { type, size, key: key.slice('kv/'.length) } : { type, size }
+    if (key.startsWith('kv/')) yield { type, size, key: key.slice('kv/'.length) }
+    else yield { type, size, isDependent: dependentTables.has(tableOf(key)) }
   }
 }
 
 /** Sums records by type, largest first. */
 export function countRecords(saved: SavedRecords): readonly RecordCount[] {
   const counts = new Map<string, { count: number; size: number }>()
-  for (const { type, size } of counted(saved)) add(counts, type, size)
+  for (const { type, size, isDependent = false } of counted(saved)) add(counts, type, size, isDependent ? 0 : 1)
   return bySize([...counts].map(([type, sums]) => ({ type, ...sums })))
 }
 
@@ -91,9 +98,9 @@ export function countKv(saved: SavedRecords, depth: number, below: string): read
   return bySize([...counts].map(([prefix, sums]) => ({ prefix, ...sums })))
 }
 
-function add(counts: Map<string, { count: number; size: number }>, name: string, size: number): void {
+function add(counts: Map<string, { count: number; size: number }>, name: string, size: number, count = 1): void {
   const sums = counts.get(name) ?? { count: 0, size: 0 }
-  counts.set(name, { count: sums.count + 1, size: sums.size + size })
+  counts.set(name, { count: sums.count + count, size: sums.size + size })
 }
 
 const bySize = <Sum extends { readonly size: number }>(sums: readonly Sum[]): readonly Sum[] =>

@@ -228,6 +228,21 @@ void t.test('the test helper that unpacks tar files reads an archive written by 
   t.end()
 })
 
+void t.test('an object of a snapshot counts once, whatever records refer to it', t => {
+  const keys = {
+    KVS: ['kv/a', 'lock/a'],
+    PreparedQuery: ['query/1', 'query-name/a'],
+    ACLPolicy: ['acl-policy/1', 'acl-policy-name/a'],
+    ACLRole: ['acl-role/1', 'acl-role-name/a'],
+    ACLToken: ['acl-token/1', 'acl-claim/a', 'acl-claim/b'],
+  }
+  for (const [type, ofObject] of Object.entries(keys)) {
+    const records = ofObject.map(key => record(key))
+    t.strictSame(countRecords({ writer: 'muster', records }), [{ type, count: 1, size: ofObject.join('').length }])
+  }
+  t.end()
+})
+
 void t.test('snapshot records are counted by type and by key prefix', t => {
   const records = [
     record('node/n1', 'x'),
