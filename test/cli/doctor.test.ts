@@ -66,7 +66,7 @@ t.test('muster doctor lists each problem that prevents an agent from starting, w
   const { code, out } = await muster(['doctor', '-http-addr=127.0.0.1:1', conf])
   t.equal(code, 1)
   for (const line of [
-    /^bad {6}configuration: \d errors .*\n +"muster validate /m,
+    /^bad {6}configuration: 1 error and 2 warnings in 2 files .*\n +"muster validate /m,
     /^bad {6}agent: .*\n +"systemctl start muster"/m,
     new RegExp(`^bad {6}ports: .*EADDRINUSE.*${port}\\n +another program has the port.* set ports.http`, 'm'),
     /^bad {6}etcd: there is no etcd.*\n +install it with/m,

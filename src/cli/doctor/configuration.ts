@@ -2,6 +2,7 @@ import { ConfigSource, keySourcePaths, machineInterfaces, type Settings, type So
 import { unreadableByAgent } from '../config/agent-user.js'
 import type { DoctorResult } from './types.js'
 import { platform } from '../../lib/platform/index.js'
+import { count } from '../../lib/text/count.js'
 
 /** Loads the files as an agent would at startup. Returns the settings and a summary of the diagnostics. */
 export function examineConfiguration(
@@ -23,11 +24,14 @@ export function examineConfiguration(
   const errors = diagnostics.filter(({ severity }) => severity === 'error').length
   const warnings = diagnostics.length - errors
   const where =
-    paths.length === 0 ? 'no files: the agent uses its defaults' : `${files.length} files in ${paths.join(' ')}`
+    paths.length === 0
+      ? 'no config directory was given, so the default settings are assumed'
+      : `${count(files.length, 'file')} in ${paths.join(' ')}`
   const finding: DoctorResult = {
     topic: 'configuration',
     state: errors > 0 ? 'bad' : warnings > 0 ? 'warning' : 'good',
-    message: diagnostics.length === 0 ? where : `${errors} errors and ${warnings} warnings in ${where}`,
+    message:
+      diagnostics.length === 0 ? where : `${count(errors, 'error')} and ${count(warnings, 'warning')} in ${where}`,
     ...(diagnostics.length > 0 && {
       remedy: `"muster validate ${options.expandFrom ? '-config-expand-env ' : ''}${paths.join(' ')}" shows each with its position`,
     }),

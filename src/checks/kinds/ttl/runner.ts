@@ -69,7 +69,7 @@ export class TtlChecks {
     const check = this.#checks.get(id)
     if (check === undefined) {
       throw new MusterError('CHECK_NOT_TTL', `CheckID "${id}" does not have associated TTL`, {
-        hint: 'only a check declared with "ttl" accepts status updates',
+        hint: 'use the ID of a check with "ttl"; GET /v1/agent/checks lists the IDs',
       })
     }
     check.lastOutput = firstBytes(output, check.definition.outputMaxSize)
