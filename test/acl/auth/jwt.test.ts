@@ -267,3 +267,16 @@ void t.test("an OIDC provider's token for another audience is rejected", async t
   t.doesNotThrow(check('muster'))
   t.throws(check('another'), /audience/)
 })
+
+void t.test('a JWKS key that is for encryption verifies no token, and malformed entries are skipped', async t => {
+  const provider = await startIdentityServer(t)
+  const key = signingKey('ES256')
+  const jwk = key.publicKey.export({ format: 'jwk' })
+  const keys = [null, { kty: 'oct', k: 'c2ln' }, { ...jwk, kid: 'enc', use: 'enc' }, { ...jwk, kid: 'sig' }]
+  provider.reply = () => ({ text: JSON.stringify({ keys }) })
+  const { logins } = loginsWith(stopping(t), method({ JWKSURL: `${provider.url}/keys`, JWKSCACert: provider.caCert }))
+  const login = async (kid: string): Promise<unknown> =>
+    logins.login({ method: 'm', bearer: await signed({ exp: now + 9 }, key, kid), meta: {} })
+  await t.resolves(login('sig'))
+  await t.rejects(login('enc'), /failed to verify id token signature/)
+})

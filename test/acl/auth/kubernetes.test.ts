@@ -42,6 +42,10 @@ void t.test('a Kubernetes login resolves the service account and applies its ser
       { authenticated: true, user: { username: 'system:node:a:b' } },
       'lookup failed: username returned is not a service account',
     ],
+    [
+      { authenticated: true, user: { username: 'oidc:serviceaccount:shop:web' } },
+      'lookup failed: username returned is not a service account',
+    ],
   ]
   for (const [reviewStatus, message] of rejections) {
     status = reviewStatus

@@ -14,11 +14,12 @@ import {
   createToken,
   deletePolicy,
   deleteToken,
+  initializeAcls,
   liveToken,
   setAuthMethod,
   updatePolicy,
 } from '../../../src/acl/store/index.js'
-import { readListed } from '../../../src/acl/replication/replicated-objects.js'
+import { hasBuiltinAcls, readListed } from '../../../src/acl/replication/replicated-objects.js'
 import { updateReplicationState } from '../../../src/acl/replication/replicate.js'
 import fc from '../../support/fast-check.js'
 import { openCatalog, uuid } from '../../catalog/samples.js'
@@ -217,4 +218,19 @@ void t.test('a damaged response of the primary is an error, and not a list witho
   for (const body of ['', '{}', '<html>', '[1]', '[["id"]]', '[[1, "hash"]]'])
     t.throws(() => readListed(body), unreadable, body)
   t.throws(() => decodeReplicated('policies', '["{}"]'), unreadable)
+})
+
+void t.test('a replicated change of a token is written without deleting the token first', async t => {
+  const { catalog } = await openCatalog(t)
+  const { accessor } = await addToken(catalog)
+  const upserts = [{ ...liveToken(catalog, accessor, now), description: 'changed' }]
+  t.strictSame(await run(catalog, replicateObjects.tokens({ upserts, deletes: [] })), [])
+  t.equal(catalog.tokens.get(accessor)?.description, 'changed')
+})
+
+void t.test('a datacenter has nothing to replicate until its built-in ACL objects exist', async t => {
+  const { catalog } = await openCatalog(t)
+  t.equal(hasBuiltinAcls(catalog), false)
+  await run(catalog, initializeAcls({ now }))
+  t.equal(hasBuiltinAcls(catalog), true)
 })

@@ -9,6 +9,7 @@ import {
 } from '../../../src/acl/store/index.js'
 import { agentTokenDescription } from '../../../src/model/acl/agent-token-names.js'
 import type { DeclaredAclObject } from '../../../src/policy/index.js'
+import { hours } from '../../../src/lib/time/duration.js'
 import { openCatalog, outcomeOf } from '../../catalog/samples.js'
 import { addJoinToken, joinTokenRequest } from './enrollments.js'
 import { addPolicy, addRole, addToken, methodRequest, now, policyData, ruleRequest } from './requests.js'
@@ -80,4 +81,11 @@ void t.test('removing a machine deletes only the tokens that this datacenter has
   const descriptions = (tokens: typeof result.deleted) => new Set(tokens.map(({ description }) => description))
   t.strictSame(descriptions(result.deleted), new Set(['local']))
   t.strictSame(descriptions(result.remaining), new Set(['global', declared]))
+})
+
+void t.test('a declared join token is not deleted, however long ago it expired', async t => {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(declare({ ...objects.joinToken, expirationTime: now }))
+  await addJoinToken(catalog, {}, now + hours(1000))
+  t.equal(catalog.joinTokens.all().length, 2)
 })

@@ -3,6 +3,7 @@ import t from 'tap'
 import { maxJoinTokens } from '../../../src/acl/store/commands/join-token.js'
 import { forgetEnrollment } from '../../../src/acl/store/commands/remove-machine.js'
 import {
+  deleteToken,
   enroll,
   joinTokenStatus,
   putJoinToken,
@@ -164,6 +165,10 @@ const failed =
     await addMember(catalog, holder, server)
     await fail(catalog, holder)
   }
+const left: Holder = async (catalog, holder) => {
+  await addMember(catalog, holder)
+  await run(catalog, memberLeft(holder.nodeId, hours(1)))
+}
 const declared: Holder = (catalog, { node }) => {
   const data = { node: nodeData({ node, id: declaredNodeId(node) }), services: [], checks: [] }
   return run(catalog, putDeclaredNode(data, { location: 'nodes.json:1' }))
@@ -175,6 +180,7 @@ const describedToken: Holder = (catalog, { node }) =>
 const holders: readonly [string, Holder, boolean][] = [
   ['an enrolled machine that has not joined yet', enrolled(false), true],
   ['a failed member', failed(false), true],
+  ['a member that has left', left, true],
   ['a machine with tokens from acl agent-tokens', describedToken, true],
   ['a running member', addMember, false],
   ['an enrolled server', enrolled(true), false],
@@ -261,7 +267,7 @@ void t.test('expired join tokens are deleted after a week, or when there is no r
   const recent = await addJoinToken(catalog, { expirationTime: now + hours(24) }, now + hours(167))
   t.equal(catalog.joinTokens.all().length, 2)
   const later = now + hours(168)
-  await Promise.all(Array.from({ length: maxJoinTokens - 2 }, () => addJoinToken(catalog, {}, now)))
+  await Promise.all(Array.from({ length: maxJoinTokens - 2 }, () => addJoinToken(catalog, { uses: 1 }, now)))
   await run(catalog, revokeJoinToken(catalog.joinTokens.all().find(one => !('expirationTime' in one))?.id ?? ''))
   await addJoinToken(catalog, {}, later)
   t.strictSame([catalog.joinTokens.get(expired.id), catalog.joinTokens.get(recent.id)?.id], [undefined, recent.id])
@@ -339,3 +345,25 @@ void t.test(
       t.equal(await tryEnroll(catalog, { ...original, nodeId: uuid('f') }, token), 'ENROLL_NAME_IN_USE', original.node)
   },
 )
+
+void t.test('an enrolled member gets new tokens only with a join token for exactly its name', async t => {
+  const { catalog } = await openCatalog(t)
+  const [token, machine] = [await addJoinToken(catalog), newMachine('n1')]
+  await tryEnroll(catalog, machine, token)
+  await addMember(catalog, machine)
+  const again = { ...machine, secrets: newSecrets() }
+  t.equal(await tryEnroll(catalog, again, token), 'ENROLL_NAME_IN_USE')
+  t.equal(await tryEnroll(catalog, again, await addJoinToken(catalog, { node: 'n1' })), 'new')
+})
+
+void t.test('an enrollment whose tokens are deleted is not forgotten if its machine enrolls meanwhile', async t => {
+  const { catalog } = await openCatalog(t)
+  const token = await addJoinToken(catalog, { node: 'a' })
+  await tryEnroll(catalog, newMachine('a'), token)
+  for (const { accessor } of catalog.tokens.all()) await run(catalog, deleteToken(accessor, ''))
+  const again = enroll(
+    { ...newMachine('a'), hash: token.hash, server: false },
+    { ca: 'the CA', isSecondary: false, now },
+  )
+  t.equal(await raceWith(catalog, forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail()), again), false)
+})

@@ -48,3 +48,20 @@ void t.test('an ephemeral machine that is no member yet, as after a restore, has
   await pass(clock, minutes(4))
   t.notOk(hasTokens(catalog, machine))
 })
+
+void t.test("an ephemeral machine loses its tokens at once with its own member, but not its predecessor's", async t => {
+  const { catalog, clock } = await open(t)
+  const [previous, machine] = [newMachine('n1'), newMachine('n1')]
+  await addMember(catalog, previous)
+  await run(catalog, memberLeft(previous.nodeId, hours(1)))
+  await tryEnroll(catalog, machine, await addJoinToken(catalog, { ephemeral: true, node: 'n1' }))
+  await pass(clock, 2000)
+  await run(catalog, memberLeft(previous.nodeId, undefined))
+  await pass(clock, 2000)
+  t.ok(hasTokens(catalog, machine))
+  await addMember(catalog, machine)
+  await pass(clock, 2000)
+  await run(catalog, memberLeft(machine.nodeId, undefined))
+  await pass(clock, 2000)
+  t.notOk(hasTokens(catalog, machine))
+})
