@@ -1,5 +1,13 @@
 import t from 'tap'
-import { Catalog, createSession, initializeClusterId, kvPut, memberAlive, register } from '../../src/catalog/index.js'
+import {
+  Catalog,
+  createSession,
+  initializeClusterId,
+  initializeClusterKey,
+  kvPut,
+  memberAlive,
+  register,
+} from '../../src/catalog/index.js'
 import { encodeNode, decodeNode } from '../../src/catalog/entry-codec.js'
 import { nodeKey } from '../../src/catalog/keys.js'
 import { forMembers, isSaved, restoreSteps } from '../../src/catalog/saved-state.js'
@@ -8,6 +16,7 @@ import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import { openMemoryStore, revision, type StoreEntry } from '../../src/store/index.js'
 import fc from '../support/fast-check.js'
 import { agentInfo, uuid } from '../cluster/membership/samples.js'
+import { openCatalog, kvData } from './samples.js'
 
 const tables = ['node', 'service', 'kv', 'session', 'alive', 'member', 'lock-delay']
 const entries = fc
@@ -180,3 +189,11 @@ for (const [name, members, savedId, expected] of [
     t.equal(target.clusterId.get(), expected)
   })
 }
+
+void t.test('a snapshot does not contain the cluster key', async t => {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(initializeClusterKey('the-cluster-key'))
+  await catalog.execute(kvPut(kvData('a', 'the-value')))
+  const saved = Buffer.concat((await catalog.save()).entries.map(({ value }) => value))
+  t.strictSame([saved.includes('the-value'), saved.includes('the-cluster-key')], [true, false])
+})

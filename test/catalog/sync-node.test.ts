@@ -182,3 +182,15 @@ void t.test('an anti-entropy sync of 5,000 services and their checks commits at 
   t.equal(revision, 2)
   t.equal([...catalog.services.names()].length, 5000)
 })
+
+void t.test("a sync changes the node's own fields unless it skips the node update", async t => {
+  const { catalog } = await openCatalog(t)
+  const none = { services: [], checks: [] }
+  const sync = async (address: string, skipNodeUpdate: boolean) => {
+    const node = nodeData({ node: 'n1', id: uuid('1'), address })
+    await catalog.execute(syncNode({ node, put: none, remove: none, skipNodeUpdate }))
+    return catalog.nodes.find('n1')?.address
+  }
+  await sync('192.0.2.1', false)
+  t.strictSame([await sync('192.0.2.2', true), await sync('192.0.2.3', false)], ['192.0.2.1', '192.0.2.3'])
+})

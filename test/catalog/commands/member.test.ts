@@ -198,3 +198,21 @@ void t.test('a node whose agent comes back meanwhile does not lose its name to a
   await raceWith(catalog, register({ node: 'web', id: rival.id, address: '192.0.2.9' }), arrive(web))
   t.equal(catalog.nodes.find('web')?.id, web.id)
 })
+
+void t.test('a heartbeat or a leave does not act on a member record that has changed meanwhile', async t => {
+  const { catalog, arrive, beat } = await setup(t)
+  await catalog.execute(arrive(web))
+  const asServer = beat({ ...web, server: true })
+  t.equal(await raceWith(catalog, arrive({ ...web, build: '1.1.0' }), asServer), 'CLUSTER_ID_TAKEN')
+  await raceWith(catalog, memberLeft(web.id, hours(1)), arrive({ ...web, server: true, build: '2.0.0' }))
+  t.match(catalog.members.get(web.id), { state: 'left', info: { build: '2.0.0' } })
+})
+
+void t.test('a status report does not bring back a check that is deregistered meanwhile', async t => {
+  const { catalog, arrive } = await setup(t)
+  await catalog.execute(arrive(web))
+  await catalog.execute(register({ node: 'web', skipNodeUpdate: true, checks: [{ id: 'disk', name: 'disk' }] }))
+  const report = applyStatusReport(web.id, { checks: [['disk', '', 'passing']] }, 0)
+  await raceWith(catalog, report, deregister({ node: 'web', checkId: 'disk' }))
+  t.equal(catalog.checks.get('web', 'disk'), undefined)
+})

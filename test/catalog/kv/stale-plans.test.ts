@@ -1,6 +1,7 @@
 // A server that has not seen a concurrent write yet must not act on what it saw before.
 import t, { type Test } from 'tap'
 import {
+  createSession,
   destroySession,
   kvAcquire,
   kvCopy,
@@ -12,7 +13,8 @@ import {
   type CatalogCommand,
   type TxnOp,
 } from '../../../src/catalog/index.js'
-import { addSession, kvData, nodeData, openCatalog, raceWith, uuid } from '../samples.js'
+import { seconds } from '../../../src/lib/time/duration.js'
+import { addSession, kvData, nodeData, openCatalog, outcomeOf, raceWith, uuid } from '../samples.js'
 
 async function setup(t: Test) {
   const { catalog } = await openCatalog(t)
@@ -53,4 +55,29 @@ void t.test('a transaction fails if a key or a node that it has checked changes 
   const cas: TxnOp = { kind: 'node', verb: 'cas', node: nodeData({ node: 'n1', address: '192.0.2.2' }), index }
   t.notOk(await raceTransaction(catalog, [cas], register({ node: 'n1', address: '192.0.2.3' })))
   t.strictSame([catalog.kv.get('b'), catalog.nodes.find('n1')?.address], [undefined, '192.0.2.3'])
+})
+
+void t.test('a check-and-set of a service fails if the service changes before the commit', async t => {
+  const { catalog } = await setup(t)
+  const cas: TxnOp = {
+    kind: 'service',
+    verb: 'cas',
+    node: 'n1',
+    service: { id: 'web', name: 'web', port: 1 },
+    index: 0,
+  }
+  const concurrent = register({ node: 'n1', skipNodeUpdate: true, service: { name: 'web', port: 2 } })
+  t.notOk(await raceTransaction(catalog, [cas], concurrent))
+  t.equal(catalog.services.get('n1', 'web')?.port, 2)
+})
+
+void t.test('a lock delay that starts meanwhile holds, although the key was deleted with its session', async t => {
+  const { catalog, first } = await setup(t)
+  const holder = { id: uuid('3'), node: 'n1', name: '', behavior: 'delete', ttl: '', lockDelay: seconds(15) }
+  await catalog.execute(createSession({ ...holder, nodeChecks: [], serviceChecks: [], checks: [] }, seconds(10)))
+  const acquire = kvAcquire(kvData('a'), first)
+  const stale = [acquire(catalog)]
+  await catalog.execute(kvAcquire(kvData('a'), holder.id))
+  await catalog.execute(destroySession(holder.id))
+  t.equal(await outcomeOf(catalog, state => stale.pop() ?? acquire(state)), false)
 })
