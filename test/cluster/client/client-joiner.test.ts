@@ -106,3 +106,11 @@ void t.test('a server of an earlier release matches any cluster ID, and may get 
   await pool.call(memberMethods.heartbeat, {}, { mayRetry: true })
   t.strictSame([state(), pool.clusterChange.remainingMs], [' a1 e1', 0])
 })
+
+void t.test('a client agent ignores the servers of another datacenter that a peer lists', async t => {
+  const { own, joiner, state } = await setUp(t)
+  const remote = await startPeer(t, 'e1', 'a')
+  const peer = await startPeer(t, 'c2', 'a', [own.info, { ...remote.info, datacenter: 'dc2' }])
+  await joiner.join([peer.address], 'request')
+  t.equal(state(), 'a a1')
+})

@@ -217,3 +217,14 @@ void t.test('after a change of cluster, a valid token stays valid until the held
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
   t.strictSame(clusterChange.problems(), [])
 })
+
+void t.test('an expired ACL token counts as invalid, and async-cache waits for the servers to reject it', async t => {
+  const { clock, server, resolver, sees } = setUp({ downPolicy: 'async-cache', defaultPolicy: 'allow' })
+  server.response = { ...reads, expires: clock.now() + 5000 }
+  await sees()
+  t.match(resolver.lastResolution('x'), { accessor: 'a1' })
+  await clock.advance(5000)
+  t.equal(resolver.lastResolution('x'), 'invalid')
+  server.response = unknown
+  await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
+})

@@ -92,6 +92,7 @@ const impostors = [
   ['a server of another cluster', testIdentity({ keys: [testKeys.other] }), /it is in another cluster/],
   ['a client agent with the join key', testIdentity({ keys: [key.joinKey], kind: 'client' }), /it is a client agent/],
   ['a server with an expired certificate', testIdentity({ hours: -24 * 365 * 30 }), /is valid only from/],
+  ['a server whose certificate is not valid yet', testIdentity({ hours: 48 }), /is valid only from/],
   ['a server without encryption', undefined, /the TLS handshake failed/],
 ] as const
 
@@ -206,4 +207,10 @@ void t.test('a request needs a valid name, a UUID as its node ID, and three diff
     { secrets: { ...secrets, dns: secrets.agent } },
   ])
     t.throws(() => readEnrollmentRequest({ ...request, ...change }), { name: 'MusterError' }, JSON.stringify(change))
+})
+
+void t.test('a caller with an unknown token does not learn the name of the datacenter', async t => {
+  const { handler } = await openHandler(t)
+  const request = { ...newMachine('c1'), datacenter: 'guess', secret: newJoinSecret(), server: false }
+  await t.rejects(handler(request, '192.0.2.1'), { code: 'JOIN_TOKEN_UNKNOWN' })
 })

@@ -5,7 +5,7 @@ import { Keyrings, type KeyringsDeps } from '../../../src/cluster/keyring/keyrin
 import { readEncryptionKey } from '../../../src/lib/tls/index.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
-import { agentInfo, fakeRpcServer, serverInfo } from '../membership/samples.js'
+import { agentInfo, fakeRpcServer, pass, serverInfo } from '../membership/samples.js'
 
 const { one, other } = testKeys
 const [self, client] = [serverInfo('s1', 'a'), agentInfo('c1', 'c')]
@@ -19,6 +19,7 @@ function openCluster(keys: readonly string[], verifyOutgoing = true) {
     if (change !== undefined) changeKeyring(ofClient, change)
     return Promise.resolve({ keys: listKeys(ofClient) })
   }
+  const clock = new FakeClock()
   const deps = {
     keyring,
     verifyOutgoing,
@@ -28,9 +29,10 @@ function openCluster(keys: readonly string[], verifyOutgoing = true) {
     wan: { datacenters: () => ['dc1'] },
     server: fakeRpcServer().server,
     agentRpc: { call },
-    clock: new FakeClock(),
+    client: { call: () => Promise.reject(new Error('its etcd does not respond')) },
+    clock,
   }
-  return { keyring, sent, keyrings: new Keyrings(deps as unknown as KeyringsDeps) }
+  return { keyring, sent, clock, keyrings: new Keyrings(deps as unknown as KeyringsDeps) }
 }
 
 void t.test('a client agent is sent only the join key of a new key', async t => {
@@ -50,4 +52,13 @@ void t.test('keys are neither listed nor sent over plaintext', async t => {
   await t.rejects(keyrings.list(true), { code: 'KEYRING_CLEAR' })
   await t.rejects(keyrings.change('install', other), { code: 'KEYRING_CLEAR' })
   t.strictSame(sent, [])
+})
+
+void t.test("a key is not removed while a server's etcd may still use it", async t => {
+  const { keyrings, keyring, clock } = openCluster([one, other])
+  await Promise.all([
+    t.rejects(keyrings.change('remove', other), /not switched to the primary key/),
+    pass(clock, 181_000),
+  ])
+  t.equal(keyring.keys.length, 2)
 })

@@ -1,3 +1,7 @@
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import https from 'node:https'
+import { text } from 'node:stream/consumers'
 import t, { type Test } from 'tap'
 import { systemClock } from '../../../src/lib/async/clock.js'
 import { tlsVersions } from '../../../src/lib/net/certificates/tls-settings.js'
@@ -77,6 +81,7 @@ async function listen(t: Test, identity: AgentIdentity) {
   rpc.handle('test/who', { ...noRequirements, wan: true }, (_body, { isClient }) =>
     Promise.resolve(isClient ? 'client' : 'server'),
   )
+  rpc.serveApi((_request, response) => response.end('served'))
   await rpc.start()
   t.teardown(() => rpc.close())
   return { log, lan: `127.0.0.1:${rpc.ports.lan}`, wan: `127.0.0.1:${rpc.ports.wan}` }
@@ -200,4 +205,11 @@ void t.test('a cluster can migrate its RPCs to TLS certificate files one agent a
   }
   const bare = await listen(t, agent(t, { ...steps, trusts: undefined }))
   t.match(await callAs(agent(t, server), bare.lan), /it may have no certificate/)
+})
+
+void t.test('with auto_encrypt, an agent without a certificate cannot forward API requests', async t => {
+  const { lan } = await listen(t, agent(t, { ...server, key: testKeys.one, auto: { allowTls: true } }))
+  const options = { headers: { 'muster-protocol': '1-1' }, rejectUnauthorized: false, agent: false }
+  const [response] = (await once(https.get(`https://${lan}/v1/kv/a`, options), 'response')) as [IncomingMessage]
+  t.match(await text(response), /presented no certificate/)
 })

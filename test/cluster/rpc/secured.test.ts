@@ -24,6 +24,7 @@ import {
 } from '../../../src/lib/tls/index.js'
 import { connect } from '../../../src/cluster/rpc/connect.js'
 import { removedKeyGraceMs } from '../../../src/cluster/rpc/peer-acceptor.js'
+import { MusterError } from '../../../src/lib/errors.js'
 import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
@@ -273,20 +274,47 @@ void t.test('closing the RPC server does not wait for pending TLS handshakes', a
   await Promise.all([once(socket, 'close'), server.close()])
 })
 
-void t.test('an RPC server closes the connection of a peer that still uses a removed key', async t => {
-  const clock = new FakeClock()
-  const called = testIdentity({ keys: [testKeys.one, testKeys.other] })
-  const { server, lan } = await open(t, called, 60_000, clock)
-  const [started, never] = [deferred(), deferred()]
-  server.handle('test/never', noRequirements, () => {
-    started.resolve()
-    return never.promise
+for (const [user, calledKey, callerKey] of [
+  ['both ends use', testKeys.one, testKeys.one],
+  ['only the peer uses', testKeys.other, testKeys.one],
+  ['only the server uses', testKeys.one, testKeys.other],
+  ['neither end uses', testKeys.other, testKeys.other],
+] as const) {
+  const isClosed = [calledKey, callerKey].includes(testKeys.one)
+  void t.test(`an RPC server ${isClosed ? 'closes' : 'retains'} a connection if ${user} a removed key`, async t => {
+    const clock = new FakeClock()
+    const using = (key: string) => testIdentity({ keys: [...new Set([key, testKeys.one, testKeys.other])] })
+    const called = using(calledKey)
+    const { server, lan } = await open(t, called, 60_000, clock)
+    const [started, finished] = [deferred(), deferred()]
+    server.handle('test/slow', noRequirements, () => {
+      started.resolve()
+      return finished.promise
+    })
+    const call = calls(t, using(callerKey)).call(lan, 'test/slow', {}, { timeout: 0 })
+    const wasCut = call.then(() => false, isUnreachable)
+    await started.promise
+    called.keyring.use(readEncryptionKey(testKeys.other).id)
+    called.keyring.remove(readEncryptionKey(testKeys.one).id)
+    await clock.advance(removedKeyGraceMs)
+    finished.resolve()
+    t.equal(await wasCut, isClosed)
   })
-  const cut = failure(calls(t, testIdentity()).call(lan, 'test/never', {}, { timeout: 0 }))
-  await started.promise
-  called.keyring.use(readEncryptionKey(testKeys.other).id)
-  called.keyring.remove(readEncryptionKey(testKeys.one).id)
-  await clock.advance(removedKeyGraceMs)
-  t.ok(isUnreachable(await cut))
-  never.resolve()
+}
+
+void t.test('an RPC server consults its authorizer before the handler, unless the handler does', async t => {
+  const denial = new MusterError('ACL_DENIED', 'Permission denied', { status: 403 })
+  const server = testRpcServer({ authorizer: { admit: () => Promise.reject(denial), isServer: () => false } })
+  const requirements = {
+    server: 'server',
+    permission: { resource: 'node', access: 'write', name: () => 'n1' },
+    handler: { checkedByHandler: 'it reveals nothing' },
+  } as const
+  for (const [name, requires] of Object.entries(requirements))
+    server.handle(`test/${name}`, { ...noRequirements, requires }, (_body, { isServer }) => Promise.resolve(isServer()))
+  await server.start()
+  t.teardown(() => server.close())
+  const call = (name: string) => calls(t).call(`127.0.0.1:${server.ports.lan}`, `test/${name}`, {})
+  for (const name of ['server', 'permission']) await t.rejects(call(name), { code: 'ACL_DENIED' }, name)
+  t.equal(await call('handler'), false, 'the authorizer decides whether the caller is a server')
 })

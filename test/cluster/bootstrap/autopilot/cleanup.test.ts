@@ -13,10 +13,15 @@ interface ThirdServer {
   readonly voter: boolean
   /** Its agent responds only from this second on. */
   readonly upAt?: number
+  /** Its agent no longer responds from this second on. */
+  readonly downAt?: number
 }
 
 /** Returns the servers that autopilot removes within a minute, and from which second the third can be promoted. */
-async function runForOneMinute({ status, agent, etcd, voter, upAt = 0 }: ThirdServer) {
+async function runForOneMinute(
+  { status, agent, etcd, voter, upAt = 0, downAt = Infinity }: ThirdServer,
+  cleanupDeadServers = true,
+) {
   const clock = new FakeClock()
   let second = 0
   let mayVoteAt: number | undefined
@@ -34,12 +39,12 @@ async function runForOneMinute({ status, agent, etcd, voter, upAt = 0 }: ThirdSe
     servers: () => servers,
     knownServer: () => undefined,
     configurationStore: {
-      initial: defaultAutopilot,
+      initial: { ...defaultAutopilot, cleanupDeadServers },
       read: () => Promise.resolve(undefined),
       write: () => Promise.resolve(true),
     },
     raftStatus: ({ id }) =>
-      id === 'three' && (!agent || second < upAt)
+      id === 'three' && (!agent || second < upAt || second >= downAt)
         ? Promise.reject(new Error('no answer'))
         : Promise.resolve({
             id,
@@ -80,6 +85,9 @@ t.test(
         { status: 'failed', agent: true, etcd: true, voter: true },
         [],
       ],
+      ['it has only just stopped', { status: 'failed', agent: true, etcd: false, voter: true, downAt: 49 }, []],
+      ['only the leader cannot reach it', { status: 'alive', agent: false, etcd: false, voter: true }, []],
+      ['its agent runs without its etcd', { status: 'alive', agent: true, etcd: false, voter: true }, []],
       ['it has left', { status: 'left', agent: false, etcd: true, voter: true }, ['three']],
       ['it rejoins as a learner after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
       ['it died as a learner', { status: 'failed', agent: false, etcd: false, voter: false }, ['three']],
@@ -102,4 +110,9 @@ t.test('a learner waits for the stabilization time only if it was unhealthy beyo
     [5, 16],
   ] as const)
     t.equal((await runForOneMinute({ ...learner, upAt })).mayVoteAt, mayVoteAt, `healthy after ${upAt} s`)
+})
+
+t.test('autopilot removes no server if cleanup_dead_servers is off', async t => {
+  const dead = { status: 'failed', agent: false, etcd: false, voter: true } as const
+  t.strictSame((await runForOneMinute(dead, false)).removed, [])
 })

@@ -3,6 +3,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import { PersistedViews, RemoteTokenResolver } from '../../../../src/cluster/index.js'
 import { MusterError } from '../../../../src/lib/errors.js'
+import { decodeViewsFile, encodeViewsFile } from '../../../../src/cluster/client/views/views-file.js'
 import { assertPrivateMode } from '../../../support/file-mode.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
@@ -146,4 +147,24 @@ void t.test('a client agent logs and ignores a damaged DNS cache file', async t 
   const { resolveDb, log } = await start({})
   t.equal(await resolveDb(), undefined)
   t.strictSame(log.messages('warn'), ['ignoring the persisted DNS views'])
+})
+
+void t.test("a down policy that uses no cache deletes a client agent's DNS cache file", async t => {
+  const { agent, start, file } = await agentWithView(t)
+  await agent.stop()
+  t.ok(fs.existsSync(file))
+  await (await start({ token: secret, downPolicy: 'deny' })).stop()
+  t.notOk(fs.existsSync(file))
+})
+
+void t.test('a saved DNS view is restored only into its own datacenter', async t => {
+  const { agent, file } = await agentWithView(t, {})
+  await agent.stop()
+  const saved = decodeViewsFile(fs.readFileSync(file, 'utf8'))
+  const datacenters = [...saved.datacenters, { name: 'dc2', currentAt: 0, views: [] }]
+  const restored = decodeViewsFile(await encodeViewsFile({ ...saved, datacenters }))
+  t.strictSame(
+    restored.datacenters.map(({ views }) => [...views].length > 0),
+    [true, false],
+  )
 })
