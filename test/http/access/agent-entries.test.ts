@@ -5,8 +5,10 @@ import {
   requireServiceWriteById,
 } from '../../../src/http/access/agent-entries.js'
 import { register } from '../../../src/catalog/index.js'
+import { checkFromApi, serviceFromApi } from '../../../src/config/index.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { callerAllowed } from '../../support/caller.js'
+import { startWorld } from './world.js'
 
 const agent = {
   services: () => new Map([['id1', { definition: { name: 'web' } }]]),
@@ -61,3 +63,26 @@ t.test(
     )
   },
 )
+
+t.test('an alias of a service that does not exist yet is denied if the token cannot read some service', async t => {
+  const { put, holder } = await startWorld(t)
+  const rules = 'node "n1" { policy = "write" } service_prefix "" { policy = "read" } service "db" { policy = "deny" }'
+  const headers = { 'X-Consul-Token': await holder(rules) }
+  const register = (AliasService: string) => put('/v1/agent/check/register', { Name: 'a', AliasService }, { headers })
+  t.strictSame([(await register('api-1')).status, (await register('absent')).status], [200, 403])
+})
+
+t.test('a registration that reuses an ID is denied before the existing definition affects the response', async t => {
+  const { put, holder, agent, settings } = await startWorld(t)
+  agent.expansion.secrets.add('hunter2-hunter2')
+  const check = { HTTP: 'http://127.0.0.1/hunter2-hunter2', Interval: '10s' }
+  await agent.registerCheck(checkFromApi({ Name: 'probe', ...check }, settings))
+  const definition = serviceFromApi({ Name: 'db', TagsFromChecks: { primary: check } }, settings)
+  await agent.registerService({ definition, replaceExistingChecks: false })
+  const headers = { 'X-Consul-Token': await holder('service "api" { policy = "write" }') }
+  for (const [kind, body] of [
+    ['check', { ID: 'probe', Name: 'mine', ServiceID: 'api-1' }],
+    ['service', { ID: 'db', Service: 'api', TagsFromChecks: { primary: {} } }],
+  ] as const)
+    t.equal((await put(`/v1/agent/${kind}/register`, { ...body, Origin: '' }, { headers })).status, 403, kind)
+})

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { register, setOrigin } from '../../../src/catalog/index.js'
+import { declaredNodeId } from '../../../src/model/catalog/declared.js'
 import { addToken, byName } from '../../acl/store/requests.js'
 import { ids, startWorld, type World } from './world.js'
 
@@ -47,6 +48,7 @@ const agentWrites: readonly Write[] = [
   ['agent/check/deregister/beat'],
   ['agent/service/deregister/api-1'],
   ['agent/maintenance?enable=true'],
+  ['agent/maintenance?enable=false&node=mine'],
   ['agent/token/dns', { Token: '' }],
 ]
 
@@ -79,7 +81,9 @@ void t.test(
     const token = await boundTo(world, 'mine')
     t.equal((await put(world, token, 'catalog/register', { ...mine, Service: web })).status, 200)
     const checks = [{ id: 'ping', name: 'ping', serviceId: 'web', type: 'ttl' }]
-    await world.catalog.execute(register({ node: 'nas', address: '192.0.2.3', service: { name: 'web' }, checks }))
+    await world.catalog.execute(
+      register({ node: 'nas', id: declaredNodeId('nas'), address: '192.0.2.3', service: { name: 'web' }, checks }),
+    )
     await world.catalog.execute(setOrigin('node', 'nas', { location: 'conf/nodes.json:2' }))
     await t.resolves(
       assertDenied(world, token, [
@@ -96,6 +100,7 @@ void t.test(
         ['snapshot', ''],
       ]),
     )
+    await t.resolves(assertDenied(world, await boundTo(world, 'n1'), [['agent/check/fail/ping?node=nas']]))
     t.equal((await put(world, token, 'kv/app/key', 'x')).status, 200, 'keys depend on the policies alone')
     await world.catalog.execute(register({ node: 'mine', skipNodeUpdate: true, service: { name: 'consul' } }))
     const tagged = { ...mine, Service: { Service: 'consul', Tags: ['a'] } }

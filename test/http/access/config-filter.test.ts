@@ -108,3 +108,21 @@ t.test(
     t.strictSame(shown('node:read:n1', 'service:read:*'), ['web1', 'n1', 'disk', 'removed'])
   },
 )
+
+t.test('a plan does not quote a diagnostic that involves a file whose contents were not checked', async t => {
+  const unchecked = { path: 'new', subjects: [{ kind: 'unchecked' }], diagnostics: [] }
+  const diagnostics = [
+    ['new', 'web'],
+    ['web', 'new'],
+  ].map(([at, other]) => ({
+    severity: 'error',
+    code: 'duplicate',
+    message: 'a hidden name',
+    at: { file: at },
+    other: { file: other },
+  }))
+  const report = { files: [files[0], unchecked], changes: [], diagnostics, removalsWait: [] } as unknown as Report
+  const shown = filterFor('service:read:web').plan(report).diagnostics
+  t.equal(shown.length, 2)
+  t.notMatch(JSON.stringify(shown), 'a hidden name')
+})

@@ -62,3 +62,11 @@ void t.test(
     }
   },
 )
+
+void t.test('a plan masks secrets in the previews of templates', async t => {
+  const previews = [{ destination: secret, origin: 'a:1', diff: { text: `+${secret}`, redacted: '', reads: [] } }]
+  const templates = { plan: () => Promise.resolve({ previews }) } as unknown as HttpServerOptions['templates']
+  const { agent, get } = await serve(t, {}, { templates })
+  agent.expansion.secrets.add(secret)
+  t.match((await get('/v1/agent/plan')).json(), { Templates: [{ Destination: '<hidden>', Diff: '+<hidden>' }] })
+})

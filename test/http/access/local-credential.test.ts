@@ -2,6 +2,8 @@ import t from 'tap'
 import { localCredentialHeader } from '../../../src/model/acl/local-credential.js'
 import { localCredential } from '../support/acl.js'
 import { startWorld } from './world.js'
+import { testRpcServer } from '../../support/rpc-server.js'
+import { sendRequest } from '../support/send-request.js'
 
 const withCredential = (secret = localCredential.secret, more = {}) => ({
   headers: { [localCredentialHeader]: secret, ...more },
@@ -25,4 +27,16 @@ void t.test('requests with and without the local credential do not share a cache
   const { get } = await startWorld(t)
   const names = async (options = {}) => Object.keys((await get('/v1/agent/services', options)).json() as object)
   for (let round = 0; round < 3; round++) t.strictSame([await names(), await names(withCredential())], [[], ['api-1']])
+})
+
+void t.test('the local credential does not count on a cluster port', async t => {
+  const { server, put } = await startWorld(t)
+  const rpc = testRpcServer()
+  rpc.serveApi(server.serve)
+  await rpc.start()
+  t.teardown(() => rpc.close())
+  const path = '/v1/agent/service/deregister/api-1'
+  const options = { method: 'PUT', ...withCredential(undefined, { 'muster-protocol': '1-1' }) }
+  t.match(await sendRequest(rpc.ports.lan, path, options), { status: 403, body: /^Permission denied/ })
+  t.equal((await put(path, undefined, withCredential())).status, 200)
 })

@@ -1,7 +1,13 @@
+import fs from 'node:fs'
+import http from 'node:http'
 import t from 'tap'
+import { deferred } from '../../../src/lib/async/deferred.js'
+import { deleteToken } from '../../../src/acl/store/index.js'
 import { until } from '../../support/until.js'
 import { openStream } from '../support/open-stream.js'
 import { ids, startWorld, type World } from './world.js'
+import { addToken, byName } from '../../acl/store/requests.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const rules = ['agent', 'event', 'key', 'node', 'service', 'session']
   .map(word => `${word}_prefix "" { policy = "read" }`)
@@ -89,4 +95,92 @@ void t.test('the log stream ends when its token can no longer read all keys', as
   await acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: `${rules}\nkey "db" { policy = "deny" }` })
   await until('the monitor has ended', () => '/v1/agent/monitor' in ended, 3000)
   t.equal(ended['/v1/agent/monitor'], 200)
+})
+
+/** Creates a management token. `revoke` deletes it. */
+async function revocable({ catalog }: World) {
+  const { accessor, secret } = await addToken(catalog, { policies: [byName('global-management')] })
+  return { headers: { 'X-Consul-Token': secret }, revoke: () => catalog.execute(deleteToken(accessor, '')) }
+}
+
+void t.test('a profile is not returned to a token that is deleted while it runs', async t => {
+  const world = await startWorld(t)
+  world.server.update({ ...world.settings, enableDebug: true })
+  const { headers, revoke } = await revocable(world)
+  const both = [1, 2].map(async () => (await world.get('/debug/pprof/heap?seconds=300', { headers })).status)
+  t.equal(await Promise.race(both), 409, 'the other one runs')
+  await revoke()
+  t.strictSame((await Promise.all(both)).sort(), [403, 409])
+})
+
+void t.test('a snapshot is not saved for a token that is deleted while its request is queued', async t => {
+  const world = await startWorld(t)
+  const { headers, revoke } = await revocable(world)
+  const [started, released] = [deferred(), deferred()]
+  const save = world.catalog.save.bind(world.catalog)
+  world.catalog.save = async options => {
+    started.resolve()
+    await released.promise
+    return save(options)
+  }
+  const both = [1, 2].map(async () => (await world.get('/v1/snapshot', { headers })).status)
+  await started.promise
+  // A later round trip, by whose end the second request has arrived.
+  await world.get('/v1/status/leader')
+  await revoke()
+  released.resolve()
+  t.strictSame((await Promise.all(both)).sort(), [200, 403])
+})
+
+void t.test('a snapshot is not restored for a token that is deleted during the upload', async t => {
+  const world = await startWorld(t)
+  const dataDir = temporaryDirectory(t)
+  world.server.update({ ...world.settings, dataDir })
+  const { headers, revoke } = await revocable(world)
+  const { bytes } = await world.get('/v1/snapshot', { headers })
+  const upload = http.request(`http://127.0.0.1:${world.port}/v1/snapshot`, { method: 'PUT', headers, agent: false })
+  const response = new Promise<http.IncomingMessage>(resolve => upload.once('response', resolve))
+  upload.write(bytes)
+  await until('the upload has started', () => fs.readdirSync(dataDir).length === 1)
+  await revoke()
+  const before = world.state()
+  upload.end()
+  t.equal((await response).resume().statusCode, 403)
+  t.equal(world.state(), before)
+})
+
+/** Starts a blocking read of the agent's service `api-1` with a token that may read only the service `api`. */
+async function waitingForService(t: Parameters<typeof startWorld>[0]) {
+  const world = await startWorld(t)
+  const { agent } = world
+  const policy = await acl(world, 'policy', { Name: 'reader', Rules: 'service "api" { policy = "read" }' })
+  const headers = { 'X-Consul-Token': (await acl(world, 'token', { Policies: [{ Name: 'reader' }] })).SecretID }
+  const waits = t.capture(agent, 'waitForService', agent.waitForService.bind(agent))
+  const path = `/v1/agent/service/api-1?hash=${agent.services().get('api-1')?.contentHash}`
+  const seen: { status?: number } = {}
+  void world.get(path, { headers }).then(({ status }) => (seen.status = status))
+  await until('the read blocks', () => waits.calls.length === 1)
+  return { world, policy, path, waits, status: () => until('the read ends', () => seen.status, 3000) }
+}
+
+void t.test("a read of an agent's service does not block without permission, and ends when that is lost", async t => {
+  const { world, policy, path, waits, status } = await waitingForService(t)
+  t.equal((await world.get(`${path}&wait=10ms`)).status, 403)
+  t.equal(waits.calls.length, 1, 'blocking would confirm the hash')
+  await acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: '' })
+  t.equal(await status(), 403)
+})
+
+void t.test('a blocking read is denied if a service that its token cannot read takes over the ID', async t => {
+  const { world, status } = await waitingForService(t)
+  const headers = { 'X-Consul-Token': ids.manager }
+  await world.put('/v1/agent/service/register', { ID: 'api-1', Name: 'vault' }, { headers })
+  t.equal(await status(), 403)
+})
+
+void t.test('a read of a key does not block without permission, which would reveal when the key changes', async t => {
+  const { get } = await startWorld(t)
+  const seen: { status?: number } = {}
+  void get('/v1/kv/app/key?index=1000000').then(({ status }) => (seen.status = status))
+  t.equal(await until('the read ends', () => seen.status, 3000), 403)
 })

@@ -51,6 +51,7 @@ export async function serve(
       | 'declarations'
       | 'externalChecks'
       | 'joinTokens'
+      | 'templates'
     >
   > & {
     readonly otherServers?: ChangeLogs['otherServers']
@@ -94,6 +95,7 @@ export async function serve(
     declarations: options.declarations,
     externalChecks: options.externalChecks,
     joinTokens: options.joinTokens,
+    templates: options.templates,
     ...(options.forward && { forward: options.forward }),
     ...(options.lastContact && { lastContact: options.lastContact }),
   })
