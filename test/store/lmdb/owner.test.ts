@@ -14,6 +14,9 @@ void t.test('the LMDB directory lock is held only while the process that wrote i
   const record: Owner = { pid: 20, token: 'x', boot: 'boot-1', started: '500' }
   const cases: [string, Owner, ProcessTable, boolean][] = [
     ['a running process', record, table({}), true],
+    ['a running process whose record has no boot ID or start time', { pid: 20, token: 'x' }, table({}), true],
+    ['a running process if the boot ID is unreadable', record, table({ boot: () => undefined }), true],
+    ['a running process whose start time is unreadable', record, table({ started: () => undefined }), true],
     ['a dead process', record, table({ isAlive: () => false }), false],
     ['another process with the same PID', record, table({ started: () => '501' }), false],
     ['a process from before the last boot', record, table({ boot: () => 'boot-2' }), false],
