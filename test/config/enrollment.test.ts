@@ -84,6 +84,7 @@ void t.test('after a change of the host name, only a client agent that can enrol
   t.equal(outcome(withFile, { enrollment }), 'host-2 pending, ACLs true')
   t.equal(outcome({ node_name: 'other' }, { enrollment }), 'other pending, ACLs true')
   t.equal(outcome(withFile, { enrollment: ofServer, etcd: true }), 'host-1 done, ACLs true')
+  t.equal(outcome({ node_name: 'other' }, { enrollment: ofServer, etcd: true }), 'other done, ACLs true')
   t.end()
 })
 

@@ -13,6 +13,7 @@ void t.test('what cannot be read from an invalid file requires the widest permis
     ['{service: {', ['unchecked', 'unknown']],
     ['{nodes: [{', ['any-node', 'unchecked', 'unknown']],
     ['{nodes: [{name: 1}]}', ['any-node', 'unchecked', 'unknown']],
+    ['{nodes: [{name: "a", services: 1}]}', ['any-node', 'unchecked', 'unknown']],
     ['{kv: [{key: "a", value: ""}]}', ['key a']],
     ['{kv: [{value: ""}]}', ['prefix ']],
     ['{acl: {declared: {}}}', ['acl']],

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import t from 'tap'
 import { changeDetails, defineService, difference, parseServiceText, readRedactedFile } from '../../src/config/index.js'
-import { maskDiagnostics } from '../../src/config/read/mask-diagnostics.js'
+import { maskDiagnostics, maskExpanded } from '../../src/config/read/mask-diagnostics.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
 import { openConf } from './support.js'
 
@@ -53,4 +53,9 @@ void t.test('a config file is shown without its secrets, and on request without 
   const file = { path: path.join(folder, 'a.json'), format: 'json' } as const
   t.match((await readRedactedFile(file))?.text, /^\{token: "\W+"\} \/\/ a note$/)
   t.notMatch((await readRedactedFile(file, { masksComments: true }))?.text ?? 'note', /note|Xw3k/)
+})
+
+void t.test('a diagnostic that quotes no source text has no expanded secret in its message or hint', async t => {
+  const diagnostic = { severity: 'error', code: 'bad-value', message: secret, hint: secret } as const
+  t.strictSame(maskExpanded([diagnostic], secrets), [{ ...diagnostic, message: '<hidden>', hint: '<hidden>' }])
 })

@@ -267,3 +267,9 @@ t.test('file events from a moved or replaced config directory remove no services
   t.strictSame(services(conf.source.load()), [], 'an explicit reload accepts the empty directory')
   t.end()
 })
+
+t.test('reading an HCL file that may be half written requires permission on the services of both versions', t => {
+  const { files } = hcl(t, block('a') + block('b')).at(0, block('a'))
+  t.match(JSON.stringify(files[0]?.subjects), /"name":"b"/)
+  t.end()
+})

@@ -1,6 +1,7 @@
 import path from 'node:path'
 import t from 'tap'
 import type { ConfigLoad } from '../../src/config/index.js'
+import { failOn } from '../support/failing-fs.js'
 import { findings, states } from './support.js'
 import { watchedConf } from './timed-conf.js'
 
@@ -214,4 +215,27 @@ t.test('a revocation in acl.declared applies while the other settings are held',
     t.equal(policies(conf.change({ 'acl.json': acl('raed') })), 'read', 'invalid rules revoke nothing')
   }
   t.end()
+})
+
+t.test('a removed service returns if a file that may declare it breaks in the same deployment', async t => {
+  for (const [name, content, expected] of [
+    ['another name', '{service: {name: "db"', 'a'],
+    ['double quotes', '{service: {name: "web"', 'a web'],
+    ['single quotes', "{service: {name: 'web'", 'a web'],
+    ['unreadable', '{}', 'a web'],
+  ] as const)
+    await t.test(`a broken file: ${name}`, async t => {
+      const conf = watchedConf(t, { 'a.json': services('a', 'web') })
+      conf.change({ 'a.json': services('a') })
+      if (name === 'unreadable') failOn(t, 'openSync', conf.path('b.json'))
+      t.equal(ids(conf.change({ 'b.json': content })), expected)
+    })
+})
+
+t.test('a held removal waits for the rest of the deployment that fixes the invalid file', async t => {
+  const conf = watchedConf(t, { 'a.json': services('a', 'web') })
+  conf.change({ 'a.json': services('a'), 'b.json': typo(services('web')) })
+  t.equal(ids(conf.wait(60_000)), 'a web')
+  t.equal(ids(conf.change({ 'b.json': {} })), 'a web')
+  t.equal(ids(conf.wait(3000)), 'a')
 })

@@ -133,7 +133,8 @@ t.test('each verify_* key turns verification on, and is an error without the fil
   t.match(attempt({ ...pair, verify_outgoing: true }).tls, { internalRpc: { verifyOutgoing: true } })
   for (const key of ['verify_incoming', 'verify_incoming_https', 'verify_incoming_rpc']) {
     t.match(errorsOf({ ...pair, ca_file: '', [key]: true }), [/no CA certificates/], key)
-    t.match(errorsOf({ ca_file: 'ca', [key]: true }), [/requires either a Cert and Key pair/], key)
+    for (const files of [{}, { cert_file: 'cert' }, { key_file: 'key' }])
+      t.match(errorsOf({ ...files, ca_file: 'ca', [key]: true }).join(), /requires either a Cert and Key pair/, key)
     t.strictSame(errorsOf({ ...pair, ca_file: '', ca_path: 'cas', [key]: true }), [], key)
   }
   t.match(errorsOf({ server: false, auto_encrypt: { tls: true } }).join(), /no CA certificate provided/)

@@ -143,3 +143,56 @@ void t.test('a scheduled snapshot is private in any directory', async t => {
   const name = formatSnapshotName({ time: 0, node: 's1', clusterId: secrets.agent, sequence: 1 })
   t.match(files.describe(at(`keys/${name}`)), /snapshot/)
 })
+
+void t.test('a config or data directory that replaces another is private at once', async t => {
+  for (const [directory, what] of [
+    ['conf', descriptions.config],
+    ['data', descriptions.data],
+  ] as const) {
+    const { at, files } = openAgent(t, ['data/a', 'next/new.json'])
+    // The index seems to take an hour to build, so it does not expire.
+    const times = [0, 3_600_000]
+    const { restore } = t.capture(performance, 'now', () => times.shift() ?? 0)
+    const before = files.describe(at('next/new.json'))
+    fs.renameSync(at(directory), at('previous'))
+    fs.renameSync(at('next'), at(directory))
+    const after = files.describe(at(`${directory}/new.json`))
+    restore()
+    t.strictSame([before, after], [undefined, what])
+  }
+})
+
+void t.test('a config file on the command line is private, and so is the secret file of a running token', async t => {
+  const { at, declared, settings } = openAgent(t, ['keys/web', 'keys/agent.json', 'keys/other.json'])
+  const configFiles = { ...declared.configFiles, paths: [at('keys/agent.json')], secretFiles: [] }
+  const files = new PrivateFiles({ ...declared, configFiles }, settings)
+  t.strictSame(
+    ['keys/agent.json', 'keys/web', 'keys/other.json'].map(name => files.describe(at(name))),
+    [descriptions.config, descriptions.secret, undefined],
+  )
+})
+
+void t.test("the command line's settings are private, and a package.json only if it has some", async t => {
+  const packages = { 'app/package.json': { muster: { token: 'a' } }, 'package.json': { name: 'a' } }
+  const { at, files } = openAgent(t, ['app/.musterrc'], packages)
+  const { restore } = t.capture(process, 'cwd', () => at('app'))
+  const found = ['app/.musterrc', ...Object.keys(packages)].map(name => files.describe(at(name)))
+  restore()
+  t.strictSame(found, [descriptions.secret, descriptions.secret, undefined])
+})
+
+void t.test('the target of a link is private if the link is a config file or a secret data file', links, async t => {
+  const { at, files } = openAgent(t, ['data/a', 'www/tokens', 'www/web', 'www/web~'])
+  fs.symlinkSync(at('www/tokens'), at('data/acl-tokens.json'))
+  fs.symlinkSync(at('www/web'), at('conf/web.json'))
+  t.strictSame(
+    ['www/tokens', 'www/web', 'www/web~'].map(name => files.describe(at(name))),
+    [descriptions.data, descriptions.config, descriptions.config],
+  )
+})
+
+void t.test("only a value that resembles a process's environment counts as leaked from it", needs('Linux'), async t => {
+  const { files } = openAgent(t, [])
+  const isLeaked = (value: string) => files.isOriginOf(Buffer.from(value), '/proc/self/environ', '')
+  t.strictSame(['A=1\0', 'my value'].map(isLeaked), [true, false])
+})
