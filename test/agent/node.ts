@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
 import { Agent, catalogTarget, noPersistence, openPersistence, resolveNodeId } from '../../src/agent/index.js'
+import type { NamedFiles } from '../../src/agent/sources/files/reload.js'
 import { Catalog } from '../../src/catalog/index.js'
 import { createCheckRunner, type RunnerDependencies } from '../../src/checks/index.js'
 import { ClusterMembership } from '../../src/cluster/index.js'
@@ -53,6 +54,7 @@ export async function startNode(
     watch?: boolean
     catalog?: Catalog
     beforeStart?: (agent: Agent) => Promise<void>
+    readNamedFiles?: NamedFiles
     onRunner?: (deps: RunnerDependencies) => void
   } = {},
 ) {
@@ -124,6 +126,7 @@ export async function startNode(
     source,
     configPaths: configPaths(flags),
     readsAnyName: false,
+    readNamedFiles: options.readNamedFiles,
     catalog,
     target: catalogTarget(catalog),
     tokens: { agent: '', configFileServiceRegistration: '', default: '' },

@@ -25,7 +25,9 @@ function manualSource(name: string) {
   const origin = { file: name, line: 1, column: 1 }
   const declare = (...services: readonly ServiceDefinition[]) =>
     update?.({ services: new Map(services.map(one => [one.id, { definition: one, origin }])), checks: new Map() })
-  return { source, declare }
+  const declareChecks = (...checks: readonly CheckDefinition[]) =>
+    update?.({ services: new Map(), checks: new Map(checks.map(one => [one.id, { definition: one, origin }])) })
+  return { source, declare, declareChecks }
 }
 
 async function twoSources() {
@@ -46,7 +48,7 @@ async function twoSources() {
   await new ServiceSources([first.source, second.source], { local, registrations, settings: settingsWith, log }).start()
   const running = () =>
     [...local.services().values()].map(one => `${one.definition.id} ${originText(one.origin)}`).sort()
-  return { first, second, running, log }
+  return { first, second, local, running, log }
 }
 
 t.test('if two sources (such as files and Docker) declare one service ID, the first listed source wins', async t => {
@@ -68,4 +70,11 @@ t.test('a declared service with a script check is skipped if its source (e.g. Do
   first.declare(service('db'), service('web', { checks: [check('web:1', { serviceId: 'web', kind })] }))
   t.strictSame(running(), ['db first'])
   t.strictSame(log.messages('warn'), ['skipped a declaration because its source may not run scripts'])
+})
+
+t.test('a declared script check without a service is skipped if its source forbids scripts', async t => {
+  const { first, local } = await twoSources()
+  const kind = { type: 'script', args: ['true'] } as unknown as CheckDefinition['kind']
+  first.declareChecks(check('plain'), check('script', { kind }))
+  t.strictSame([...local.checks().keys()], ['plain'])
 })

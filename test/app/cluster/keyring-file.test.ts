@@ -5,9 +5,11 @@ import { openKeyring, removeForeignKeyring } from '../../../src/app/cluster/keyr
 import { readEncryptionKey } from '../../../src/lib/tls/index.js'
 import { settingsWith } from '../../http/support/settings.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
+import { recordFlushes } from '../../support/flushes.js'
 import { testKeys } from '../../support/identity.js'
 import { needs } from '../../support/needs.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import { temporaryDirectory } from '../../support/temporary-directory.js'
 
 const { one, other } = testKeys
 
@@ -64,4 +66,11 @@ t.test('only the agent can enter the directory of the keyring file', needs('file
   const settings = settingsWith({ dataDir: t.testdir(), encryption })
   openKeyring(settings, new RecordingLog())
   t.equal(fs.statSync(path.join(settings.dataDir, 'serf')).mode & 0o777, 0o700)
+})
+
+t.test('a new keyring file and its new directory are both flushed', needs('Linux'), async t => {
+  const dataDir = temporaryDirectory(t)
+  const flushed = await recordFlushes(t, dataDir)
+  openKeyring(settingsWith({ dataDir, encryption: { ...settingsWith().encryption, encrypt: one } }), new RecordingLog())
+  t.strictSame(flushed, ['.', 'serf/local.keyring.tmp', 'serf'])
 })

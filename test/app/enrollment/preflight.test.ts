@@ -54,5 +54,6 @@ void t.test('a machine does not enroll with a role, a key or a token that would 
   t.match(await check(t, { written: { acl: { tokens: { agent: 'own' } } } }), /has tokens already/)
   t.match(await check(t, { data: { 'acl-tokens.json': { agent: 'own' } } }), /has tokens already/)
   t.match(await check(t, { written: { server: true } }), /contradicts/)
+  t.match(await check(t, { written: { server: true, bootstrap: true }, server: true }), /contradicts/)
   t.match(await check(t, { written: { server: false }, server: true }), /contradicts/)
 })

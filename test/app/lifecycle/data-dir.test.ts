@@ -3,6 +3,7 @@ import path from 'node:path'
 import t from 'tap'
 import { markFormat, openDataDir, removeStaleTempFiles } from '../../../src/app/lifecycle/data-dir.js'
 import { writePidFile } from '../../../src/app/lifecycle/pid-file.js'
+import { recordDataDir } from '../../../src/app/lifecycle/previous-data-dir.js'
 import { persistRole } from '../../../src/app/lifecycle/role-file.js'
 import { platform } from '../../../src/lib/platform/index.js'
 import { writeFiles } from '../../declared/datacenter.js'
@@ -72,3 +73,24 @@ void t.test("another running agent's PID file is neither overwritten nor removed
     t.notOk(fs.existsSync(file), commandLine.join(' '))
   }
 })
+
+void t.test('only the agent can enter the directory that records its data directory', needs('file modes'), async t => {
+  const directory = path.join(temporaryDirectory(t), 'state')
+  t.intercept(process, 'env', { value: { STATE_DIRECTORY: directory } })
+  recordDataDir([], { settings: settingsWith({ dataDir: 'data' }), settingOrigin: () => ({}) } as never, log)
+  t.equal(fs.statSync(directory).mode & 0o777, 0o700)
+})
+
+void t.test(
+  'where files inherit permissions, a new data directory is restricted and an existing one is not',
+  async t => {
+    const dataDir = path.join(temporaryDirectory(t), 'data')
+    const restricted: string[] = []
+    const restrictCommand = (file: string): undefined => void restricted.push(file)
+    t.intercept(platform, 'files', { value: { ...platform.files, restrictCommand } })
+    for (const expected of [[dataDir], []]) {
+      await openDataDir(dataDir, new FakeClock(), log).discard()
+      t.strictSame(restricted.splice(0), expected)
+    }
+  },
+)

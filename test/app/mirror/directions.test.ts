@@ -13,9 +13,9 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { until } from '../../support/until.js'
 
-async function open(t: Test) {
+async function open(t: Test, responses: Parameters<typeof startApiStub>[1] = {}) {
   const { catalog } = await openCatalog(t)
-  const { port } = await startApiStub(t, {})
+  const { port } = await startApiStub(t, responses)
   const settings = settingsWith({ mirror: { ...settingsWith().mirror, address: `http://127.0.0.1:${port}` } })
   return { catalog, settings, clock: new FakeClock(), log: new RecordingLog(), metrics: new RecordingMetrics() }
 }
@@ -60,4 +60,44 @@ void t.test('the export runs only if it is enabled, and not beside a server that
   })
   t.match(problems(), [{ cause: 'a server still runs muster 0.3.0' }])
   enabled.close()
+})
+
+/** Runs one round of the export. Returns whether it has looked up what is public here. */
+async function consultsPermissions(t: Test, allowUnprotected: boolean, hasQuorum = true): Promise<boolean> {
+  const lists = ['catalog/nodes', 'internal/ui/nodes', 'agent/members']
+  const deps = await open(
+    t,
+    Object.fromEntries(lists.map(one => [`GET /v1/${one}`, { body: [{ Node: 'a', Name: 'a' }] }])),
+  )
+  const barrier = t.capture(deps.catalog, 'barrier', () =>
+    hasQuorum ? Promise.resolve() : Promise.reject(new Error('no quorum')),
+  )
+  let isConsulted = false
+  const anyone = async () => {
+    isConsulted = true
+    return []
+  }
+  const running = new MirrorExport({ ...deps, anyone }).start({
+    ...deps.settings.mirror,
+    export: true,
+    allowUnprotected,
+  })
+  t.teardown(() => {
+    running.close()
+  })
+  await until('the round has read Consul', async () => {
+    await deps.clock.advance(100)
+    return isConsulted || barrier.calls.length > 0
+  })
+  await nextTurn()
+  return isConsulted
+}
+
+void t.test('a round of the export ends early on a server without a quorum', async t => {
+  t.equal(await consultsPermissions(t, false, false), false)
+})
+
+void t.test('the export protects data unless allow_unprotected is set', async t => {
+  t.equal(await consultsPermissions(t, false), true)
+  t.equal(await consultsPermissions(t, true), false)
 })

@@ -299,3 +299,13 @@ t.test('a setting that needs a restart is reported and logged without the secret
   t.match((await agent.reload('api')).needsRestart, [{ running: '/run/<hidden>', written: '/run/<hidden>' }])
   t.notMatch(JSON.stringify(log.lines), 'hunter2')
 })
+
+t.test('an error about a file that the settings name is reported without the secrets in it', async t => {
+  const at = agentDirs(t, { 'secret.txt': 'hunter2-hunter2' })
+  at.write('agent.json', { pid_file: `/run/\${file:${path.join(at.conf, 'secret.txt')}}` })
+  const { agent } = await startNode(t, at, {
+    env: {},
+    readNamedFiles: ({ pidFile }) => [{ severity: 'error', code: 'bad-value', message: `cannot read ${pidFile}` }],
+  })
+  t.match(JSON.stringify((await agent.reload('api')).diagnostics), 'cannot read /run/<hidden>')
+})

@@ -1,0 +1,37 @@
+import t, { type Test } from 'tap'
+import { findExposure } from '../../../../src/backup/consul/mirror/exposure.js'
+import { copyNodes } from '../../../../src/backup/consul/mirror/nodes.js'
+import { startMirror } from '../../../../src/catalog/index.js'
+import { unrestrictedCaller } from '../../../../src/policy/index.js'
+import { openCatalog } from '../../../catalog/samples.js'
+import { startApiStub, type StubResponse } from '../../../support/api-stub.js'
+
+const { signal } = new AbortController()
+const nodes = [{ Node: 'db', Address: '192.0.2.1' }]
+
+/** A Consul that requires a token for everything. */
+async function consul(t: Test, listing: StubResponse = { body: nodes }) {
+  const { port } = await startApiStub(t, {
+    'GET /v1/internal/ui/nodes': listing,
+    'POST /v1/internal/acl/authorize': { body: [] },
+  })
+  return { address: `http://127.0.0.1:${port}`, token: 'secret', caCert: '' }
+}
+
+/** A cluster without ACLs that has mirrored the nodes of a source. */
+async function mirrored(t: Test, source: Awaited<ReturnType<typeof consul>>) {
+  const { catalog } = await openCatalog(t)
+  await catalog.execute(startMirror({ address: source.address, prefixes: [], excluded: [] }))
+  await copyNodes({ catalog, source, onOwnCopies: () => undefined }, signal, JSON.stringify(nodes))
+  return { catalog, source, prefixes: [], anyone: [unrestrictedCaller.authorizer] }
+}
+
+void t.test('copies from one source do not excuse exposing the data of another', async t => {
+  const deps = await mirrored(t, await consul(t))
+  t.equal((await findExposure(deps, signal))?.isEstablished, true)
+  t.equal((await findExposure({ ...deps, source: await consul(t) }, signal))?.isEstablished, false)
+})
+
+void t.test('a listing that cannot be read does not count as exposing nothing', async t => {
+  await t.rejects(findExposure(await mirrored(t, await consul(t, { body: '[{' })), signal))
+})
