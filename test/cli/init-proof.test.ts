@@ -18,29 +18,44 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const [management, credential] = [uuid('1'), 'a'.repeat(64)]
 
-/** Repeats `muster init` against an agent that runs with `agentsToken`. */
-async function init(t: Test, agentsToken: string) {
+/** Runs `muster init` against an agent that has `agentsToken`. It is a repetition unless `restartStatus` is given. */
+async function init(t: Test, agentsToken: string, restartStatus?: number) {
   const home = temporaryDirectory(t)
   const [File, credentialFile] = [path.join(home, initFileName), path.join(home, 'local-credential')]
-  writeFiles(home, { [initFileName]: { acl: { enabled: true, tokens: { initial_management: management } } } })
+  if (restartStatus === undefined)
+    writeFiles(home, { [initFileName]: { acl: { enabled: true, tokens: { initial_management: management } } } })
   fs.writeFileSync(credentialFile, credential)
   const received: string[] = []
-  const server = http.createServer(({ url = '', rawHeaders, socket }, response) => {
+  const server = http.createServer(({ method, url = '', rawHeaders, socket }, response) => {
     received.push(...rawHeaders)
     const { pathname, searchParams } = new URL(url, 'http://localhost')
     const proof = localCredentialProof(credential, searchParams.get('nonce') ?? '', localConnectionName(socket) ?? '')
-    const plan = { File, State: 'active', Warnings: [], Proof: initProof(agentsToken, credential) }
+    const State = restartStatus === undefined ? 'active' : 'missing'
+    const plan = {
+      File,
+      State,
+      Uid: process.geteuid?.(),
+      Bind: '',
+      Warnings: [],
+      Proof: initProof(agentsToken, credential),
+    }
     if (pathname === localCredentialRoute) response.end(JSON.stringify({ File: credentialFile, Proofs: [proof] }))
-    else if (pathname === initRoute) response.end(JSON.stringify(plan))
+    else if (pathname === initRoute)
+      response.writeHead(method === 'PUT' ? (restartStatus ?? 400) : 200).end(JSON.stringify(plan))
     else response.writeHead(400).end()
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.teardown(() => void server.close())
   const { err } = await commandLine(['init'], { port: (server.address() as AddressInfo).port, env: { HOME: home } })
-  return { err, hasSentToken: received.some(header => header.includes(management)) }
+  return { err, hasFile: fs.existsSync(File), hasSentToken: received.some(header => header.includes(management)) }
 }
 
 void t.test('muster init sends the management token only to an agent that proves to have it', async t => {
   t.match(await init(t, uuid('2')), { err: /does not use the management token/, hasSentToken: false })
   t.match(await init(t, management), { hasSentToken: true })
+})
+
+void t.test('muster init retains the new file with the secrets only if the agent accepts it', async t => {
+  t.match(await init(t, management, 200), { hasFile: true })
+  t.match(await init(t, management, 409), { hasFile: false })
 })

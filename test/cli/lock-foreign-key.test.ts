@@ -1,4 +1,5 @@
 import t from 'tap'
+import { Mutex } from '../../src/cli/lock/mutex.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 
@@ -13,4 +14,14 @@ void t.test('muster lock neither overwrites nor deletes a key that is not a lock
   t.equal(code, 1)
   t.match(err, /Existing key does not match/)
   t.notMatch(requests.join('\n'), /^(?:PUT|DELETE) \S*\.lock/m)
+})
+
+void t.test('the cleanup of a lock does not delete a key that has since become an ordinary one', async t => {
+  const methods: string[] = []
+  const request = async (method: string) => {
+    methods.push(method)
+    return { status: 200, headers: {}, body: JSON.stringify([{ Key: 'job/.lock', Flags: 0, ModifyIndex: 1 }]) }
+  }
+  await t.rejects(new Mutex({ request } as never, 'job', 's').cleanup(), { code: 'LOCK_FOREIGN' })
+  t.strictSame(methods, ['GET'])
 })

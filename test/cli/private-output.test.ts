@@ -68,3 +68,13 @@ void t.test("muster debug's archive is private, and overwrites no file", async t
   await commandLine(['debug', '-capture=agent', '-output=new'], { port, cwd })
   assertPrivateMode(t, path.join(cwd, 'new.tar.gz'))
 })
+
+void t.test("muster debug's directory and its files are private", async t => {
+  const cwd = temporaryDirectory(t)
+  const { port } = await startApiStub(t, { 'GET /v1/agent/self': { body: { Config: { Version: '1' } } } })
+  const debug = () => commandLine(['debug', '-capture=agent', '-archive=false', '-output=out'], { port, cwd })
+  await debug()
+  t.equal(fs.statSync(path.join(cwd, 'out')).mode & 0o777, 0o700)
+  assertPrivateMode(t, path.join(cwd, 'out/agent.json'))
+  t.match((await debug()).err, /out already exists/)
+})

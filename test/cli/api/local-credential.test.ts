@@ -16,9 +16,9 @@ import { temporaryDirectory } from '../../support/temporary-directory.js'
 const secret = 'a'.repeat(64)
 
 /** Looks the credential up at a server that responds with `bodyOf`, given a valid proof for the request. */
-async function lookUp(t: Test, bodyOf: (proof: string) => unknown, status = 200) {
+async function lookUp(t: Test, bodyOf: (proof: string) => unknown, status = 200, known = secret) {
   const server = http.createServer(({ url = '', socket }, response) => {
-    const body = bodyOf(localCredentialProof(secret, url.split('=')[1] ?? '', localConnectionName(socket) ?? ''))
+    const body = bodyOf(localCredentialProof(known, url.split('=')[1] ?? '', localConnectionName(socket) ?? ''))
     response.writeHead(status).end(typeof body === 'string' ? body : JSON.stringify(body))
   })
   await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
@@ -77,4 +77,10 @@ t.test('the CLI does not follow a link that has the name of the credential file'
   fs.writeFileSync(path.join(directory, 'other'), secret)
   fs.symlinkSync('other', File)
   t.equal(await lookUp(t, proof => ({ File, Proofs: [proof] })), undefined)
+})
+
+t.test('the CLI ignores a credential file whose content is short enough to be guessed', async t => {
+  const File = path.join(temporaryDirectory(t), 'local-credential')
+  fs.writeFileSync(File, 'a')
+  t.equal(await lookUp(t, proof => ({ File, Proofs: [proof] }), 200, 'a'), undefined)
 })

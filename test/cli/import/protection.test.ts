@@ -62,6 +62,7 @@ void t.test('import writes nothing to a destination that would serve protected d
   const allowing = { defaultPolicy: 'allow' }
   for (const [source, destination, exposed] of [
     [{}, { hasAcls: false }, 'keys (db)'],
+    [allowing, { ...allowing, hasAcls: false }, 'keys (db)'],
     [{}, { open: ['key'] }, 'keys (db)'],
     [{}, allowing, 'keys (db)'],
     [allowing, { ...allowing, open: ['acl'] }, 'token secrets'],

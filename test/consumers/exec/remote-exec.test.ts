@@ -6,6 +6,7 @@ import { RemoteExec } from '../../../src/consumers/exec/index.js'
 import { JobOutput } from '../../../src/consumers/exec/job-output.js'
 import { readJob, readJobLocation } from '../../../src/consumers/exec/job.js'
 import { systemClock } from '../../../src/lib/async/clock.js'
+import { nextTurn } from '../../../src/lib/async/next-turn.js'
 import { revision } from '../../../src/store/index.js'
 import fc from '../../support/fast-check.js'
 import { RecordingLog } from '../../support/recording-log.js'
@@ -165,4 +166,16 @@ t.test('remote exec output beyond 4 MiB is dropped, with a notice', async t => {
   t.equal(kv.keys.get('n1/exit'), '0')
   t.equal(kv.output.length, 4 * 1024 * 1024 + '\n[4194304 of 5000000 bytes are shown]'.length)
   t.ok(kv.output.endsWith('[4194304 of 5000000 bytes are shown]'))
+})
+
+t.test('the event of a remote exec job starts it only once', async t => {
+  const kv = new Kv({ Command: 'true' })
+  const reads = t.capture(kv, 'get', kv.get)
+  const { exec } = start(t, kv)
+  await until('the job has exited', () => kv.keys.has('n1/exit'))
+  const count = reads.calls.length
+  await nextTurn()
+  exec.handleEvent(toJob)
+  await nextTurn()
+  t.equal(reads.calls.length, count)
 })

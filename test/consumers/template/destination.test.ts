@@ -41,3 +41,17 @@ void t.test('the content and the pending command are flushed before the file is 
   await destination.commit()
   t.strictSame(flushed, ['.out.muster-new', '.'])
 })
+
+void t.test('the staged file is private from its creation, before it gets the mode of the destination', async t => {
+  const { destination } = open(t, 0o640)
+  const openFile = fs.promises.open
+  const modes: number[] = []
+  const { restore } = t.capture(fs.promises, 'open', async (...args: Parameters<typeof openFile>) => {
+    const handle = await openFile(...args)
+    modes.push((await handle.stat()).mode & 0o777)
+    return handle
+  })
+  await destination.stage(Buffer.from('secret'))
+  restore()
+  t.strictSame(modes, [0o600])
+})
