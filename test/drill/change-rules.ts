@@ -11,12 +11,25 @@ const causes: Readonly<Record<'out' | 'back', Readonly<Record<string, RegExp>>>>
     'node failed': /^(no heartbeat|not back from its restart).*, (and|although) |no longer has the address/,
     'node left': /^its agent left|^not back from its restart/,
     'check critical': /^check "(http|ttl)": ./,
+    'node readdressed': /; a heartbeat of its agent arrived$/,
   },
   back: {
     'node alive': /^a heartbeat of its agent arrived$/,
     'service registered': /from \S+agent\.json:\d+$/,
     'check passing': /^check "(http|ttl)"/,
+    'node readdressed': /; a heartbeat of its agent arrived$/,
   },
+}
+
+/** To the observers, a node is not in DNS while the answers have its old address. */
+const typeOf = ({ Kind, Action, Message }: ChangeRow): string =>
+  Kind === 'node' && Message.startsWith('changed address ') ? 'node readdressed' : `${Kind} ${Action}`
+
+const idOf = ({ Time, Server, Kind, Subject, Action }: ChangeRow) => [Time, Server, Kind, Subject, Action].join()
+
+export function addedChanges(before: readonly ChangeRow[], after: readonly ChangeRow[]): readonly ChangeRow[] {
+  const known = new Set(before.map(idOf))
+  return after.filter(change => !known.has(idOf(change)))
 }
 
 /** The whole log, once every server responds. */
@@ -38,9 +51,7 @@ export function changeViolations(
   before: readonly ChangeRow[],
   after: readonly ChangeRow[],
 ): readonly string[] {
-  const idOf = ({ Time, Server, Kind, Subject, Action }: ChangeRow) => [Time, Server, Kind, Subject, Action].join()
-  const known = new Set(before.map(idOf))
-  const changes = after.filter(change => !known.has(idOf(change)))
+  const changes = addedChanges(before, after)
   const hasGap = changes.some(({ Kind }) => Kind === 'gap')
   const violations = changes.filter(({ Message }) => Message === '').map(change => `no cause: ${idOf(change)}`)
   for (const node of [...servers, ...clients]) {
@@ -48,11 +59,13 @@ export function changeViolations(
       ({ source, nodes }) => source === 'server DNS' && nodes?.includes(node) === false,
     )
     for (const [direction, expected] of Object.entries(causes)) {
-      const found = changes.filter(({ Node, Kind, Action }) => Node === node && `${Kind} ${Action}` in expected)
+      const found = changes.filter(change => change.Node === node && typeOf(change) in expected)
       if (hasLeftDns && found.length === 0 && !hasGap) violations.push(`${node} was ${direction} without an entry`)
-      for (const { Kind, Action, Message } of found)
-        if (expected[`${Kind} ${Action}`]?.test(Message.replace(/; the write was not confirmed.*/, '')) === false)
-          violations.push(`wrong cause: ${node} ${Action}: ${Message}`)
+      for (const change of found) {
+        const cause = change.Message.replace(/; the write was not confirmed.*/, '')
+        if (expected[typeOf(change)]?.test(cause) === false)
+          violations.push(`wrong cause: ${node} ${change.Action}: ${change.Message}`)
+      }
     }
   }
   const recorded = addressChanges(after) - addressChanges(before)

@@ -6,7 +6,7 @@ import { Drill } from './drill.js'
 import type { Fault } from './fault.js'
 import { selectedFaults } from './faults.js'
 import { costsOf, violationsOf } from './rules.js'
-import { changeViolations, readChanges } from './change-rules.js'
+import { addedChanges, changeViolations, readChanges } from './change-rules.js'
 
 interface Options {
   readonly product?: Product
@@ -35,7 +35,7 @@ export const checkRounds = (t: Test, rounds: readonly (readonly Fault[])[], opti
       if (!t.strictSame(violationsOf(round, options.slack ?? defaultSlack), [], name)) t.comment(logs.join('\n'))
       if (before === undefined) continue
       const after = await readChanges(deployment)
-      const shown = after.slice(before.length).filter(({ Node }) => Node !== 'clock')
+      const shown = addedChanges(before, after).filter(({ Node }) => Node !== 'clock')
       for (const { Subject, Action, Message } of shown) t.comment(`${Subject} ${Action}: ${Message}`)
       t.strictSame(changeViolations(round, before, after), [], `${name}: the change log`)
     }
