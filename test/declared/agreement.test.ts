@@ -22,3 +22,7 @@ void t.test('nothing is deleted while a server declares nothing, and only added 
   t.strictSame(permitted('old', 'create', 'delete'), ['create'])
   t.strictSame(permitted('old', 'create', 'update'), [])
 })
+
+void t.test('a server that has published no digest does not have the newest files', async t => {
+  t.equal(agreementOf([server(undefined, 0, true)]).isNewest, false)
+})
