@@ -58,11 +58,11 @@ export function sizingSection(costs: Costs, sizes: readonly MeasuredSize[]): str
     rows.push(cellsOf(extrapolated).map((cell, at) => (at === 0 ? `${cell}, **extrapolated**` : cell)))
   return `## Sizing
 
-Measured for one minute on the busiest of three servers, with its etcd, while the agents are idle. A simulated agent is a whole client agent without HTTP and DNS listeners. It uses encryption, an agent token of its own and a shared default token. It has ten services with a check each and one DNS view, and runs its heartbeats and full syncs. One in a hundred follows the whole member list. The agents do not ping each other; the benchmark reports their network coordinates at the full rate. "One join" is what an agent receives if it [follows the member list](clusters.md#member-lists).
+Measured for one minute on the busiest of three servers, with its etcd, while the agents are idle. A simulated agent is a whole client agent without HTTP and DNS listeners. It uses encryption, an agent token of its own and a shared default token. It has ten services with a check each and one DNS view, and runs its heartbeats and full syncs. One in a hundred follows the whole member list. The agents do not ping each other; the benchmark reports their network coordinates at the full rate. "One join" is what an agent receives if it [follows the member list](reference/membership.md#member-lists).
 
 ${rows.map(cells => `| ${cells.join(' | ')} |`).join('\n')}
 
-The simulated agents share the machine with the servers, and exhaust two cores at about 7,000, or at 2,500 to 5,000 when all servers restart. A row that is marked as extrapolated extends the line through the two rows above it. On a larger machine, run \`npm run bench -- scale=10000\`. Above 2,000 agents, first run \`sysctl net.ipv4.ip_local_port_range="10000 65535"\`, because all of them connect from one address.
+The simulated agents share the machine with the servers, which limits their number. All servers are restarted at half of it, because reconnecting takes much more CPU. A row that is marked as extrapolated extends the line through the two rows above it. On a larger machine, run \`npm run bench -- scale=10000\`. Above 2,000 agents, first run \`sysctl net.ipv4.ip_local_port_range="10000 65535"\`, because all of them connect from one address.
 
 Add the load of your applications. A blocking query on a server takes ${short(costs.watchMegabytes * 1024)} KB, including its garbage, and ${short(costs.deliverySeconds * 1e6)} µs of CPU per change. A follower accepts ${short(costs.writeRate)} writes per second.
 `

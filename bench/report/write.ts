@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import { commandOf } from '../support/launch.js'
+import { options } from '../support/options.js'
 import { cellsOf, results } from '../support/row.js'
 import { ratioChart } from './chart.js'
 import { benchmarkPage, withHeadlines } from './page.js'
@@ -30,7 +31,7 @@ export function prepareReport(program: string): () => void {
   const peer = firstLine(...commandOf(program), 'version')
   const about = {
     peer,
-    command: `npm run bench -- --peer /path/to/${path.basename(program)} --write`,
+    command: ['npm run bench --', ...options.names, `--peer /path/to/${path.basename(program)} --write`].join(' '),
     commit: firstLine('git', 'rev-parse', '--short=8', 'HEAD'),
     machine: `${machine()}, etcd ${firstLine('etcd', '--version').replace(/.* /, '')}`,
   }
