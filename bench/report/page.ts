@@ -5,7 +5,7 @@ export interface Run {
   readonly command: string
   readonly commit: string
   readonly machine: string
-  /** Such as `Consul v1.7.3`. */
+  /** Such as `Consul v1.10.11`. */
   readonly peer: string
   readonly comparisons: readonly Comparison[]
   readonly rows: readonly Row[]
@@ -74,7 +74,9 @@ export function withHeadlines(readme: string, { peer, comparisons }: Pick<Run, '
   const rows = headlines.map(label => {
     const found = comparisons.find(one => one.label === label)
     if (found === undefined) throw new Error(`the run has no row "${label}", which the README shows`)
-    return [label, cellsOf(found).ratio]
+    const { ratio, ours } = cellsOf(found)
+    // Unlike a rate, memory is much the same on every machine.
+    return [label, found.unit === '/s' ? ratio : `${ratio} (${ours})`]
   })
   const figures = table(['Work', `muster ÷ ${peer}`], rows)
   return readme.replace(/(?<=^## Performance\n[^|]*)(\|.*\n)+/m, () => `${figures}\n`)

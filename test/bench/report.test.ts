@@ -57,12 +57,13 @@ t.test("the benchmark's sizing table extrapolates to 10,000 agents unless they w
   t.notMatch(sizingSection(costs, [5000, 10_000].map(sizeOf)), '**extrapolated**')
 })
 
-t.test("the README's performance table has the same ratios as the benchmark page", async t => {
+t.test("the README's performance table has the same figures as the benchmark page", async t => {
   const [readme, page] = [fs.readFileSync('README.md', 'utf8'), fs.readFileSync('docs/benchmarks.md', 'utf8')]
-  const comparisons = [...page.matchAll(/^\| (.+?) \|.*\*\*([\d.]+)\*\*/gm)].map(([, label = '', ratio]) => ({
+  const rows = page.matchAll(/^\| (.+?) \| ([\d,.]+)(\/s| MB) \|.*\*\*([\d.]+)\*\*/gm)
+  const comparisons = [...rows].map(([, label = '', ours = '', unit, ratio]) => ({
     label,
-    unit: '/s' as const,
-    ours: 0,
+    unit: unit === '/s' ? ('/s' as const) : (' MB' as const),
+    ours: Number(ours.replaceAll(',', '')),
     peer: { value: 0, ratios: [Number(ratio)] },
   }))
   t.equal(withHeadlines(readme, { peer: /^## Beside (.*)/m.exec(page)?.[1] ?? '', comparisons }), readme)
