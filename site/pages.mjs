@@ -2,6 +2,9 @@
 // from file to file, so that they work wherever the files are read; the site translates them.
 import path from 'node:path'
 
+/** The folders whose Markdown files are pages, besides those at the top of the repository. */
+export const pageFolders = ['docs', 'client', 'src']
+
 /**
  * The page that a Markdown file of the repository becomes: its path from the top of the site, with `.md`.
  * @param {string} file from the top of the repository

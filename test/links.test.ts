@@ -4,8 +4,9 @@ import { pathToFileURL } from 'node:url'
 import t from 'tap'
 import { documents } from './support/documents.js'
 
-const { groupsOf, slugify } = (await import(pathToFileURL(path.resolve('site/pages.mjs')).href)) as {
+const { groupsOf, pageFolders, slugify } = (await import(pathToFileURL(path.resolve('site/pages.mjs')).href)) as {
   groupsOf: (text: string) => readonly { readonly pages: readonly { readonly file: string }[] }[]
+  pageFolders: readonly string[]
   slugify: (heading: string) => string
 }
 
@@ -46,6 +47,23 @@ t.test('every link in the docs points to an existing file and heading', async t 
   t.ok(links > 100)
   t.match(problem('README.md', 'docs/nowhere.md'), /no file/)
   t.match(problem('README.md', 'docs/getting-started.md#nowhere'), /no such heading/)
+})
+
+t.test('a page of the site links only to Markdown files that are also pages', async t => {
+  const isPage = (file: string): boolean =>
+    path.dirname(file) === '.' || pageFolders.includes(file.split(path.sep)[0] ?? '')
+  const targets = documents
+    .filter(({ name }) => isPage(name) && name !== 'README.md')
+    .flatMap(({ name, text }) =>
+      [...withoutCode(text).matchAll(/\]\((?![a-z]+:)([^)#\s]+\.md)/g)].map(([, link = '']) =>
+        path.join(path.dirname(name), link),
+      ),
+    )
+  t.ok(targets.length > 100)
+  t.strictSame(
+    targets.filter(file => !isPage(file)),
+    [],
+  )
 })
 
 t.test('every file that a document names in backticks exists', async t => {

@@ -1,7 +1,7 @@
 // The site that "npm run docs" makes of the documents. Its table of contents is docs/README.md.
 import fs from 'node:fs'
 import path from 'node:path'
-import { groupsOf, linksOfTheRepository, pageOf, slugify } from '../pages.mjs'
+import { groupsOf, linksOfTheRepository, pageFolders, pageOf, slugify } from '../pages.mjs'
 
 const repository = path.resolve(import.meta.dirname, '../..')
 const read = name => fs.readFileSync(path.join(repository, name), 'utf8')
@@ -50,7 +50,8 @@ export default {
   lang: 'en',
   base,
   srcDir: '..',
-  srcExclude: ['!(docs|client|*.md)/**', 'README.md'],
+  // VitePress would load every config.ts as its own configuration.
+  srcExclude: [`!(${pageFolders.join('|')}|*.md)/**`, 'README.md', '**/config.ts'],
   outDir: 'dist',
   rewrites: pageOf,
   cleanUrls: true,
