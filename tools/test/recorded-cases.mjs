@@ -11,6 +11,9 @@ const etcdAreas = ['kv', 'txn']
 /** How many cases one process replays, one after the other. */
 const casesPerProcess = 5
 
+/** The agent picks a check's first run at random within its interval, and a case expects the status before that run. */
+const agent = 'node --random-seed=1 dist/muster.js'
+
 /** With `long`, every area is replayed on both stores. */
 export function replayTasks({ long }) {
   const files = fs.readdirSync(folder).sort()
@@ -31,7 +34,7 @@ function taskOf(name, cases, onEtcd) {
   const flags = ['--jobs', '1', '--commands', 'build/test/support/command-line.js', ...(onEtcd ? ['--etcd'] : [])]
   return {
     names: [name],
-    args: ['test/conformance/run.mjs', '--agent', 'node dist/muster.js', ...flags, ...cases],
+    args: ['test/conformance/run.mjs', '--agent', agent, ...flags, ...cases],
     env: { NODE_EXTRA_CA_CERTS: '' },
     timeout: 600,
     requires: [...(onEtcd ? ['etcd'] : []), ...(runsTrue ? ['coreutils'] : [])],
