@@ -14,6 +14,10 @@ const { groupsOf, pageFolders, slugify } = (await import(pathToFileURL(path.reso
 const withoutCode = (text: string): string =>
   text.replace(/^```[^]*?^```/gm, '').replace(/`[^`\n]*`/g, code => code.replace(/[[\]]/g, ' '))
 
+/** Returns the targets of a page's links within the repository. */
+const linksOf = (text: string): readonly string[] =>
+  [...withoutCode(text).matchAll(/\]\((?![a-z]+:)([^)\s]+)[^)]*\)/g)].map(([, link = '']) => link)
+
 /** Returns a page's heading anchors, as GitHub and the site generate them. Repeated headings get a number. */
 function anchorsOf(text: string): ReadonlySet<string> {
   const anchors = new Set<string>()
@@ -40,7 +44,7 @@ function problem(document: string, link: string): string | undefined {
 t.test('every link in the docs points to an existing file and heading', async t => {
   let links = 0
   for (const { name, text } of documents)
-    for (const [, link = ''] of withoutCode(text).matchAll(/\]\((?![a-z]+:)([^)\s]+)[^)]*\)/g)) {
+    for (const link of linksOf(text)) {
       links++
       t.equal(problem(name, link), undefined, name)
     }
@@ -54,11 +58,8 @@ t.test('a page of the site links only to Markdown files that are also pages', as
     path.dirname(file) === '.' || pageFolders.includes(file.split(path.sep)[0] ?? '')
   const targets = documents
     .filter(({ name }) => isPage(name) && name !== 'README.md')
-    .flatMap(({ name, text }) =>
-      [...withoutCode(text).matchAll(/\]\((?![a-z]+:)([^)#\s]+\.md)/g)].map(([, link = '']) =>
-        path.join(path.dirname(name), link),
-      ),
-    )
+    .flatMap(({ name, text }) => linksOf(text).map(link => path.join(path.dirname(name), link.replace(/#.*/, ''))))
+    .filter(file => file.endsWith('.md'))
   t.ok(targets.length > 100)
   t.strictSame(
     targets.filter(file => !isPage(file)),

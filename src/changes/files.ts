@@ -3,6 +3,7 @@ import fs from 'node:fs/promises'
 import path from 'node:path'
 import type { Clock } from '../lib/async/clock.js'
 import { errorCode, MusterError } from '../lib/errors.js'
+import { unlessMissing } from '../lib/fs/unless-missing.js'
 import { printableLines } from '../lib/text/printable.js'
 import { readLinesBackward } from './read-backward.js'
 import type { ChangeStorage, Position, Retention, Scan } from './storage.js'
@@ -141,9 +142,3 @@ export class ChangeFiles implements ChangeStorage {
 }
 
 const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)
-
-const unlessMissing = <Result>(work: Promise<Result>): Promise<Result | undefined> =>
-  work.catch((error: unknown) => {
-    if (errorCode(error) === 'ENOENT') return undefined
-    throw error
-  })

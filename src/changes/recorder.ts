@@ -4,6 +4,7 @@ import { errorMessage } from '../lib/errors.js'
 import type { Logger } from '../lib/telemetry/index.js'
 import type { SecretMask } from '../lib/text/secret-values.js'
 import { withoutRequestSecrets } from '../lib/text/secret-words.js'
+import { uuidPattern } from '../lib/text/uuid.js'
 import type { Cause, Change, ChangeActor, ChangeEntry, RecordChange } from '../model/changes.js'
 import type { ChangeLog } from './change-log.js'
 
@@ -24,7 +25,6 @@ const maxTextLength = 200
 
 /** Such as `changed meta`. It has no URL, header or token, and searching for those would double an entry's cost. */
 const plainWords = /^[a-z][a-z ,]{0,99}$/i
-const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
 
 type Mutable<Type> = { -readonly [Key in keyof Type]: Type[Key] }
 
@@ -115,7 +115,7 @@ export class ChangeRecorder {
     // A secret that the cut would split must still be recognized.
     const start = secrets.mask(text, 0, 10 * maxTextLength)
     if (plainWords.test(start)) return start
-    const masked = withoutRequestSecrets(start).replace(uuid, id =>
+    const masked = withoutRequestSecrets(start).replace(uuidPattern, id =>
       catalog.tokens.withSecret(id) === undefined ? id : '<hidden>',
     )
     const [line = ''] = masked.trim().split(/[\r\n]/, 1)

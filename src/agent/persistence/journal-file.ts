@@ -1,7 +1,7 @@
 import { copyFile } from 'node:fs/promises'
 import { openToAppend, replaceFile, type AppendedFile } from '../../lib/fs/durable-files.js'
-import { errorCode } from '../../lib/errors.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
+import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { tryParseJson } from '../../lib/data/plain-data.js'
 
 /** Lines that could not be parsed when the journal was opened. */
@@ -129,7 +129,7 @@ export class JournalFile {
   async #replace(): Promise<void> {
     await this.close()
     // Keep a copy, so that acknowledged data is not lost just because this version cannot read it.
-    if (this.#needsDamagedCopy) await copyIfExists(this.path, `${this.path}.damaged`)
+    if (this.#needsDamagedCopy) await unlessMissing(copyFile(this.path, `${this.path}.damaged`))
     const text = this.#lines(this.#live.keys())
     await replaceFile(this.path, text)
     this.#fileBytes = Buffer.byteLength(text)
@@ -140,14 +140,6 @@ export class JournalFile {
 
 const bytesOf = (key: string, json: string | undefined): number =>
   json === undefined ? 0 : Buffer.byteLength(key) + Buffer.byteLength(json)
-
-async function copyIfExists(from: string, to: string): Promise<void> {
-  try {
-    await copyFile(from, to)
-  } catch (error) {
-    if (errorCode(error) !== 'ENOENT') throw error
-  }
-}
 
 function parseLine(line: string): readonly [string] | readonly [string, unknown] | undefined {
   const value = tryParseJson(line)

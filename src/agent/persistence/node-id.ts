@@ -4,7 +4,7 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { MusterError } from '../../lib/errors.js'
 import { ensureFolder } from '../../lib/fs/folder.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
-import { isUuid } from '../../lib/text/uuid.js'
+import { isUuid, uuidOf } from '../../lib/text/uuid.js'
 import { platform } from '../../lib/platform/index.js'
 
 /** Derives a node ID from the machine ID as Consul does. Returns undefined if there is no machine ID. */
@@ -13,11 +13,10 @@ export function hostNodeId(machineIds = platform.machineIds()): string | undefin
     const machineId = (text ?? '')
       .trim()
       .toLowerCase()
-      .replace(/^([0-9a-f]{8})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{4})([0-9a-f]{12})$/, '$1-$2-$3-$4-$5')
+      .replace(/^[0-9a-f]{32}$/, uuidOf)
     if (!isUuid(machineId)) continue
     // Hashed, since the machine ID should not be published.
-    const hash = createHash('sha512').update(machineId).digest('hex')
-    return hash.replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, '$1-$2-$3-$4-$5')
+    return uuidOf(createHash('sha512').update(machineId).digest('hex'))
   }
   return undefined
 }

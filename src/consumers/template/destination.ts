@@ -7,20 +7,16 @@ import { flushFolder } from '../../lib/fs/durable-files.js'
 import { kindOf } from '../../lib/fs/small-files.js'
 import { inheritsPermissions, makePrivate } from '../../lib/fs/private-files.js'
 import { renameOver } from '../../lib/fs/rename-over.js'
+import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { assertSupported, platform } from '../../lib/platform/index.js'
 import { writeHint } from './privilege-hint.js'
 
 const defaultMode = 0o644
 const othersMayRead = 0o004
 
-const orMissing = (error: unknown): undefined => {
-  if (errorCode(error) === 'ENOENT') return undefined
-  throw error
-}
-
 /** Returns the stats of a regular file, or undefined if there is none. Replacing a device or a pipe would do harm. */
 export async function statDestination(file: string): Promise<Stats | undefined> {
-  const stats = await fs.stat(file).catch(orMissing)
+  const stats = await unlessMissing(fs.stat(file))
   if (stats?.isFile() === false) throw new MusterError('TEMPLATE_FILE', `the destination is ${kindOf(stats)}`)
   return stats
 }
@@ -120,7 +116,7 @@ export class TemplateDestination {
     }
     if (this.#definition.backup) {
       await fs.rm(`${this.#file}.bak`, { force: true })
-      await fs.link(this.#file, `${this.#file}.bak`).catch(orMissing)
+      await unlessMissing(fs.link(this.#file, `${this.#file}.bak`))
     }
     await renameOver(this.staged, this.#file)
     if (inheritsPermissions) this.#committedAt = (await statDestination(this.#file))?.ctimeMs
@@ -139,6 +135,6 @@ export class TemplateDestination {
   }
 
   async discard(): Promise<void> {
-    await fs.unlink(this.staged).catch(orMissing)
+    await unlessMissing(fs.unlink(this.staged))
   }
 }

@@ -1,6 +1,7 @@
 import { chmod, chown, lstat, readFile, unlink } from 'node:fs/promises'
 import { connect } from 'node:net'
-import { errorCode, MusterError } from '../../lib/errors.js'
+import { MusterError } from '../../lib/errors.js'
+import { unlessMissing } from '../../lib/fs/unless-missing.js'
 import { assertSupported } from '../../lib/platform/index.js'
 import type { Settings } from '../../config/index.js'
 
@@ -10,10 +11,7 @@ import type { Settings } from '../../config/index.js'
  */
 export async function clearSocketFile(path: string): Promise<void> {
   assertSupported('unix-socket', `listening on unix://${path}`, 'use an IP address in addresses.http and client_addr')
-  const found = await lstat(path).catch((error: unknown) => {
-    if (errorCode(error) === 'ENOENT') return undefined
-    throw error
-  })
+  const found = await unlessMissing(lstat(path))
   if (found === undefined) return
   if (!found.isSocket())
     throw socketInUseError(path, 'the file is not a socket', 'use another path, or remove the file')

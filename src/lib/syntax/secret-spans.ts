@@ -2,6 +2,7 @@
 // ones. It tolerates one typo in a key, separator or value, and masks too much rather than too little.
 import { lookupSecretWords, secretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
+import { uuidPattern } from '../text/uuid.js'
 
 /** Start and end offset of a secret. */
 type Span = readonly [number, number]
@@ -92,9 +93,6 @@ function lookupSpans(source: string): readonly Span[] {
     )
 }
 
-/** Most tokens are UUIDs, whatever key they are under. */
-const uuid = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
-
 /** Offsets at which the values of secret keys start, in ascending order. */
 function valueStarts(source: string, keys: readonly RegExp[]): readonly number[] {
   const starts = new Set<number>()
@@ -162,7 +160,7 @@ export const secretsIn = (
   { uuids, values = false }: { readonly uuids: boolean; readonly values?: boolean },
 ): readonly string[] => [
   ...secretSpans(source, values ? secretAndValueKeys : secretKeys).map(span => source.slice(...span)),
-  ...(uuids ? (source.match(uuid) ?? []) : []),
+  ...(uuids ? (source.match(uuidPattern) ?? []) : []),
 ]
 
 /** Preserves line breaks and list punctuation, so that the source keeps its structure. */
@@ -184,5 +182,6 @@ export function withoutSecretValues(source: string, { values = false } = {}): st
     if (start > masked.length) masked += source.slice(masked.length, start)
     masked += stars(source.slice(masked.length, end))
   }
-  return (masked + source.slice(masked.length)).replace(uuid, stars)
+  // Most tokens are UUIDs, whatever key they are under.
+  return (masked + source.slice(masked.length)).replace(uuidPattern, stars)
 }

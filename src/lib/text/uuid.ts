@@ -1,6 +1,9 @@
 import { createHash } from 'node:crypto'
 
-const form = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i
+/** Matches every UUID in a text, for `replace` and `match`. */
+export const uuidPattern = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}/gi
+
+const form = new RegExp(`^${uuidPattern.source}$`, 'i')
 
 /** Whether a string is a UUID in canonical form, in either case. */
 export const isUuid = (text: string): boolean => form.test(text)
