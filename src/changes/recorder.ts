@@ -48,7 +48,7 @@ export class ChangeRecorder {
     const entries: Mutable<ChangeEntry>[] = []
     let failure: string | undefined
     try {
-      for (const change of plannedChanges(catalog, writes, changeLog.settings.keyPrefixes)) {
+      for (const change of plannedChanges(catalog, writes, changeLog.settings.keyPrefixes, maxChangesPerWrite + 1)) {
         if (entries.length === maxChangesPerWrite) {
           failure = `one write made more than ${maxChangesPerWrite} changes`
           break

@@ -109,10 +109,11 @@ t.test('each write is described by the changes that do not follow from another',
   for (const [name, command, expected] of steps) {
     const plan = command(catalog)
     if ('rejection' in plan) throw plan.rejection
-    const changes = [...plannedChanges(catalog, plan.then, [])].map(({ Kind, Action, Service, Services, Detail }) =>
+    const changes = plannedChanges(catalog, plan.then, []).map(({ Kind, Action, Service, Services, Detail }) =>
       [Kind, Action, Service, Services && `[${Services.join()}]`, Detail].filter(Boolean).join(' '),
     )
     t.strictSame(changes.sort(), expected, name)
+    t.equal(plannedChanges(catalog, plan.then, [], 1).length, Math.min(1, expected.length), `${name}, with a limit`)
     await catalog.execute(command)
   }
 })
@@ -123,7 +124,7 @@ t.test('only a prefix of the ID of a prepared query is recorded, and only once t
   t.teardown(() => store.close())
   const recorded: unknown[] = []
   catalog.observeCommits(writes => {
-    const changes = [...plannedChanges(catalog, writes, [])]
+    const changes = plannedChanges(catalog, writes, [])
     return revision => recorded.push([revision, changes])
   })
   await catalog.execute(createQuery({ ...queryFromApi({ Name: 'q', Service: { Service: 'web' } }), id }))

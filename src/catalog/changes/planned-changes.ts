@@ -17,8 +17,10 @@ import {
 import type { PlannedPut, PlannedRows } from './planned-rows.js'
 import { checkChange, serviceChange } from './service-changes.js'
 
+type Describer = (plan: PlannedRows, key: string) => Change | undefined
+
 /** The tables whose changes are recorded, by the prefix of their keys. */
-const describers = new Map<string, (plan: PlannedRows, key: string) => Change | undefined>([
+const describers = new Map<string, Describer>([
   ['member', memberChange],
   ['node', nodeChange],
   ['service', serviceChange],
@@ -36,32 +38,37 @@ const describers = new Map<string, (plan: PlannedRows, key: string) => Change | 
 ])
 
 /**
- * Yields what the writes of a plan would change, as the change log records it. Consume it before the commit.
+ * Returns what the writes of a plan would change, as the change log records it. Call it before the commit.
  * @param keyPrefixes the KV entries to include
+ * @param limit the most changes to return
  */
-export function* plannedChanges(
+export function plannedChanges(
   state: CatalogReads,
   writes: readonly PlannedWrite[],
   keyPrefixes: readonly string[],
-): Iterable<Change> {
-  const isRecorded = (key: string): boolean => {
-    const table = tableOf(key)
-    return table === 'kv' ? keyPrefixes.some(prefix => key.startsWith(kvKey(prefix))) : describers.has(table)
-  }
+  limit = Infinity,
+): readonly Change[] {
   const values = new Map<string, PlannedPut | undefined>()
-  const keys: string[] = []
+  const rows: { readonly key: string; readonly describe: Describer }[] = []
+  const add = (key: string, put: PlannedPut | undefined): void => {
+    const describe = describers.get(tableOf(key))
+    if (describe === undefined) return
+    if (describe === keyChange && !keyPrefixes.some(prefix => key.startsWith(kvKey(prefix)))) return
+    values.set(key, put)
+    // The change of a member is the cause of the others.
+    if (describe === memberChange) rows.unshift({ key, describe })
+    else rows.push({ key, describe })
+  }
   for (const write of writes) {
-    for (const key of write.kind === 'delete-range' ? write.keys : [write.key]) {
-      if (!isRecorded(key)) continue
-      values.set(key, write.kind === 'put' ? write : undefined)
-      // The change of a member is the cause of the others.
-      if (key.startsWith('member/')) keys.unshift(key)
-      else keys.push(key)
-    }
+    if (write.kind === 'delete-range') for (const key of write.keys) add(key, undefined)
+    else add(write.key, write.kind === 'put' ? write : undefined)
   }
   const plan = { state, values }
-  for (const key of keys) {
-    const change = describers.get(tableOf(key))?.(plan, key)
-    if (change !== undefined) yield change
+  const changes: Change[] = []
+  for (const { key, describe } of rows) {
+    if (changes.length === limit) break
+    const change = describe(plan, key)
+    if (change !== undefined) changes.push(change)
   }
+  return changes
 }

@@ -33,10 +33,10 @@ export function changedFields(
   after: object,
   fields: readonly string[] = Object.keys({ ...before, ...after }),
 ): string | undefined {
-  const [previous, next] = [before as Fields, after as Fields]
   let changed: string | undefined
   for (const field of fields) {
-    const [from, to] = [previous[field], next[field]]
+    const from = (before as Fields)[field]
+    const to = (after as Fields)[field]
     if (from === to || field === 'created' || field === 'modified' || sameData(from, to)) continue
     const text = shownFields.has(field) ? `${field} from ${JSON.stringify(from)} to ${JSON.stringify(to)}` : field
     changed = changed === undefined ? `changed ${text}` : `${changed}, ${text}`

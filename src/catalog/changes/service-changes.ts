@@ -13,10 +13,9 @@ const serviceFieldNames = serviceFields.fields.map(({ key }) => key)
 /** A service that goes with its node has no change of its own. */
 export function serviceChange(plan: PlannedRows, key: string): Change | undefined {
   const after = plan.values.get(key)?.service ?? written(plan, key, decodeService)
-  const [node = '', id = ''] = after === undefined ? keyComponents(key) : [after.node, after.id]
-  const before = plan.state.services.get(node, id)
+  const before = plan.state.services.withKey(key)
   const service = after ?? before
-  if (service === undefined || (after === undefined && isDeleted(plan, nodeKey(node)))) return undefined
+  if (service === undefined || (after === undefined && isDeleted(plan, nodeKey(service.node)))) return undefined
   return {
     Kind: 'service',
     Action: before === undefined ? 'registered' : after === undefined ? 'deregistered' : 'updated',

@@ -14,6 +14,8 @@ import type { Table } from './table.js'
 
 export interface ServiceReads {
   get(node: string, id: string): Service | undefined
+  /** Looks a service up by its store key. */
+  withKey(key: string): Service | undefined
   ofNode(node: string): readonly Service[]
   /** Returns the services with this service address, for PTR queries. */
   at(address: string): readonly Service[]
@@ -63,6 +65,9 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
 
   get(node: string, id: string): Service | undefined {
     return this.#rows.get(serviceKey(node, id))
+  }
+  withKey(key: string): Service | undefined {
+    return this.#rows.get(key)
   }
   ofNode(node: string): readonly Service[] {
     return this.#byNode.values(node.toLowerCase())
