@@ -28,7 +28,7 @@ void t.test(
       return found.includes('provider=aws') && found
     })
     t.match(problems, /"no-servers".*status 403: <hidden> may not describe instances/)
-    t.match(client.output, /auto-join lookup failed.*status 403/)
+    await until('the lookup is logged', () => /auto-join lookup failed.*status 403/.test(client.output))
 
     mock.api = () => [200, ec2Page([client.address, '127.0.0.2', server.address])]
     await cluster.waitForMembers({ s1: 'alive', c1: 'alive' })

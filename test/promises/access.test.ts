@@ -34,7 +34,9 @@ t.test(
     const listing = await agent.api('/v1/agent/services')
     t.equal(listing.status, 200)
     t.match(listing.headers.get('x-muster-hint'), 'service_prefix "" { policy = "read" }')
-    t.match(denials(agent.output()).join('\n'), /service \\?"web\\?" \{ policy = \\?"write/, 'the log names the rule')
+    await until('the log names the rule', () =>
+      denials(agent.output()).some(line => /service \\?"web\\?" \{ policy = \\?"write/.test(line)),
+    )
     t.equal((await dig(agent, 'web.service.consul')).status, 'NXDOMAIN')
 
     const { code, out } = await muster(['acl', 'bootstrap', '-format=json'], { agent })

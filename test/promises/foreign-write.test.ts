@@ -22,5 +22,5 @@ t.test("a direct catalog write to a running agent's node returns a warning, and 
     const [web] = (await (await agent.api('/v1/catalog/service/web')).json()) as { ServicePort: number }[]
     return zombies.length === 0 && web?.ServicePort === 80
   })
-  t.match(agent.output(), /zombie/)
+  await until('the revert is logged', () => agent.output().includes('zombie'))
 })

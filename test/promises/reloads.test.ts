@@ -28,7 +28,7 @@ t.test('an invalid config file is reported in the CLI, log and metrics, and the 
   t.match(reload.err, /zz\.json:[12]:\d+/)
   t.equal((await dig(agent, '+short', 'web.service.consul')).status, 'none', '+short prints records only')
   t.strictSame((await dig(agent, 'web.service.consul')).answer, ['web.service.consul. 0 IN A 127.0.0.1'])
-  t.match(agent.output(), /zz\.json:[12]:\d+/, 'the error is logged')
+  await until('the error is logged', () => /zz\.json:[12]:\d+/.test(agent.output()))
   const metrics = await (await agent.api('/v1/agent/metrics?format=prometheus')).text()
   t.match(metrics, /reload_failures\S* [1-9]/, 'the failure is counted in a metric')
   fs.rmSync(path.join(agent.conf, 'zz.json'))

@@ -25,7 +25,7 @@ void t.test('with MUSTER_SUPERVISED, an agent that has left exits with 0 only if
   const start = () => startAgent(t, { conf, env: { MUSTER_SUPERVISED: '1' } })
   const [signalled, stopped, left] = await Promise.all([start(), start(), start()])
   t.equal(await signalled.stop('SIGTERM'), 1)
-  t.match(signalled.output(), 'leaving and stopping')
+  await until('the leave is logged', () => signalled.output().includes('leaving and stopping'))
   await stopped.api('/v1/agent/stop', { method: 'PUT' })
   await left.api('/v1/agent/leave', { method: 'PUT' })
   await until('both have exited with 0', () => stopped.child.exitCode === 0 && left.child.exitCode === 0)
