@@ -1,4 +1,5 @@
 import net from 'node:net'
+import { setTimeout } from 'node:timers/promises'
 import tls from 'node:tls'
 import t from 'tap'
 import { serve } from './support/serve.js'
@@ -57,6 +58,15 @@ void t.test('over HTTPS, an oversized header, URL or body gets an error response
 void t.test('on a client agent, an oversized header, URL or body gets an error response, not a reset', async t => {
   const { port } = await client(t, [(await server(t)).address])
   await check(t, () => net.connect(port, '127.0.0.1'))
+})
+
+void t.test('a client that needs more than a second to send its oversized header still gets the response', async t => {
+  const { port } = await serve(t)
+  const socket = net.connect(port, '127.0.0.1').pause()
+  const request = head('GET /v1/kv/a', `X-Large: ${large}`)
+  socket.write(request.slice(0, 2 * mebibyte))
+  await setTimeout(1500)
+  t.match(await writeThenRead(socket, request.slice(2 * mebibyte)), headersTooLarge)
 })
 
 void t.test('headers that a client agent accepts but are too large to forward get a 431 with a reason', async t => {

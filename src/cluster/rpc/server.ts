@@ -32,7 +32,7 @@ import type {
   RpcStreamHandler,
 } from './types.js'
 import { writeLines } from './write-lines.js'
-import { headersTooLarge, isRejected, rejectConnection } from '../../lib/http/reject-connection.js'
+import { headersTooLarge, isRejected, rejectConnection, uploadLingerMs } from '../../lib/http/reject-connection.js'
 import { pollUntil } from '../../lib/async/poll-until.js'
 import { listenTcp, peerAddress } from '../../lib/net/listen.js'
 import { rejectOtherCluster, respond, respondError, respondTextError, respondUnprocessed } from './respond.js'
@@ -235,7 +235,8 @@ class HttpRpcServer implements RpcServer {
     if (acceptor === undefined) server.on('connection', admit)
     server.on('connection', this.#acceptQueue.onAccepted).on('clientError', (error: NodeJS.ErrnoException, socket) => {
       if (isRejected(socket)) return
-      if (error.code === 'HPE_HEADER_OVERFLOW' && socket.writable) rejectConnection(socket, headerOverflow)
+      if (error.code === 'HPE_HEADER_OVERFLOW' && socket.writable)
+        rejectConnection(socket, headerOverflow, uploadLingerMs)
       else socket.destroy()
     })
     // Keep the default backlog: in a longer one, callers time out before an overloaded server accepts them.

@@ -11,7 +11,13 @@ import type { Settings } from '../../config/index.js'
 import { TlsAcceptor, type CertificateReloader } from '../../lib/tls/index.js'
 import { currentResponse } from './pipeline-queue.js'
 import { allowHalfOpenClients } from './half-open.js'
-import { headersTooLarge, isRejected, rawResponse, rejectConnection } from '../../lib/http/reject-connection.js'
+import {
+  headersTooLarge,
+  isRejected,
+  rawResponse,
+  rejectConnection,
+  uploadLingerMs,
+} from '../../lib/http/reject-connection.js'
 import { listenTcp } from '../../lib/net/listen.js'
 import { timeoutOptions, withWriteTimeout } from './timeouts.js'
 import { clearSocketFile, setSocketPermissions } from './unix-socket.js'
@@ -165,7 +171,7 @@ function rejectMalformed(error: NodeJS.ErrnoException, socket: Duplex, server: S
   if (isRejected(socket)) return
   if (error.code === 'ECONNRESET' || !socket.writable || currentResponse(socket)?.headersSent === true) socket.destroy()
   else if (error.code === 'HPE_HEADER_OVERFLOW')
-    rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'))
+    rejectConnection(socket, headersTooLarge(maxHeaderBytes, 'http_config.max_header_bytes'), uploadLingerMs)
   else if (error.code === 'ERR_HTTP_REQUEST_TIMEOUT') rejectConnection(socket, timedOut(server))
   else rejectConnection(socket, rawResponse('400 Bad Request', ''))
 }

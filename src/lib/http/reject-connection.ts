@@ -1,7 +1,9 @@
 import type { Duplex } from 'node:stream'
 
 /** How long a client may take to read the response before the connection is closed, in milliseconds. */
-const lingerMs = 1000
+const defaultLingerMs = 1000
+/** The same for a client that must first send the rest of its oversized headers. */
+export const uploadLingerMs = 10_000
 
 const rejected = new WeakSet<Duplex>()
 
@@ -9,7 +11,7 @@ const rejected = new WeakSet<Duplex>()
 export const isRejected = (socket: Duplex): boolean => rejected.has(socket)
 
 /** Writes a response to a rejected connection and closes it. Further input is discarded. */
-export function rejectConnection(socket: Duplex, response: string): void {
+export function rejectConnection(socket: Duplex, response: string, lingerMs = defaultLingerMs): void {
   rejected.add(socket)
   socket.on('error', () => {
     socket.destroy()
