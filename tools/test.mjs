@@ -73,7 +73,7 @@ const cores = os.availableParallelism()
 t.jobs = 2
 await runPool(systemTasks, Math.ceil(cores * 2.5))
 // A drill checks the time limits of a whole deployment, so only unit tests run beside it, at a lower priority.
-await Promise.all([runPool(drills, 1), runPool(unitTasks, cores)])
+await Promise.all([runPool(drills, 1), runPool(unitTasks, cores + 1)])
 if (args.includes('--record')) saveDurations()
 printSummary()
 
