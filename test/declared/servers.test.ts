@@ -1,6 +1,6 @@
 import path from 'node:path'
 import t from 'tap'
-import { kvPut } from '../../src/catalog/index.js'
+import { kvPut, publishDigest } from '../../src/catalog/index.js'
 import { MusterError } from '../../src/lib/errors.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
 import fc from '../support/fast-check.js'
@@ -190,6 +190,29 @@ t.test('a server that starts without any entry deletes nothing, and its keys bec
   await dc.run(11_000)
   t.match(server.log.messages('warn'), [/^no server declares these objects/])
   t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, true])
+})
+
+t.test('keys stay read-only if another server declares some just before they would become ordinary ones', async t => {
+  let beforeCommit: (() => Promise<unknown>) | undefined
+  const dc = await openDatacenter(t, store => {
+    const commit = store.commit.bind(store)
+    store.commit = async txn => {
+      const interfere = beforeCommit
+      beforeCommit = undefined
+      await interfere?.()
+      return commit(txn)
+    }
+    return store
+  })
+  const [s1, s2] = [await dc.start(kv({ a: '1' })), await dc.start()]
+  s1.declarations.setLeader(true)
+  s1.write({ 'conf/kv.json': undefined })
+  await dc.run(5000)
+  s2.stop()
+  beforeCommit = () => dc.catalog.execute(publishDigest('kv', s2.id, 'digest'))
+  await dc.run(6000)
+  t.equal(beforeCommit, undefined, 'the leader has tried to write')
+  t.strictSame([dc.keys, await isWritable(dc, 'a')], [{ a: '1' }, false])
 })
 
 t.test('keys that only one server declared become ordinary ones when it removes them', async t => {

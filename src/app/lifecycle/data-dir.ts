@@ -47,7 +47,7 @@ function createDataDir(dataDir: string): void {
 /** Logs a warning if the tokens and keys in the directory would inherit permissions that let any user read them. */
 export function warnIfDataDirShared(dataDir: string, log: Logger): void {
   try {
-    if (dataDir === '' || !inheritsPermissions || !platform.files.isShared(dataDir)) return
+    if (dataDir === '' || !inheritsPermissions() || !platform.files.isShared(dataDir)) return
     log.warn('every user of this machine can access the data directory, which holds tokens and keys', {
       dataDir,
       remedy: 'restrict it as docs/windows-and-macos.md shows, or let the agent create it',

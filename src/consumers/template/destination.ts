@@ -73,12 +73,12 @@ export class TemplateDestination {
     const isPrivate = mode !== undefined && (mode & othersMayRead) === 0
     const old = await statDestination(this.#file)
     const [uid, gid] = [await idOf(user, '/etc/passwd'), await idOf(group, '/etc/group')]
-    const isForeign = inheritsPermissions && old !== undefined && old.ctimeMs !== this.#committedAt
+    const isForeign = inheritsPermissions() && old !== undefined && old.ctimeMs !== this.#committedAt
     const wasShared = isForeign ? platform.files.isShared(this.#file) : undefined
     const isExposed = isPrivate && wasShared === true
     if (!isExposed && old?.size === content.length && content.equals(await fs.readFile(this.#file))) {
       if ((uid ?? old.uid) !== old.uid || (gid ?? old.gid) !== old.gid) await fs.chown(this.#file, uid ?? -1, gid ?? -1)
-      if (!inheritsPermissions && mode !== undefined && mode !== (old.mode & 0o7777)) await fs.chmod(this.#file, mode)
+      if (!inheritsPermissions() && mode !== undefined && mode !== (old.mode & 0o7777)) await fs.chmod(this.#file, mode)
       return false
     }
     if (old === undefined && createsDirectories)
@@ -98,7 +98,7 @@ export class TemplateDestination {
       if (old !== undefined) await handle.chown(old.uid, old.gid).catch(() => undefined)
       if (uid !== undefined || gid !== undefined) await handle.chown(uid ?? -1, gid ?? -1)
       // On Windows, a mode could only make the file read-only, after which it could not be replaced.
-      if (!inheritsPermissions) await handle.chmod(mode ?? (old?.mode ?? defaultMode) & 0o7777)
+      if (!inheritsPermissions()) await handle.chmod(mode ?? (old?.mode ?? defaultMode) & 0o7777)
       await handle.sync()
     } finally {
       await handle.close()
@@ -119,7 +119,7 @@ export class TemplateDestination {
       await unlessMissing(fs.link(this.#file, `${this.#file}.bak`))
     }
     await renameOver(this.staged, this.#file)
-    if (inheritsPermissions) this.#committedAt = (await statDestination(this.#file))?.ctimeMs
+    if (inheritsPermissions()) this.#committedAt = (await statDestination(this.#file))?.ctimeMs
   }
 
   /** Describes the error of a write. Never rejects. */

@@ -130,10 +130,9 @@ export interface AppendedFile {
   close(): Promise<void>
 }
 
-const { durableWriteFlag, folderFlush } = platform.files
-
 /** Opens a file for appending, creating it with mode 0600 if needed. Rejects with the system error. */
 export async function openToAppend(file: string): Promise<AppendedFile> {
+  const { durableWriteFlag } = platform.files
   const toAppend = constants.O_APPEND | constants.O_CREAT | constants.O_WRONLY
   const handle = await open(file, toAppend | durableWriteFlag, privateMode)
   let opened: Stats
@@ -197,7 +196,7 @@ export function moveAsideSync(from: string, to: string): string {
 export function flushFolderSync(folder: string): void {
   let descriptor: number | undefined
   try {
-    descriptor = openSync(folder, folderFlush.flags)
+    descriptor = openSync(folder, platform.files.folderFlush.flags)
     fsyncSync(descriptor)
   } catch (error) {
     if (!isUnsupported(error)) throw error
@@ -210,7 +209,7 @@ export function flushFolderSync(folder: string): void {
 export async function flushFolder(folder: string): Promise<void> {
   let handle: FileHandle | undefined
   try {
-    handle = await open(folder, folderFlush.flags)
+    handle = await open(folder, platform.files.folderFlush.flags)
     await handle.sync()
   } catch (error) {
     if (!isUnsupported(error)) throw error
@@ -219,7 +218,8 @@ export async function flushFolder(folder: string): Promise<void> {
   }
 }
 
-const isUnsupported = (error: unknown): boolean => folderFlush.unsupported.includes(errorCode(error) ?? '')
+const isUnsupported = (error: unknown): boolean =>
+  platform.files.folderFlush.unsupported.includes(errorCode(error) ?? '')
 
 /** Returns the name that a temporary file was to get, or any other name unchanged. */
 export const withoutTemporarySuffix = (name: string): string =>

@@ -12,4 +12,4 @@ export function makePrivateSync(path: string, isDirectory = false): void {
 }
 
 /** Whether new files get their permissions from their directory instead of from a mode. */
-export const inheritsPermissions = platform.files.restrictCommand !== undefined
+export const inheritsPermissions = (): boolean => platform.files.restrictCommand !== undefined

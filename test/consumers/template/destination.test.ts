@@ -4,6 +4,7 @@ import path from 'node:path'
 import t, { type Test } from 'tap'
 import type { TemplateDefinition } from '../../../src/config/index.js'
 import { TemplateDestination } from '../../../src/consumers/template/destination.js'
+import { platform } from '../../../src/lib/platform/index.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { recordFlushes } from '../../support/flushes.js'
 import { needs } from '../../support/needs.js'
@@ -23,6 +24,23 @@ void t.test('a stricter mode applies even if the content is unchanged', async t 
   t.equal(await destination.stage(Buffer.from('old')), false)
   assertPrivateMode(t, file)
 })
+
+void t.test(
+  'where files inherit permissions, a shared file is replaced by a private one with the same content',
+  async t => {
+    for (const isShared of [true, false]) {
+      const { destination } = open(t, 0o644, { mode: 0o600 })
+      const restricted: string[] = []
+      const restrictCommand = (file: string): undefined => void restricted.push(file)
+      const { restore } = t.intercept(platform, 'files', {
+        value: { ...platform.files, restrictCommand, isShared: () => isShared },
+      })
+      t.equal(await destination.stage(Buffer.from('old')), isShared)
+      t.strictSame(restricted, isShared ? [destination.staged] : [])
+      restore()
+    }
+  },
+)
 
 void t.test('a private destination stays private, and is not staged through a link', async t => {
   const { folder, file, destination } = open(t, 0o600)

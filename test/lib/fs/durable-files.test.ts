@@ -12,6 +12,7 @@ import {
   replaceFileSync,
   replaceVerified,
 } from '../../../src/lib/fs/durable-files.js'
+import { platform } from '../../../src/lib/platform/index.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { recordFlushes } from '../../support/flushes.js'
 import { needs } from '../../support/needs.js'
@@ -104,6 +105,17 @@ t.test('on Linux, openToAppend opens its file with O_DSYNC', needs('Linux'), asy
   const descriptor = fs.readdirSync('/proc/self/fd').find(name => targetOf(`/proc/self/fd/${name}`) === file)
   const flags = /^flags:\s+(\d+)$/m.exec(fs.readFileSync(`/proc/self/fdinfo/${descriptor ?? ''}`, 'utf8'))?.[1] ?? ''
   t.equal(Number.parseInt(flags, 8) & fs.constants.O_DSYNC, fs.constants.O_DSYNC)
+  await log.close()
+})
+
+t.test('where O_DSYNC is not enough, as on macOS, each append is flushed', needs('Linux'), async t => {
+  t.intercept(platform, 'files', { value: { ...platform.files, durableWriteFlag: 0 } })
+  const folder = temporaryDirectory(t)
+  const log = await openToAppend(path.join(folder, 'log'))
+  const flushed = await recordFlushes(t, folder)
+  await log.append('a')
+  await log.append('b')
+  t.strictSame(flushed, ['log', 'log'])
   await log.close()
 })
 
