@@ -20,10 +20,13 @@ const entry = (clock: Clock, ServiceID: string, more: Partial<ChangeEntry> = {})
 })
 const names = (entries: readonly ChangeEntry[]) => entries.map(({ ServiceID, Reason }) => ServiceID ?? Reason)
 
+/** Reading and closing then wait for the disk, however slow it is. */
+const withoutTimeouts: Clock = { ...systemClock, after: () => ({ cancel: () => undefined }) }
+
 function onDisk(t: Test) {
   const directory = path.join(temporaryDirectory(t), 'changes')
   const start = (options: Parameters<typeof startChangeLog>[0] = {}) =>
-    startChangeLog({ storage: new ChangeFiles(directory, options.clock ?? systemClock), ...options })
+    startChangeLog({ storage: new ChangeFiles(directory, systemClock), clock: withoutTimeouts, ...options })
   const files = () =>
     fs.readdirSync(directory).flatMap(name => (name.endsWith('.jsonl') ? path.join(directory, name) : []))
   return { directory, start, files }

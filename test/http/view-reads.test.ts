@@ -186,9 +186,13 @@ void t.test('1,000 blocking queries for 50 services on a client agent open only 
   const { limits } = s1.settings
   const c1 = await client(t, [s1.address], { limits: { ...limits, httpMaxConnsPerClient: 2000 } })
   const index = s1.catalog.revision
-  const path = (i: number) => `/v1/health/service/s${i % 50}?index=${index}&wait=60s`
-  const programs = Array.from({ length: 1000 }, (_, i) => c1.get(path(i)))
-  await until('all queries block', () => c1.metrics.values.get('http.blocked_queries') === 1000)
+  const path = (i: number) => `/v1/health/service/s${i % 50}?index=${index}&wait=10m`
+  const programs: ReturnType<typeof c1.get>[] = []
+  // In batches that fit into the listen backlog. The kernel may reset connections beyond it.
+  while (programs.length < 1000) {
+    for (let i = 0; i < 250; i++) programs.push(c1.get(path(programs.length)))
+    await until('all queries block', () => c1.metrics.values.get('http.blocked_queries') === programs.length)
+  }
   t.strictSame(s1.hub.size, { views: 50, streams: 1 })
   t.equal(c1.views.size, 50)
   for (let i = 0; i < 50; i++)
