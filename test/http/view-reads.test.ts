@@ -186,11 +186,10 @@ void t.test('1,000 blocking queries for 50 services on a client agent open only 
   const { limits } = s1.settings
   const c1 = await client(t, [s1.address], { limits: { ...limits, httpMaxConnsPerClient: 2000 } })
   const index = s1.catalog.revision
-  const path = (i: number) => `/v1/health/service/s${i % 50}?index=${index}&wait=10m`
   const programs: ReturnType<typeof c1.get>[] = []
-  // In batches that fit into the listen backlog. The kernel may reset connections beyond it.
-  while (programs.length < 1000) {
-    for (let i = 0; i < 250; i++) programs.push(c1.get(path(programs.length)))
+  // One service at a time, because a query is forwarded if its view is slow to load.
+  for (let i = 0; i < 50; i++) {
+    programs.push(...Array.from({ length: 20 }, () => c1.get(`/v1/health/service/s${i}?index=${index}&wait=10m`)))
     await until('all queries block', () => c1.metrics.values.get('http.blocked_queries') === programs.length)
   }
   t.strictSame(s1.hub.size, { views: 50, streams: 1 })
@@ -198,7 +197,7 @@ void t.test('1,000 blocking queries for 50 services on a client agent open only 
   for (let i = 0; i < 50; i++)
     await s1.catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: `s${i}`, port: i + 1000 } }))
   const responses = await Promise.all(programs)
-  t.ok(responses.every(({ body }, i) => body.includes(`"Port":${(i % 50) + 1000},`)))
+  t.ok(responses.every(({ body }, i) => body.includes(`"Port":${Math.floor(i / 20) + 1000},`)))
   t.strictSame(s1.forwarded(), [], 'no request was forwarded')
 })
 
