@@ -63,15 +63,19 @@ export function useLive<Data>(path: string | undefined): Live<Data> {
   return path === undefined ? loading : (entryOf(path).response.value as Live<Data>)
 }
 
+/** An entry has no user between a render and its effect, so only the least recently rendered ones may be evicted. */
 function entryOf(path: string): WatchedRequest {
-  const known = watched.get(path)
-  if (known !== undefined) return known
-  for (const [old, { users }] of watched) {
-    if (watched.size <= maxCached) break
-    if (users === 0) watched.delete(old)
+  const entry = watched.get(path) ?? {
+    path,
+    response: signal<Live<unknown>>(loading),
+    users: 0,
+    body: '',
+    index: undefined,
   }
-  const entry = { path, response: signal<Live<unknown>>(loading), users: 0, body: '', index: undefined }
+  watched.delete(path)
   watched.set(path, entry)
+  const unused = [...watched.values()].filter(({ users }) => users === 0)
+  for (const old of unused.slice(0, -maxCached)) watched.delete(old.path)
   return entry
 }
 
