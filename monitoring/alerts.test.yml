@@ -158,6 +158,10 @@ tests:
           series: 'consul_problems{job="muster", instance="a", code="config-warning", severity="warning"}',
           values: '1x60',
         }
+      - {
+          series: 'consul_problems{job="muster", instance="a", code="config-overridden", severity="warning"}',
+          values: '1x60',
+        }
     alert_rule_test:
       - eval_time: 30m
         alertname: MusterProblem

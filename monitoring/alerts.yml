@@ -94,7 +94,7 @@ groups:
           summary: '{{ $labels.instance }} fails {{ $value | humanizePercentage }} of its DNS queries'
           runbook: docs/troubleshooting.md#musterdnsfailing
       - alert: MusterProblem
-        expr: sum by (job, instance, code) (consul_problems{code!="config-warning"}) > 0
+        expr: sum by (job, instance, code) (consul_problems{code!~"config-warning|config-overridden"}) > 0
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -17,6 +17,10 @@ import { Registrations } from './registrations.js'
 import { Reloader, type ReloadSource, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
 import { ApiSource } from './sources/api/source.js'
 import { DockerSource } from './sources/docker/source.js'
+import { fileEntriesOf } from './sources/files/file-entries.js'
+import { fileKind } from './sources/files/kind.js'
+import { OverrideGuard } from './sources/files/override-guard.js'
+import { Overrides } from './sources/files/overrides.js'
 import { FileSource } from './sources/files/source.js'
 import { originText } from './sources/source.js'
 import { ServiceSources } from './sources/sources.js'
@@ -64,6 +68,8 @@ export interface AgentComponents {
   readonly states: CheckStates
   readonly history: CheckHistory
   readonly registrations: Registrations
+  readonly overrides: Overrides
+  readonly overrideGuard: OverrideGuard
   readonly sync: Sync
   readonly reloader: Reloader
 }
@@ -92,7 +98,8 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       reports: {
         report,
         reap: (serviceId, checkId) => {
-          reapService({ local, registrations, log, clock }, serviceId, checkId)
+          reapService({ local, registrations, reloader, log, clock }, serviceId, checkId)
+          overrides.refresh()
         },
       },
     })
@@ -114,8 +121,24 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const registrations = new Registrations({ local, runner, states, persistence, clock, log })
   const sync = createSync(deps, local, () => reloader.settings)
   const reloader = createReloader(deps, { local, sync }, events)
+  const files = () => fileEntriesOf(reloader.load.declared)
+  const overrides = new Overrides({ local, files, isReaped: id => registrations.reaped.has(id), clock, log })
+  const overrideGuard = new OverrideGuard({ local, registrations, files })
   registerGauges(deps, local)
-  return { local, restored, aliases, runner, tagChecks, states, history, registrations, sync, reloader }
+  return {
+    local,
+    restored,
+    aliases,
+    runner,
+    tagChecks,
+    states,
+    history,
+    registrations,
+    overrides,
+    overrideGuard,
+    sync,
+    reloader,
+  }
 }
 
 /** The agent's sources in order of precedence. A new source is one more entry of this list. */
@@ -192,22 +215,26 @@ function reapService(
   {
     local,
     registrations,
+    reloader,
     log,
     clock,
-  }: Pick<AgentComponents, 'local' | 'registrations'> & Pick<AgentDependencies, 'log' | 'clock'>,
+  }: Pick<AgentComponents, 'local' | 'registrations' | 'reloader'> & Pick<AgentDependencies, 'log' | 'clock'>,
   serviceId: string,
   checkId: string,
 ): void {
   const service = local.services().get(serviceId)
   if (service === undefined) return
+  // A client may have registered a service that a file declares.
+  const inFile = reloader.load.declared.services.get(serviceId)
+  const origin = inFile === undefined ? service.origin : { source: fileKind, at: inFile.origin }
   log.warn('deregistered a service that was critical for too long', {
     service: serviceId,
     check: checkId,
-    ...(service.origin.source.isDeclarative
-      ? { returns: `with the next reload, it is declared at ${originText(service.origin)}` }
+    ...(origin.source.isDeclarative
+      ? { returns: `with the next reload, it is declared at ${originText(origin)}` }
       : {}),
   })
-  const { definition, origin } = service
+  const { definition } = inFile ?? service
   if (origin.source.isDeclarative)
     registrations.reaped.set(serviceId, { id: serviceId, name: definition.name, origin, checkId, since: clock.now() })
   const cause = { reason: `its check ${JSON.stringify(checkId)} was critical for too long` }

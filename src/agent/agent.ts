@@ -16,6 +16,7 @@ import type {
   AgentApi,
   LocalCheck,
   LocalService,
+  Override,
   Readiness,
   ReloadReport,
   ReloadSummary,
@@ -23,8 +24,9 @@ import type {
   StatusChange,
   SyncDenial,
 } from './api.js'
-import type { ReapedService, Registrations } from './registrations.js'
+import type { ReapedService } from './registrations.js'
 import { apiKind } from './sources/api/kind.js'
+import type { ClientWrites } from './sources/files/override-guard.js'
 import type { SourceStatus } from './sources/source.js'
 import type { ServiceSources } from './sources/sources.js'
 import { allChecks, isSingleServer } from '../config/index.js'
@@ -59,6 +61,7 @@ export class Agent implements AgentApi {
         this.#settingsChanged(settings)
       },
       onReload: report => {
+        this.#components.overrides.refresh()
         this.#sources?.reloaded()
         for (const listener of this.#reloadListeners) listener(report)
       },
@@ -96,6 +99,9 @@ export class Agent implements AgentApi {
   /** How long the oldest local change has waited for the catalog. */
   get syncLagMs(): number {
     return this.#components.sync.lagMs
+  }
+  overrides(): readonly Override[] {
+    return this.#components.overrides.all
   }
   reapedServices(): readonly ReapedService[] {
     return [...this.#components.registrations.reaped.values()]
@@ -171,12 +177,12 @@ export class Agent implements AgentApi {
   async registerService(registration: ServiceRegistration, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
     for (const check of allChecks(registration.definition)) this.#assertAllowed(check)
-    await this.#change(cause, registrations => registrations.registerService(registration))
+    await this.#change(cause, writes => writes.registerService(registration))
   }
 
   async deregisterService(id: string, cause: Cause = {}): Promise<boolean> {
     this.#assertRestored()
-    return this.#change(cause, registrations => registrations.removeService(id))
+    return this.#change(cause, writes => writes.removeService(id))
   }
 
   async registerCheck(definition: CheckDefinition, cause: Cause = {}): Promise<void> {
@@ -187,12 +193,12 @@ export class Agent implements AgentApi {
         hint: 'register the service first',
       })
     }
-    await this.#change(cause, registrations => registrations.registerCheck(definition))
+    await this.#change(cause, writes => writes.registerCheck(definition))
   }
 
   async deregisterCheck(id: string, cause: Cause = {}): Promise<boolean> {
     this.#assertRestored()
-    return this.#change(cause, registrations => registrations.removeCheck(id))
+    return this.#change(cause, writes => writes.removeCheck(id))
   }
 
   async reportTtl(checkId: string, status: CheckStatus, output: string, cause: Cause = {}): Promise<void> {
@@ -211,7 +217,7 @@ export class Agent implements AgentApi {
     cause: Cause = {},
   ): Promise<boolean> {
     this.#assertRestored()
-    return this.#change(cause, registrations => registrations.setMaintenance(serviceId, enable, reason))
+    return this.#change(cause, () => this.#components.registrations.setMaintenance(serviceId, enable, reason))
   }
 
   async reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
@@ -293,9 +299,10 @@ export class Agent implements AgentApi {
   }
 
   /** Changes the registrations, and waits for the write to disk and the sync together. */
-  async #change<Result>(cause: Cause, change: (registrations: Registrations) => Promise<Result>): Promise<Result> {
-    const { local, registrations } = this.#components
-    const work = local.because(cause, () => change(registrations))
+  async #change<Result>(cause: Cause, change: (writes: ClientWrites) => Promise<Result>): Promise<Result> {
+    const { local, registrations, overrideGuard, overrides } = this.#components
+    const writes = this.settings.rejectApiOverrides ? overrideGuard : registrations
+    const work = local.because(cause, () => overrides.track(() => change(writes)))
     const pushed = this.#pushed()
     const result = await work
     await pushed

@@ -130,6 +130,19 @@ export interface SyncDenial {
   readonly fix: string
 }
 
+/** A service or check of a config file that a client has deregistered, or replaced with a different one. */
+export interface Override {
+  readonly kind: 'service' | 'check'
+  readonly id: string
+  /** The ID and the declared name of the service; '' for a check of the node. */
+  readonly serviceId: string
+  readonly service: string
+  readonly action: 'deregistered' | 'replaced'
+  readonly at: Origin
+  /** Unix milliseconds. */
+  readonly since: number
+}
+
 /** Whether the agent is ready to serve requests and, if not, why. */
 export type Readiness =
   | { readonly ready: true }
@@ -147,7 +160,7 @@ export interface ServiceRegistration {
 
 /**
  * The agent's interface for HTTP, DNS and the daemon. Writes resolve once the change has been synced to the catalog, or
- * the sync has failed and was logged.
+ * the sync has failed and was logged. Under `reject_api_overrides`, a write that would override a file is rejected.
  */
 export interface AgentApi extends LocalReads {
   readonly settings: Settings
@@ -164,6 +177,7 @@ export interface AgentApi extends LocalReads {
   /** Like `readiness`, but also waits for the first results of `tags_from_checks` to be in the catalog. */
   settled(): Readiness
   syncDenials(): readonly SyncDenial[]
+  overrides(): readonly Override[]
   /** The enabled sources that read from another program. */
   sources(): readonly SourceStatus[]
   /** Returns a check's recent status changes, newest first. The first is the current status. */

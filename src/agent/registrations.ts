@@ -11,6 +11,7 @@ import { maintenanceCheckId, maintenanceType } from './checks/maintenance.js'
 import type { PersistedCheck } from './persistence/persisted-format.js'
 import type { Persistence } from './persistence/persistence.js'
 import { apiKind, apiOrigin } from './sources/api/kind.js'
+import { fileKind } from './sources/files/kind.js'
 import { originText, type EntryOrigin, type SourceKind } from './sources/source.js'
 
 export interface RegistrationsDependencies {
@@ -42,8 +43,8 @@ export class Registrations {
   readonly reaped = new Map<string, ReapedService>()
   readonly #deps: RegistrationsDependencies
   readonly #restore: RestoreStatus
-  /** Checks of API services that a config file has overridden since startup. They must not be restored. */
-  readonly #overridden = new Set<string>()
+  /** Checks of API services that a config file has taken over since startup. They must not be restored. */
+  readonly #takenOver = new Set<string>()
 
   constructor(deps: RegistrationsDependencies) {
     this.#deps = deps
@@ -51,7 +52,7 @@ export class Registrations {
     this.#restore = definition => deps.states.restore(definition)
   }
 
-  /** Restores services registered through the API. Call it before applying config files, which override them. */
+  /** Restores services registered through the API. Call it before applying config files, which take precedence. */
   restoreServices(services: readonly ServiceDefinition[]): void {
     for (const service of services)
       this.#deps.local.putService(service, apiOrigin, { replaceChecks: 'none', withoutChecks: true })
@@ -67,7 +68,7 @@ export class Registrations {
       const serviceId = entry.Source === 'maintenance' ? entry.ServiceID : entry.Check.serviceId
       const id =
         entry.Source === 'maintenance' ? maintenanceCheckId(serviceId === '' ? undefined : serviceId) : entry.Check.id
-      if (this.#overridden.has(id)) continue
+      if (this.#takenOver.has(id)) continue
       if (entry.Source === 'maintenance') {
         if (serviceId === '') local.mark(undefined, entry.Reason, entry.Since)
         else this.retainedMaintenance.restore(serviceId, entry.Reason, entry.Since, entry)
@@ -94,10 +95,12 @@ export class Registrations {
       })
       this.#logDeleteFailure(persistence.deleteService(definition.id))
       for (const check of owned) {
-        this.#overridden.add(check.id)
+        this.#takenOver.add(check.id)
         this.#logDeleteFailure(persistence.deleteCheck(check.id))
       }
     }
+    for (const { id } of definition.checks)
+      if (local.checks().get(id)?.origin.source === apiKind) this.#logDeleteFailure(persistence.deleteCheck(id))
     this.reaped.delete(definition.id)
     const previous = local.registered(definition.id)?.container
     this.#updateRunner(
@@ -148,7 +151,8 @@ export class Registrations {
   registerService({ definition, replaceExistingChecks }: ServiceRegistration): Promise<void> {
     const { local, log, persistence } = this.#deps
     const before = local.services().get(definition.id)?.origin
-    if (before?.source.isDeclarative === true) {
+    // `Overrides` reports this for files.
+    if (before?.source.isDeclarative === true && before.source !== fileKind) {
       const { name } = before.source
       log.warn(`a client registered a service that a ${name} declares: the ${name} wins at the next reload`, {
         service: definition.id,

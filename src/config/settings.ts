@@ -218,6 +218,7 @@ export interface Settings {
    */
   readonly ui: { readonly enabled: boolean; readonly contentPath: string; readonly dir: string }
   readonly autoReloadConfig: boolean
+  readonly rejectApiOverrides: boolean
   readonly cluster: {
     readonly startJoin: readonly string[]
     readonly startJoinWan: readonly string[]

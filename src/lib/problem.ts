@@ -2,6 +2,7 @@
 export const problemSeverities = {
   'config-error': 'error',
   'config-warning': 'warning',
+  'config-overridden': 'warning',
   'restart-required': 'warning',
   'not-listening': 'error',
   'address-lost': 'error',

@@ -69,6 +69,11 @@ export const texts = {
     fix: 'To fix it, run',
     more: (number: number) => `and ${number} more, which "muster doctor" lists`,
   },
+  overrides: {
+    title: (kind: string, id: string) => `The ${kind} ${id} is overridden`,
+    detail: (origin: string, action: string, time: string) =>
+      `It is declared at ${origin}, but a client ${action} it through the API at ${time}. "muster reload" on its machine restores it.`,
+  },
   ...clusterTexts,
   services: {
     title: 'Services',

@@ -156,6 +156,16 @@ export interface AgentSelfJson {
   readonly DebugConfig: { readonly DNSDomain: string }
 }
 
+/** `/v1/agent/overrides` */
+export interface OverrideJson {
+  readonly Kind: string
+  readonly ID: string
+  readonly ServiceID: string
+  readonly Origin: string
+  readonly Action: string
+  readonly Since: string
+}
+
 /** `/v1/agent/problems` */
 export interface AgentProblem {
   readonly Code: string

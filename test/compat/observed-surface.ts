@@ -44,6 +44,7 @@ const requests: readonly (readonly [method: string, route: string, body?: unknow
   ['GET', '/v1/agent/dns/verdict?name=web'],
   ['GET', '/v1/internal/ui/dns?name=db.service.consul'],
   ['PUT', '/v1/agent/reload?format=json'],
+  ['PUT', '/v1/agent/service/register', { Name: 'later', Port: 9 }],
   ['PUT', '/v1/session/create', { Node: 'external', NodeChecks: ['db-up'] }],
   ['POST', '/v1/query', { Name: 'other', Service: { Service: 'db' } }],
   ['PUT', '/v1/txn', [{ KV: { Verb: 'get', Key: 'app/lock' } }, { Node: { Verb: 'get', Node: { Node: 'external' } } }]],

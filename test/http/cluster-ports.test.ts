@@ -80,7 +80,9 @@ function registered(): readonly { readonly path: string; readonly methods: reado
 
 // Deliberately independent of the route table, so that a new route must be classified correctly in both.
 const ownedByNode = (path: string): boolean =>
-  /^\/v1\/agent\/(?:(?:service|check)\/deregister\/|service\/maintenance\/|check\/history\/|service\/x$)/.test(path)
+  /^\/v1\/agent\/(?:(?:service|check)\/deregister\/|service\/maintenance\/|check\/history\/|overrides$|service\/x$)/.test(
+    path,
+  )
 const ofOneAgent = (path: string): boolean =>
   path.startsWith('/v1/agent/') || ['/v1/event/list', '/v1/internal/ui/dns'].includes(path) || !path.startsWith('/v1/')
 

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { access } from './stories/access.js'
 import { containers } from './stories/containers.js'
-import { filesAndAgent } from './stories/files.js'
+import { filesAndAgent, overriddenService } from './stories/files.js'
 import { declaredData, keyConflict } from './stories/keys.js'
 import { manyServices } from './stories/many.js'
 import { allPages } from './stories/pages.js'
@@ -14,6 +14,7 @@ const browser = await startBrowser(t)
 void t.test('the web UI updates as files change, a service fails and the agent restarts', t =>
   filesAndAgent(t, browser),
 )
+void t.test('the web UI reports a service that is overridden through the API', t => overriddenService(t, browser))
 void t.test('the web UI shows Docker services, invalid labels and a Docker outage', t => containers(t, browser))
 void t.test("the web UI's KV editor reports a concurrent change to the edited key", t => keyConflict(t, browser))
 void t.test('the web UI shows declared keys as read-only, and the origins of keys and queries', t =>

@@ -17,6 +17,7 @@ export const ownEndpoints = [
   '/v1/agent/dns/verdict',
   '/v1/agent/init',
   '/v1/agent/local-credential',
+  '/v1/agent/overrides',
   '/v1/agent/problems',
   '/v1/agent/sources',
   '/v1/agent/sync',
@@ -43,7 +44,7 @@ export const endpointNotes = {
     "`ContentHash` is not the hash that Consul computes for the same service; also reports the source of the service, with the token's accessor ID if it was registered through the API; `?node=` forwards the request to that node's agent",
   '/v1/agent/service/register': aliasPermissionNote,
   '/v1/agent/service/deregister/*':
-    "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; `?node=` forwards the request to that node's agent",
+    "sets `X-Muster-Warning` if a file defines the service, because a reload registers it again; with `reject_api_overrides`, the status is then [409](reloading.md#overrides); `?node=` forwards the request to that node's agent",
   '/v1/agent/service/maintenance/*': "`?node=` forwards the request to that node's agent",
   '/v1/agent/checks': 'each entry also reports its source and the time of its last status change (`StatusSince`)',
   '/v1/agent/check/register': aliasPermissionNote,

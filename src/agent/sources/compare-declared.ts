@@ -40,7 +40,7 @@ export function compareDeclared(
   const isComplete = ({ definition }: DeclaredService): boolean =>
     definition.checks.every(({ id }) => {
       const check = checks.get(id)
-      return check !== undefined && remains(check.serviceId)
+      return check?.origin.source.isDeclarative === true && remains(check.serviceId)
     })
   const changes = difference(before, after, {
     service: (declared, id) => {

@@ -85,13 +85,13 @@ export class ServiceSources {
     for (const change of changes)
       if (change.kind === 'check' && change.op !== 'remove' && this.#mayRun(source, [change.declared.definition]))
         local.because(causeOf(source, change), () => registrations.declareCheck(source, change.declared))
-    const removals = changes.filter(({ op }) => op === 'remove')
+    const removals = changes.filter(change => change.op === 'remove' || checkIdsRemovedBy(change).length > 0)
     const checks = removals.length === 0 ? undefined : checkIdsOf(effective)
     // A service that another source has taken over stays, but without the checks of this one.
     for (const change of removals)
       local.because(causeOf(source, change), () => {
         for (const id of checkIdsRemovedBy(change)) if (!checks?.has(id)) registrations.withdrawCheck(source, id)
-        if (change.kind === 'service') registrations.withdrawService(source, change.id)
+        if (change.kind === 'service' && change.op === 'remove') registrations.withdrawService(source, change.id)
       })
     for (const { kind, id, at } of compared.moved) local.moveOrigin(kind, id, { source, at })
     return changes
@@ -124,8 +124,10 @@ function without(declared: Declarations, overriding: Declarations): Declarations
 }
 
 function checkIdsRemovedBy(change: DeclaredChange): readonly string[] {
-  if (change.kind === 'check') return [change.id]
-  return change.kind === 'service' ? (change.before?.definition.checks ?? []).map(({ id }) => id) : []
+  if (change.kind === 'check') return change.op === 'remove' ? [change.id] : []
+  if (change.kind !== 'service') return []
+  const remaining = change.op === 'remove' ? [] : change.declared.definition.checks.map(({ id }) => id)
+  return (change.before?.definition.checks ?? []).map(({ id }) => id).filter(id => !remaining.includes(id))
 }
 
 /** The IDs of all declared checks, including those of services. */

@@ -1,5 +1,6 @@
 import type { AgentApi } from '../../agent/index.js'
-import { ConfigFilter } from '../../http/index.js'
+import { fileAndLine } from '../../config/index.js'
+import { ConfigFilter, visibleOverrides } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { orNone } from '../../lib/text/or-none.js'
 import type { ProblemSource } from './problem-list.js'
@@ -34,3 +35,16 @@ export const configProblems =
     }))
     return [...inFiles, ...waiting]
   }
+
+/** The services and checks that differ from their files. */
+export const overrideProblems =
+  (agent: AgentApi): ProblemSource =>
+  caller =>
+    visibleOverrides(agent, caller).map(({ kind, id, action, at, since }) => ({
+      code: 'config-overridden',
+      subject: `${kind} ${JSON.stringify(id)}`,
+      cause: `it is declared at ${fileAndLine(at)}, but is overridden: a client ${action} it through the API at ${new Date(since).toISOString()}`,
+      remedy: '"muster reload" restores it; with reject_api_overrides, the agent rejects such requests',
+      since,
+      at,
+    }))

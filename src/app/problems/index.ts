@@ -10,7 +10,7 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { RoleDeps } from '../roles/role.js'
 import { addressFamilyProblems } from './address-problems.js'
 import { certificateProblems } from './certificate-problems.js'
-import { configProblems } from './config-problems.js'
+import { configProblems, overrideProblems } from './config-problems.js'
 import { diskProblems } from './disk-problems.js'
 import { dnsProblems } from './dns-problems.js'
 import { moveProblems, unusedCatalogProblems } from './move-problems.js'
@@ -37,6 +37,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
   for (const { cause, remedy } of addressProblems()) deps.log.child('cluster').error(cause, { remedy })
   return [
     configProblems(agent),
+    overrideProblems(agent),
     addressProblems,
     certificateProblems(deps.certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),

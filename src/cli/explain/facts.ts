@@ -10,6 +10,7 @@ import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
 import type { CheckRow } from '../services/check-lines.js'
+import { overrideText, readOverrides } from '../services/overrides.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { declarationNotes, readQuery, withQueryToken } from './declarations.js'
 import { longerNames } from './longer-names.js'
@@ -50,6 +51,8 @@ export interface InstanceFacts {
   readonly isInCatalog: boolean
   /** The definition on its agent, or the reason why that is unknown. */
   readonly declared: ServiceRow | string
+  /** Whether its agent is another one, and has responded. */
+  readonly isRemote?: boolean
   readonly checks: readonly CheckRow[]
   readonly denial: Denial | undefined
   /** Its entry in the verdict; undefined if DNS does not select it. */
@@ -160,6 +163,7 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const isPartial = listing.isPartial || verdict.Cause === 'permission'
   const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
   const notes = [
+    ...(dc === '' && service !== '' ? await overrideNotes(client, service, instances) : []),
     ...declarations,
     ...(verdict.Warnings ?? []).map(({ Cause, Remedy }) => `${Cause} (${Remedy})`),
     ...silentNotes(health),
@@ -175,6 +179,14 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const longerVerdicts = await readLongerVerdicts(client, verdict, isPlainName(verdict, service) ? instances : [])
   const isComplete = !isPartial && listing.error === undefined
   return { verdict, service, instances, longerVerdicts, isComplete, dns, notes }
+}
+
+async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly HealthServiceRow[]) {
+  const { status, body } = await client.request('GET', '/v1/agent/dns', {
+    services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
+    nodes: [...new Set(health.map(({ Node }) => Node.Node))],
+  })
+  return { status, dns: status === 200 ? (JSON.parse(body) as DnsFacts) : undefined }
 }
 
 /** Joins the instances in the catalog, in DNS and on this agent. */
@@ -194,11 +206,7 @@ async function describeInstances(
     serviceNames.some(name => sameName(Service, name)),
   )
   const localChecks = Object.values(checks)
-  const { status, body } = await client.request('GET', '/v1/agent/dns', {
-    services: [...new Set([...localServices, ...health.map(one => one.Service)].map(one => one.Service))],
-    nodes: [...new Set(health.map(({ Node }) => Node.Node))],
-  })
-  const dns = status === 200 ? (JSON.parse(body) as DnsFacts) : undefined
+  const { status, dns } = await readDns(client, localServices, health)
   // An agent without that route also ignores `?node=`, and would describe its own service.
   const canQueryOwners = status !== 404 && isLocal
   const self = dns?.Node ?? localChecks[0]?.Node
@@ -218,7 +226,8 @@ async function describeInstances(
     const declared =
       local ?? (!canQueryOwners || ++lookups > maxRemoteLookups ? 'not looked up' : await declaredOn(client, row))
     const denial = local && denialOf(local.ID)
-    return { node, nodeAddress, service, isInCatalog: true, declared, checks: Checks, denial, selected }
+    const isRemote = local === undefined && typeof declared !== 'string' && hasAgent(row)
+    return { node, nodeAddress, service, isInCatalog: true, declared, isRemote, checks: Checks, denial, selected }
   })
   const onlyInDns = [...pending.values()].map(one =>
     factsFromDns(one, localServiceOf(one.Node, one.ID), checksOf(one.ID), denialOf(one.ID)),
@@ -271,11 +280,11 @@ const silentNotes = (health: readonly HealthServiceRow[]): readonly string[] =>
     node => `the agent of ${node} is not in contact with a server, so the results of its checks may be outdated`,
   )
 
-async function declaredOn(
-  client: ApiClient,
-  { Node, Service, Checks }: HealthServiceRow,
-): Promise<ServiceRow | string> {
-  if (!Checks.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
+const hasAgent = ({ Checks }: HealthServiceRow): boolean => Checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
+
+async function declaredOn(client: ApiClient, row: HealthServiceRow): Promise<ServiceRow | string> {
+  const { Node, Service } = row
+  if (!hasAgent(row)) {
     const Origin = await declaredAt(client, Node)
     return Origin === undefined
       ? 'no agent declares it; it was written to the catalog directly'
@@ -288,6 +297,20 @@ async function declaredOn(
   } catch (error) {
     return timeout.aborted ? 'its agent does not respond' : errorMessage(error)
   }
+}
+
+/** The overridden entries of a service on this agent, and on the agents of its other instances. */
+async function overrideNotes(
+  client: ApiClient,
+  name: string,
+  instances: readonly InstanceFacts[],
+): Promise<readonly string[]> {
+  const others = new Set(instances.filter(({ isRemote }) => isRemote).map(({ node }) => node))
+  const notes = await mapConcurrently([undefined, ...others], concurrency, async node => {
+    const overrides = await readOverrides(client, { node }, AbortSignal.timeout(remoteTimeoutMs))
+    return overrides.filter(({ Service }) => sameName(Service, name)).map(one => overrideText(one, node))
+  })
+  return notes.flat()
 }
 
 interface DiagnosticSummary {

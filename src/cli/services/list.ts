@@ -7,6 +7,7 @@ import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
+import { overrideWarnings, readOverrides } from './overrides.js'
 import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
 import { statusLayout, table } from '../output/table.js'
 
@@ -25,7 +26,7 @@ const statusColumn = 3
 export const command: CliCommand = {
   usage: 'services list [options]',
   description:
-    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog.',
+    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog. A warning names each service or check of a file that is overridden through the API.',
   examples: [
     ['muster services list', 'a table'],
     ['muster services list -format=json', 'for scripts'],
@@ -43,10 +44,11 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
-    const [{ body: services, hidden }, { body: checks }, denials] = await Promise.all([
+    const [{ body: services, hidden }, { body: checks }, denials, overrides] = await Promise.all([
       getList<Record<string, Service>>(client, '/v1/agent/services', { filter: flagValue(flags, 'filter') }),
       getList<Record<string, CheckRow>>(client, '/v1/agent/checks'),
       readDenials(client),
+      readOverrides(client),
     ])
     const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
     const rows = Object.values(services)
@@ -78,6 +80,7 @@ export const command: CliCommand = {
       )
     }
     if (denials.length > 0) io.err(denialWarnings(denials))
+    io.err(overrideWarnings(overrides))
     return 0
   },
 }

@@ -91,6 +91,7 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
     enableDebug: reader.flag('enable_debug'),
     ui: resolveUi(reader, { engine: mode.engine, addresses: addresses.addresses }),
     autoReloadConfig: reader.flag('auto_reload_config'),
+    rejectApiOverrides: reader.flag('reject_api_overrides'),
     cluster: resolveCluster(reader, addresses, environment.interfaces),
     etcd: resolveEtcd(reader),
     snapshots: resolveSnapshots(reader, { server: mode.server, dev: environment.dev }),

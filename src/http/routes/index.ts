@@ -10,6 +10,7 @@ import { agentHealthRoutes } from './agent/health.js'
 import { agentInitRoutes } from './agent/init.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
+import { agentOverrideRoutes } from './agent/overrides.js'
 import { agentProblemRoutes } from './agent/problems.js'
 import { agentSelfRoutes } from './agent/self.js'
 import { agentServicesRoutes } from './agent/services.js'
@@ -50,6 +51,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentCheckHistoryRoutes,
   agentProblemRoutes,
   agentSyncRoutes,
+  agentOverrideRoutes,
   agentSourcesRoutes,
   agentDnsRoutes,
   agentHealthRoutes,

@@ -16,7 +16,7 @@ export const localCredentialRoute = '/v1/agent/local-credential'
 
 /** Endpoints under `/v1/agent/`. None of them reads or writes another node's entries, except as DNS shows them. */
 const exactPaths: ReadonlySet<string> = new Set([
-  ...['self', 'problems', 'sync', 'sources', 'templates', 'dns', 'dns/verdict'],
+  ...['self', 'problems', 'overrides', 'sync', 'sources', 'templates', 'dns', 'dns/verdict'],
   ...['services', 'checks', 'service/register', 'maintenance'],
   ...['config', 'plan', 'reload', 'enroll', 'init'],
 ])

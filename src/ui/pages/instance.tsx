@@ -8,6 +8,7 @@ import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
 import { Checks, TagChecks } from './checks.js'
+import { Overrides } from './overrides.js'
 import { useState } from 'preact/hooks'
 
 const { service: words } = texts
@@ -54,6 +55,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
   const selectedCheck = queryParam('check')
   return (
     <>
+      {agentService.state === 'ready' && <Overrides node={Node.Node} serviceId={Service.ID} />}
       <dl class="facts">
         {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}
         {!isRemoteDatacenter && (

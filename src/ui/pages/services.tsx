@@ -8,6 +8,7 @@ import { matches, Search } from '../components/search.js'
 import { HealthBar, StatusMark } from '../components/status.js'
 import { texts } from '../texts.js'
 import type { ServiceSummary, Status } from '../types.js'
+import { Overrides } from './overrides.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { services: words } = texts
@@ -27,6 +28,7 @@ export function Services() {
     <>
       <h1>{words.title}</h1>
       <SyncDenials denials={denials} />
+      {datacenter.value === '' && <Overrides />}
       <div class="filters">
         <Search label={words.search} />
         <Statuses />

@@ -6,6 +6,7 @@ export const clusterTexts = {
     /** By problem code. Other problems have their subject as the title. */
     problemTitles: {
       'source-unreachable': endpoint => `The container engine at ${endpoint} is unreachable`,
+      'config-overridden': entry => `The ${entry} is overridden`,
       'restart-required': key => `${key} requires a restart`,
       'template-failed': destination => `The template for ${destination} fails`,
       'template-waiting': destination => `The template for ${destination} is waiting`,

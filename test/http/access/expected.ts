@@ -78,6 +78,7 @@ const ofAgent: Readonly<Record<string, readonly Expected[]>> = {
     { requires: { 'service:read api': without(/beat/) }, whenAllowed: shows(/beat/) },
     { requires: { 'node:read n1': without(/ssd/) }, whenAllowed: shows(/ssd/) },
   ],
+  'GET /v1/agent/overrides': [{ requires: 'anybody' }],
   'GET /v1/agent/sync': [{ requires: 'anybody' }],
   'GET /v1/agent/local-credential': [{ requires: 'nothing' }],
   'PUT /v1/agent/check/register': [

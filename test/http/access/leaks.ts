@@ -30,6 +30,9 @@ export interface SharedAgent {
 /** Empty here, since the tokens of tenants may write their services. */
 const deniedSyncs = '/v1/agent/sync'
 
+/** Empty here, since tenants have no files; test/e2e/overrides.test.ts checks what it shows to whom. */
+const overrides = '/v1/agent/overrides'
+
 /** Requires a name as a parameter; test/cli/explain-verdicts.test.ts checks what it shows to whom. */
 const dnsVerdict = '/v1/agent/dns/verdict'
 
@@ -125,7 +128,7 @@ export async function checkForLeaks(t: Test, { get, secretOf, dns, ofOthers = []
     // Counts hold no names to recognise.
     if (
       !isFiltered
-      || [deniedSyncs, dnsVerdict, mirror, ...declared].includes(path)
+      || [deniedSyncs, overrides, dnsVerdict, mirror, ...declared].includes(path)
       || ofOthers.includes(path)
       || path.endsWith('/counts')
     )

@@ -55,6 +55,9 @@ export class FakeAgentApi implements AgentApi {
   sources(): readonly never[] {
     return []
   }
+  overrides(): readonly never[] {
+    return []
+  }
   syncDenials(): readonly never[] {
     return []
   }

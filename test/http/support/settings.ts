@@ -126,6 +126,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   enableScriptChecks: false,
   enableLocalScriptChecks: false,
   enableDebug: false,
+  rejectApiOverrides: false,
   leaveOnTerminate: false,
   restartGrace: seconds(30),
   leaveAfterRestartGrace: false,

@@ -55,3 +55,19 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
     [],
   )
 }
+
+/** Three pages report a service that a client has replaced, until a reload restores it. */
+export async function overriddenService(t: Test, browser: Browser): Promise<void> {
+  const agent = await startAgent(t, { conf: { 'web3.json': { service: { name: 'web3', port: 8080 } } } })
+  await agent.api('/v1/agent/service/register', { method: 'PUT', body: '{"Name": "web3", "Port": 9}' })
+  const { page, errors, go } = await visit(browser, agent)
+  await page.getByRole('link', { name: /"web3" is overridden.*web3\.json:\d.*muster reload/ }).waitFor()
+  const notice = page.getByRole('alert').filter({ hasText: /web3 is overridden.*web3\.json:\d.*replaced it.*reload/ })
+  for (const route of ['#/services', '#/services/web3']) {
+    await go(route)
+    await notice.waitFor()
+  }
+  await agent.api('/v1/agent/reload', { method: 'PUT' })
+  await notice.waitFor({ state: 'detached' })
+  t.strictSame(errors, [])
+}

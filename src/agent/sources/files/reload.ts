@@ -246,7 +246,9 @@ export class Reloader {
     const paths = changed === 'everything' ? undefined : changed
     const load = paths === undefined ? this.#deps.source.load(undefined, started) : await this.#loadChanged(paths)
     const update = this.#settingsUpdate(load)
-    const changes = this.#update(load.declared, file => paths?.has(file) ?? true)
+    const restoresAll =
+      paths === undefined || (update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides)
+    const changes = this.#update(load.declared, file => restoresAll || paths.has(file))
     this.#load = load
     this.#schedulePendingRemovals(load)
     if (update.settings !== this.#settings) {

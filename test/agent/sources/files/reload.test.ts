@@ -169,7 +169,10 @@ t.test('a reload restores configured services and checks that an API client remo
   await agent.reload('api')
   t.equal(catalog.services.get('n1', 'web')?.port, 80)
   t.strictSame(log.messages('warn'), [
-    'a client registered a service that a file declares: the file wins at the next reload',
+    'a service is overridden through the API, and differs from its file',
+    'a check is overridden through the API, and differs from its file',
+    'a service is overridden through the API, and differs from its file',
+    'a check is overridden through the API, and differs from its file',
     'a file declares a service that was registered over the API: the file wins',
   ])
 })
