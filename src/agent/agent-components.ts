@@ -24,7 +24,7 @@ import { Overrides } from './sources/files/overrides.js'
 import { FileSource } from './sources/files/source.js'
 import { originText } from './sources/source.js'
 import { ServiceSources } from './sources/sources.js'
-import { logStatusChanges } from './checks/status-log.js'
+import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks } from './checks/tag-checks.js'
 
@@ -67,6 +67,7 @@ export interface AgentComponents {
   readonly tagChecks: TagChecks
   readonly states: CheckStates
   readonly history: CheckHistory
+  readonly firstFailures: FirstFailureLog
   readonly registrations: Registrations
   readonly overrides: Overrides
   readonly overrideGuard: OverrideGuard
@@ -85,6 +86,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
   const log = deps.log.child('agent')
   const local = new LocalState({ discardOutput: settings.discardCheckOutput, now: () => clock.now() })
   logStatusChanges(local, deps.log.child('checks'))
+  const firstFailures = new FirstFailureLog(local, deps.log.child('checks'), clock)
   const history = new CheckHistory(local, () => clock.now())
   const restored = persistence.restore()
   const aliases = aliasSource(settings.nodeName, local, deps.catalog, deps.clock)
@@ -104,20 +106,11 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       },
     })
   const runner = createRunner((id, status, output) => {
+    firstFailures.record(id, status, reloader.settings.discardCheckOutput ? '' : output)
     local.setStatus(id, status, output)
   })
   const tagChecks = new TagChecks({ local, createRunner, log: deps.log.child('checks') })
-  const states = new CheckStates(
-    {
-      local,
-      clock,
-      save: (id, status) => {
-        persistence.setStatus(id, status)
-      },
-      ttlDeadline: id => runner.ttlDeadline(id),
-    },
-    restored.statuses,
-  )
+  const states = createCheckStates(deps, { local, runner, restored })
   const registrations = new Registrations({ local, runner, states, persistence, clock, log })
   const sync = createSync(deps, local, () => reloader.settings)
   const reloader = createReloader(deps, { local, sync }, events)
@@ -133,6 +126,7 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     tagChecks,
     states,
     history,
+    firstFailures,
     registrations,
     overrides,
     overrideGuard,
@@ -162,6 +156,23 @@ export function createSources(
     new ApiSource(registrations, restored),
   ]
   return new ServiceSources(sources, { local, registrations, settings, log })
+}
+
+function createCheckStates(
+  { clock, persistence }: AgentDependencies,
+  { local, runner, restored }: Pick<AgentComponents, 'local' | 'runner' | 'restored'>,
+): CheckStates {
+  return new CheckStates(
+    {
+      local,
+      clock,
+      save: (id, status) => {
+        persistence.setStatus(id, status)
+      },
+      ttlDeadline: id => runner.ttlDeadline(id),
+    },
+    restored.statuses,
+  )
 }
 
 /** `current` returns the active settings, which reloads replace. */

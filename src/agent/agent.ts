@@ -83,6 +83,9 @@ export class Agent implements AgentApi {
   get reloads(): readonly ReloadSummary[] {
     return this.#components.reloader.recent
   }
+  get automaticReloads(): AgentApi['automaticReloads'] {
+    return this.#components.reloader.automatic
+  }
   get expansion(): AgentApi['expansion'] {
     return this.#components.reloader.load
   }
@@ -295,6 +298,7 @@ export class Agent implements AgentApi {
       this.#components.tagChecks.close(),
     ])
     this.#components.aliases.close()
+    this.#components.firstFailures.close()
     await this.#deps.persistence.close().finally(this.#closed.resolve)
   }
 

@@ -4,6 +4,7 @@ import type { CheckStatus } from '../model/catalog/health.js'
 import type {
   CheckDefinition,
   ConfigLoad,
+  ConfigPlan,
   Declared,
   DeclaredChange,
   Diagnostic,
@@ -106,12 +107,11 @@ export interface ReloadSummary extends Pick<ReloadReport, 'number' | 'cause' | '
   readonly warnings: number
 }
 
+/** What a reload applied that a file change had started. */
+export type AutomaticReload = Pick<ReloadReport, 'number' | 'at' | 'changes' | 'settings'>
+
 /** The result of a dry-run reload. */
-export interface PlanReport {
-  readonly changes: readonly DeclaredChange[]
-  readonly settings: readonly string[]
-  readonly needsRestart: readonly NeedsRestart[]
-  readonly diagnostics: readonly Diagnostic[]
+export interface PlanReport extends ConfigPlan {
   readonly files: readonly LoadedFile[]
 }
 
@@ -170,6 +170,8 @@ export interface AgentApi extends LocalReads {
   readonly lastReload: ReloadReport
   /** Recent reloads including the initial load, newest first. */
   readonly reloads: readonly ReloadSummary[]
+  /** The automatic reloads of the last minute that changed something, oldest first. */
+  readonly automaticReloads: readonly AutomaticReload[]
   readonly configPaths: readonly string[]
   /** Whether references in config files are expanded, and the secrets that they have yielded. */
   readonly expansion: Pick<ConfigLoad, 'expandsEnv' | 'secrets'>

@@ -1,6 +1,7 @@
 export * from './api.js'
 export { Agent } from './agent.js'
 export { localInstances, localNode, statusReport, withLocalChecks } from './local-instances.js'
+export { summarizeOutput } from './checks/status-log.js'
 export { checkTimes } from './sync/catalog-data.js'
 export { isReadinessLevel, readinessLevels, readyAt } from './readiness-level.js'
 export { replaceNodeId, resolveNodeId } from './persistence/node-id.js'

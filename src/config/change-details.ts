@@ -19,6 +19,14 @@ const serviceValues = (service: ServiceDefinition | undefined): Values => [
   ...(service === undefined ? [] : allChecks(service).flatMap(checkValues)),
 ]
 
+/** The keys that most services have. They are listed only when they change. */
+const commonValues = ({ name, address, port, tags }: ServiceDefinition, secrets: SecretValues): Values => [
+  ['name', name],
+  ['address', address || 'none'],
+  ['port', port === 0 ? 'none' : String(port)],
+  ['tags', tags.map(tag => secrets.mask(tag)).join(', ') || 'none'],
+]
+
 /** Shows only the names of expected headers, whose values may be secrets. */
 function checkValues(check: CheckDefinition | undefined): Values {
   if (check?.kind.type !== 'http' || check.kind.expect === undefined) return []
@@ -36,15 +44,22 @@ function checkValues(check: CheckDefinition | undefined): Values {
   ])
 }
 
-function valuesOf(change: DeclaredChange): readonly [before: Values, after: Values] {
+function valuesOf(change: DeclaredChange, secrets: SecretValues): readonly [before: Values, after: Values] {
   if (change.op === 'remove') return [[], []]
   if (change.kind === 'check') return [checkValues(change.before?.definition), checkValues(change.declared.definition)]
   if (change.kind !== 'service') return [[], []]
-  return [serviceValues(change.before?.definition), serviceValues(change.declared.definition)]
+  const [before, after] = [change.before?.definition, change.declared.definition]
+  if (before === undefined) return [serviceValues(undefined), serviceValues(after)]
+  return [
+    [...commonValues(before, secrets), ...serviceValues(before)],
+    [...commonValues(after, secrets), ...serviceValues(after)],
+  ]
 }
 
-/** The parts of an external node by label. */
-function nodeParts(definition: ObjectDefinition | undefined): ReadonlyMap<string, unknown> {
+/** The services and checks inside a declaration, by label. */
+type Parts = ReadonlyMap<string, unknown>
+
+function nodeParts(definition: ObjectDefinition | undefined): Parts {
   if (definition?.kind !== 'node') return new Map()
   return new Map<string, unknown>([
     ...definition.services.map(service => [`service ${service.id}`, service] as const),
@@ -52,24 +67,33 @@ function nodeParts(definition: ObjectDefinition | undefined): ReadonlyMap<string
   ])
 }
 
+const serviceParts = ({ checks }: ServiceDefinition): Parts =>
+  new Map(checks.map(check => [`check ${check.id}`, check]))
+
 /** Names the services and checks that change, without their values: `add service db`. */
-function nodeDetails(previous: ObjectDefinition | undefined, next: ObjectDefinition): readonly string[] {
-  const [before, after] = [nodeParts(previous), nodeParts(next)]
+function changedParts(before: Parts, after: Parts): readonly string[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter(part => !isDeepStrictEqual(before.get(part), after.get(part)))
     .map(part => `${!before.has(part) ? 'add' : after.has(part) ? 'change' : 'remove'} ${part}`)
 }
 
-/** Describes what a change does to those keys, for `plan` and `reload`: `priority: 1 -> 2`. */
+function partDetails(change: DeclaredChange): readonly string[] {
+  if (change.op === 'remove') return []
+  if (change.kind === 'node')
+    return changedParts(nodeParts(change.before?.definition), nodeParts(change.declared.definition))
+  if (change.kind !== 'service' || change.before === undefined) return []
+  return changedParts(serviceParts(change.before.definition), serviceParts(change.declared.definition))
+}
+
+/** Describes what a change does to those keys and parts, for `plan` and `reload`: `priority: 1 -> 2`. */
 export function changeDetails(change: DeclaredChange, secrets: SecretValues): readonly string[] {
-  if (change.kind === 'node' && change.op !== 'remove')
-    return nodeDetails(change.before?.definition, change.declared.definition).map(line => secrets.mask(line))
-  const [previous, next] = valuesOf(change)
+  const [previous, next] = valuesOf(change, secrets)
   const [before, after] = [new Map(previous), new Map(next)]
-  return [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {
+  const values = [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {
     const [old = 'none', value = 'none'] = [before.get(key), after.get(key)]
     if (old === value) return []
     const [name, from, to] = [secrets.mask(key), secrets.mask(old), secrets.mask(value)]
     return change.op === 'add' ? `${name}: ${to}` : `${name}: ${from} -> ${to}`
   })
+  return [...values, ...partDetails(change).map(line => secrets.mask(line))]
 }

@@ -1,7 +1,18 @@
+import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import type { ChangeOf, Declared, DeclaredChange, DeclaredCheck, DeclaredService } from './types.js'
+import { grouped } from '../lib/data/grouped.js'
+import type {
+  ChangeOf,
+  Declared,
+  DeclaredChange,
+  DeclaredCheck,
+  DeclaredService,
+  DeclaredWatch,
+  Origin,
+} from './types.js'
 
-type Comparable = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access' | 'templates' | 'objects'>>
+type Comparable = Pick<Declared, 'services' | 'checks'>
+  & Partial<Pick<Declared, 'access' | 'templates' | 'watches' | 'objects'>>
 
 const none: ReadonlyMap<string, never> = new Map<string, never>()
 
@@ -47,10 +58,15 @@ export function difference(before: Comparable, after: Comparable, unchanged?: Sa
   return [
     ...changes,
     ...templateDifference(before.templates ?? none, after.templates ?? none),
+    ...watchDifference(before.watches ?? [], after.watches ?? []),
     ...namedDifference(before.access ?? none, after.access ?? none),
     ...namedDifference(before.objects ?? none, after.objects ?? none),
   ]
 }
+
+/** The position of the entry after a change, or before its removal. */
+export const originOfChange = (change: DeclaredChange): Origin =>
+  (change.op === 'remove' ? change.before : change.declared).origin
 
 function templateDifference(before: Declared['templates'], after: Declared['templates']): readonly DeclaredChange[] {
   const changes: DeclaredChange[] = []
@@ -61,6 +77,28 @@ function templateDifference(before: Declared['templates'], after: Declared['temp
     if (old === undefined) changes.push({ kind: 'template', op: 'add', id, declared })
     else if (!same(old, declared)) changes.push({ kind: 'template', op: 'change', id, declared, before: old })
   }
+  return changes
+}
+
+/**
+ * A watch has no ID, so a change names its type. A new watch that replaces one of the same type in the same file counts
+ * as changed.
+ */
+function watchDifference(before: Declared['watches'], after: Declared['watches']): readonly DeclaredChange[] {
+  if (before === after) return []
+  const notIn = (watches: Declared['watches'], others: Declared['watches']): DeclaredWatch[] => {
+    const known = new Set(others.map(({ written }) => JSON.stringify(written)))
+    return watches.filter(({ written }) => !known.has(JSON.stringify(written)))
+  }
+  const typeOf = ({ written }: DeclaredWatch): string => String(written.type)
+  const slotOf = (watch: DeclaredWatch): string => `${typeOf(watch)} ${path.basename(watch.origin.file)}`
+  const removed = grouped(notIn(before, after), slotOf)
+  const changes = notIn(after, before).map((declared): DeclaredChange => {
+    const isChanged = removed.get(slotOf(declared))?.shift() !== undefined
+    return { kind: 'watch', op: isChanged ? 'change' : 'add', id: typeOf(declared), declared }
+  })
+  for (const old of [...removed.values()].flat())
+    changes.push({ kind: 'watch', op: 'remove', id: typeOf(old), before: old })
   return changes
 }
 

@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import { withoutLookupSecrets } from '../auto-join/index.js'
 import { isObject } from '../lib/data/plain-data.js'
+import type { SecretValues } from '../lib/text/secret-values.js'
 import { nodeAt } from './read/keys.js'
 import type { Settings } from './settings.js'
 import type { NeedsRestart, Origin } from './types.js'
@@ -146,4 +147,10 @@ export function settingsDifference(
     }
   }
   return { live, needsRestart }
+}
+
+/** Masks the values that references such as `${NAME}` have yielded. */
+export function maskedRestarts(all: readonly NeedsRestart[], secrets: SecretValues): readonly NeedsRestart[] {
+  const masked = (value: unknown): unknown => secrets.maskAll(value, { numbers: true })
+  return all.map(one => ({ ...one, running: masked(one.running), written: masked(one.written) }))
 }

@@ -193,6 +193,7 @@ export type DeclaredChange =
   | ChangeOf<'service', DeclaredService>
   | ChangeOf<'check', DeclaredCheck>
   | ChangeOf<'template', DeclaredTemplate>
+  | ChangeOf<'watch', DeclaredWatch>
   | ChangeOf<DeclaredAclKind, DeclaredAccessEntry>
   | ChangeOf<ObjectDefinition['kind'], DeclaredObject>
 
@@ -212,4 +213,13 @@ export interface NeedsRestart {
   readonly running: unknown
   readonly written: unknown
   readonly at?: Origin
+}
+
+/** What changes from one configuration to the next. */
+export interface ConfigPlan {
+  readonly changes: readonly DeclaredChange[]
+  /** Dotted keys of the changed settings that apply at once. */
+  readonly settings: readonly string[]
+  readonly needsRestart: readonly NeedsRestart[]
+  readonly diagnostics: readonly Diagnostic[]
 }

@@ -195,7 +195,7 @@ t.test('the script of the hook downloads the release for macOS', async t => {
 t.test('the CI examples in docs/validate.md use existing action inputs and hook IDs', async t => {
   const page = fs.readFileSync('docs/validate.md', 'utf8')
   const examples = fencedBlocks(page, 'yaml').map(({ text }) => JSON.stringify(yaml('example', text)))
-  t.equal(examples.length, 3)
+  t.equal(examples.length, 4)
   const given = examples.flatMap(text =>
     [...text.matchAll(/"uses":"OWNER\/muster@.*?"with":(\{.*?\})/g)].map(([, inputs = '']) => inputs),
   )
@@ -204,5 +204,24 @@ t.test('the CI examples in docs/validate.md use existing action inputs and hook 
     for (const name of Object.keys(JSON.parse(inputs) as object)) t.ok(name in action.inputs, name)
   const [hook] = yaml('.pre-commit-hooks.yaml') as readonly Hook[]
   // Otherwise pre-commit skips a commit that only deletes a file, and passes values as config files.
-  t.match(examples[2], `{"id":"${hook?.id}","args":["conf"],"pass_filenames":false,"always_run":true}`)
+  t.match(examples[3], `{"id":"${hook?.id}","args":["conf"],"pass_filenames":false,"always_run":true}`)
+})
+
+t.test('the workflow in docs/validate.md summarizes the plan of a pull request, and fails only on errors', async t => {
+  const { folder, copy, server } = createWorkspace(t)
+  const [example] = fencedBlocks(fs.readFileSync('docs/validate.md', 'utf8'), 'yaml')
+  const { jobs } = yaml('example', example?.text) as { jobs: { conf: { steps: readonly Partial<Step>[] } } }
+  fs.symlinkSync(copy, path.join(folder, 'muster'))
+  fs.mkdirSync(path.join(folder, 'new'))
+  fs.renameSync(path.join(folder, 'conf'), path.join(folder, 'new/conf'))
+  const summary = path.join(folder, 'summary')
+  const runStep = () =>
+    run(...withoutNodeOptions('bash', ['-e', '-c', jobs.conf.steps.at(-1)?.run ?? '']), {
+      cwd: folder,
+      env: { MUSTER_REPOSITORY: `${server}/owner/muster`, GITHUB_STEP_SUMMARY: summary },
+    })
+  t.match(await runStep(), { code: 0 })
+  t.match(fs.readFileSync(summary, 'utf8'), '    + service web  new/conf/good.json:1\n')
+  fs.renameSync(path.join(folder, 'bad one.json'), path.join(folder, 'new/conf/good.json'))
+  t.match(await runStep(), { code: 1, err: /unknown-key/ })
 })

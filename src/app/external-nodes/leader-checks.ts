@@ -11,7 +11,8 @@ import { RoundLoop } from '../../declared/index.js'
 import { pause } from '../../lib/async/pause.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
 import { errorMessage } from '../../lib/errors.js'
-import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { BurstLog, DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { summarizeOutput } from '../../agent/index.js'
 import { storedOutput } from '../../model/catalog/entry-limits.js'
 import { isCheckStatus, type CheckStatus } from '../../model/catalog/health.js'
 import type { AssignedCheck, CheckSource } from './check-sources.js'
@@ -38,6 +39,8 @@ export interface LeaderChecksDeps extends Pick<RunnerDependencies, 'clock' | 'ra
 interface RunningCheck {
   readonly assigned: AssignedCheck
   isTtl: boolean
+  /** No server has a result for this definition yet. */
+  isNew: boolean
   latest: Pick<ExternalResult, 'status' | 'output'> | undefined
   /** On the monotonic clock. */
   writtenAt: number
@@ -57,6 +60,7 @@ export class LeaderChecks {
   readonly #source: CheckSource
   readonly #runner: CheckRunner
   readonly #warnings: DeduplicatingLog
+  readonly #firstFailures: BurstLog
   readonly #running = new Map<string, RunningCheck>()
   readonly #aliasListeners = new Set<() => void>()
   readonly #closed = new AbortController()
@@ -66,6 +70,10 @@ export class LeaderChecks {
     this.#deps = deps
     this.#source = source
     this.#warnings = new DeduplicatingLog(deps.log, deps.clock)
+    this.#firstFailures = new BurstLog(deps.log, deps.clock, {
+      level: 'warn',
+      summary: 'more checks failed at their first run',
+    })
     this.loop = new RoundLoop({ ...deps, topics: () => source.topics(), round: () => this.#round() })
     this.#runner = createCheckRunner({
       ...deps,
@@ -98,6 +106,7 @@ export class LeaderChecks {
 
   close(): Promise<void> {
     this.loop.close()
+    this.#firstFailures.flush()
     this.#closed.abort()
     this.#unsubscribe()
     this.#stopAll()
@@ -133,7 +142,13 @@ export class LeaderChecks {
     const { status = '', output = '' } = catalog.checks.get(assigned.node, assigned.id) ?? {}
     const isChanged = this.#running.has(key)
     const defined = assigned.define()
-    const check: RunningCheck = { assigned, isTtl: false, latest: undefined, writtenAt: clock.monotonic() }
+    const check: RunningCheck = {
+      assigned,
+      isTtl: false,
+      isNew: isChanged || !isResult(output),
+      latest: undefined,
+      writtenAt: clock.monotonic(),
+    }
     this.#stop(key)
     this.#running.set(key, check)
     if (typeof defined === 'string') {
@@ -160,7 +175,18 @@ export class LeaderChecks {
     this.#deps.stalls.poll()
     const check = this.#running.get(key)
     if (check === undefined) return
-    check.latest = { status, output: storedOutput(checkedBy(nodeName, discardCheckOutput ? '' : output)) }
+    const shown = discardCheckOutput ? '' : output
+    if (check.isNew && status !== 'passing') {
+      const { node, id } = check.assigned
+      this.#firstFailures.log('check failed at its first run', {
+        node,
+        check: id,
+        status,
+        output: summarizeOutput(shown),
+      })
+    }
+    check.isNew = false
+    check.latest = { status, output: storedOutput(checkedBy(nodeName, shown)) }
     if (this.#isDue(check)) this.loop.request()
   }
 

@@ -36,6 +36,8 @@ export interface ChangeReport {
   readonly ExpandsEnv?: boolean
   /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
+  /** The automatic reloads of the last minute, oldest first. Only set for reloads. */
+  readonly AlreadyApplied?: readonly (Pick<ChangeReport, 'Changes' | 'Settings'> & { readonly At: string })[]
 }
 
 const marks = { add: '+', change: '~', remove: '-' } as const
@@ -43,7 +45,7 @@ const styles = { add: 'green', change: 'yellow', remove: 'red' } as const
 
 /** One line per change, setting and pending restart: `+ service web3  conf/web3.json:4`. */
 export function changeLines(report: ChangeReport, color: boolean): string {
-  const width = Math.max(0, ...report.Changes.map(({ Kind, ID }) => Kind.length + ID.length + 1))
+  const width = report.Changes.reduce((max, { Kind, ID }) => Math.max(max, Kind.length + ID.length + 1), 0)
   const lines = report.Changes.flatMap(({ Op, Kind, ID, Origin, Details = [] }) => {
     const line = printable(`${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`)
     return [color ? styled(styles[Op], line) : line, ...Details.map(detail => `    ${printable(detail)}`)]

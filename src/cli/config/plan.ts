@@ -1,18 +1,18 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, type FlagSpec } from '../../lib/process/flags.js'
+import { flagIsSet, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { getMusterOnly } from '../api/consul-agent.js'
+import type { Io } from '../output/io.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 
-/** The agent reads the files, with its own flags and environment. */
 const expandFlag: FlagSpec = {
   name: 'config-expand-env',
   type: 'bool',
-  help: 'fail unless the agent replaces references such as ${NAME}, which it does with its own environment',
+  help: 'replace references such as ${NAME} in OLD and NEW; without them, fail unless the agent replaces references, which it does with its own environment',
 }
 
 interface TemplatePreviewRow {
@@ -28,42 +28,69 @@ interface ReloadPlanResponse extends ChangeReport {
 }
 
 export const command: CliCommand = {
-  usage: 'plan [options]',
+  usage: 'plan [options] [OLD NEW]',
   description:
-    'Shows what a reload would change, without applying it: + added, ~ changed, - removed, each with the file and line that declares it. For a template, also shows the diff of its output.',
+    'With two directories, shows what changes from the configuration in OLD to the one in NEW, without an agent. Otherwise shows what a reload of the agent would change, without applying it, and for a template also the diff of its output. The marks are + added, ~ changed and - removed, each with the file and line that declares it.',
   exits: [
     [0, 'no changes'],
     [1, 'the files have errors, or the request to the agent failed'],
-    [2, 'a reload would change something'],
+    [2, 'something would change'],
   ],
   examples: [
+    ['muster plan base/conf conf', 'what a pull request changes'],
     ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
     ['muster plan -format=json', 'for scripts'],
   ],
+  interspersed: true,
   flags: [formatFlag, expandFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const client = await ApiClient.connect(flags, io)
-    const report = fromAnyRelease(await getMusterOnly<ReloadPlanResponse>(client, '/v1/agent/plan', 'reload plan'))
-    if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
-      throw new MusterError(
-        'CLI_NOT_EXPANDED',
-        'the agent runs without -config-expand-env, so a reload would not replace references',
-        {
-          hint: 'restart the agent with that flag; "muster validate -config-expand-env" checks the files without it',
-        },
-      )
+    const report = fromAnyRelease(await (flags.positional.length === 0 ? planOfAgent : planOfPaths)(flags, io))
+    const hasErrors = report.Diagnostics.some(({ Severity }) => Severity === 'error')
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
       io.out(changeLines(report, io.color))
       for (const preview of report.Templates ?? []) io.out(previewLines(preview))
-      io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}\n`)
+      if (hasErrors && flags.positional.length > 0) io.err('The plan is incomplete until the errors are fixed.\n')
+      else io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}\n`)
     }
-    if (report.Diagnostics.some(({ Severity }) => Severity === 'error')) return 1
+    if (hasErrors) return 1
     if (report.Templates?.some(preview => preview.Error !== '') === true) return 1
     return isEmpty(report) ? 0 : 2
   },
+}
+
+async function planOfAgent(flags: ParsedFlags, io: Io): Promise<ReloadPlanResponse> {
+  const client = await ApiClient.connect(flags, io)
+  const report = await getMusterOnly<ReloadPlanResponse>(client, '/v1/agent/plan', 'reload plan')
+  if (flagIsSet(flags, expandFlag.name) && report.ExpandsEnv !== true)
+    throw new MusterError(
+      'CLI_NOT_EXPANDED',
+      'the agent runs without -config-expand-env, so a reload would not replace references',
+      {
+        hint: 'restart the agent with that flag; "muster validate -config-expand-env" checks the files without it',
+      },
+    )
+  return report
+}
+
+async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanResponse> {
+  const [oldPath = '', newPath = '', ...more] = flags.positional
+  if (oldPath === '' || newPath === '' || more.length > 0)
+    throw new MusterError('USAGE', 'plan compares either two directories, or an agent with its own files', {
+      hint: 'write "muster plan OLD NEW", or "muster plan" without a directory',
+    })
+  const unused = clientFlags.find(({ name }) => flags.values.has(name))
+  if (unused !== undefined)
+    throw new MusterError('USAGE', `-${unused.name} has no meaning with two directories, since no agent is involved`)
+  // Loaded on demand, because a request to an agent needs no validator.
+  const [{ comparePaths, configPlanJson }, { expansionOf }] = await Promise.all([
+    import('../../config/index.js'),
+    import('./expansion.js'),
+  ])
+  const { plan, load } = comparePaths(oldPath, newPath, expansionOf(flags, io))
+  return configPlanJson(plan, load)
 }
 
 const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>

@@ -1,8 +1,10 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
+import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
+import { localTime } from '../changes/local-time.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { denialWarnings, readDenials } from '../services/sync-denials.js'
@@ -10,14 +12,12 @@ import { denialWarnings, readDenials } from '../services/sync-denials.js'
 export const command: CliCommand = {
   usage: 'reload [options]',
   description:
-    'Reloads the configuration files of the agent, waits for the result and shows the changes, or the errors with their positions. A file with errors never removes anything from the running configuration.',
+    'Reloads the configuration files of the agent, waits for the result and shows the changes, or the errors with their positions. It first shows what the agent has applied by itself in the last minute. A file with errors never removes anything from the running configuration.',
   exits: [
     [0, 'all changes were applied'],
     [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
   ],
-  examples: [
-    ['muster reload', 'needed only with -auto-reload-config=false; otherwise file changes take effect immediately'],
-  ],
+  examples: [['muster reload', 'show the effect of an edit, and restore services that the API has overridden']],
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
@@ -43,7 +43,7 @@ export const command: CliCommand = {
       return isApplied && isSynced ? 0 : 1
     }
     for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
-    io.out(changeLines(report, io.color))
+    io.out(alreadyAppliedLines(report, io.color) + changeLines(report, io.color))
     if (denials.length > 0) io.err(denialWarnings(denials))
     if (!isApplied) {
       io.err(
@@ -62,6 +62,18 @@ export const command: CliCommand = {
     )
     return 0
   },
+}
+
+/** The lines are indented, so that a script which parses the changes of this reload does not match them. */
+function alreadyAppliedLines(report: ChangeReport, color: boolean): string {
+  const now = new Date()
+  const sections = [...grouped(report.AlreadyApplied ?? [], ({ At }) => localTime(At, now))].map(([time, reloads]) => {
+    const [Changes, Settings] = [reloads.flatMap(one => one.Changes), reloads.flatMap(one => one.Settings)]
+    const lines = changeLines({ ...report, Changes, Settings, NeedsRestart: [] }, color)
+    return `Applied automatically at ${time}:\n${lines.replaceAll(/^(?=.)/gm, '  ')}`
+  })
+  const isNothingNew = sections.length > 0 && report.Changes.length + report.Settings.length === 0
+  return sections.join('') + (isNothingNew && report.Outcome === 'applied' ? 'This reload found nothing new.\n' : '')
 }
 
 function parse(body: string): ChangeReport | undefined {

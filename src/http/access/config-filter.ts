@@ -46,6 +46,10 @@ export class ConfigFilter {
       .map(file => ({ ...file, diagnostics: this.#diagnostics(file.diagnostics, hidden) }))
   }
 
+  changes(changes: readonly DeclaredChange[]): readonly DeclaredChange[] {
+    return changes.filter(change => subjectsOfChange(change).every(subject => this.#canRead(subject)))
+  }
+
   plan<Report extends PlanReport>(report: Report): Report {
     const hidden = this.#hiddenPaths(report.files, ({ kind }) => kind === 'unchecked')
     const unchecked = this.#hiddenPaths(report.files)
@@ -53,7 +57,7 @@ export class ConfigFilter {
       unchecked.has(at?.file ?? '') || unchecked.has(other?.file ?? '')
     return {
       ...report,
-      changes: report.changes.filter(change => subjectsOfChange(change).every(subject => this.#canRead(subject))),
+      changes: this.changes(report.changes),
       diagnostics: this.#diagnostics(report.diagnostics, hidden).map(one =>
         isUnchecked(one) ? positionOnly(one) : one,
       ),
@@ -118,7 +122,7 @@ function subjectsOfChange(change: DeclaredChange): readonly FileSubject[] {
     return versionsOf(change).map(({ definition: { name } }) => ({ kind: 'service', name }))
   if (change.kind === 'check')
     return versionsOf(change).map(({ definition: { serviceId } }) => ({ kind: 'check', serviceId }))
-  if (change.kind === 'template') return []
+  if (change.kind === 'template' || change.kind === 'watch') return []
   if (change.kind === 'node')
     return versionsOf(change).flatMap(({ definition }): readonly FileSubject[] => [
       definition,

@@ -1,7 +1,8 @@
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { LocalState } from '../../../src/agent/local-state.js'
-import { logStatusChanges, summarizeOutput } from '../../../src/agent/checks/status-log.js'
+import { FirstFailureLog, logStatusChanges, summarizeOutput } from '../../../src/agent/checks/status-log.js'
+import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
@@ -109,4 +110,26 @@ t.test('a restart logs a status change for a TTL that expired meanwhile, but not
   t.ok(Number(second.agent.checks().get('short')?.since) < end, 'critical since the expiry, not the restart')
   await second.agent.setMaintenance('web', false, '')
   t.equal(second.log.lines.filter(({ message }) => message === 'maintenance mode disabled').length, 1)
+})
+
+t.test('only the first result of a check is logged, if it is a failure and no status change', async t => {
+  const log = new RecordingLog()
+  const local = new LocalState({ discardOutput: false, now: () => 0 })
+  const failures = new FirstFailureLog(local, log, new FakeClock())
+  for (const [id, initial, results] of [
+    ['fails', 'critical', ['critical', 'critical']],
+    ['passes', 'critical', ['passing', 'critical', 'critical']],
+    ['changes', 'passing', ['critical', 'critical']],
+    ['stays', 'passing', ['passing']],
+  ] as const) {
+    local.putCheck(check(id, { status: initial }), apiOrigin)
+    for (const status of results) {
+      failures.record(id, status, '')
+      local.setStatus(id, status, '')
+    }
+  }
+  t.strictSame(
+    log.lines.map(({ level, fields }) => [level, fields]),
+    [['warn', { check: 'fails', status: 'critical', output: '' }]],
+  )
 })

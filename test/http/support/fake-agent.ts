@@ -49,6 +49,7 @@ export class FakeAgentApi implements AgentApi {
     return this.next
   }
   readonly reloads = []
+  readonly automaticReloads = []
   readonly closed = Promise.resolve()
   readonly history = new Map<string, readonly StatusChange[]>()
   readonly expansion = { expandsEnv: false, secrets: new SecretValues() }

@@ -5,6 +5,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
 import {
+  maskedRestarts,
   maskExpanded,
   type ConfigLoad,
   type DeclaredChange,
@@ -15,44 +16,16 @@ import {
 } from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import { pause } from '../../../lib/async/pause.js'
-import type { AgentApi, ReloadReport, ReloadSummary } from '../../api.js'
+import type { AgentApi, AutomaticReload, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
 import { ReloadLog, type LoadTotals } from './reload-log.js'
+import { FileLog } from './file-log.js'
+import { RecentReloads } from './recent-reloads.js'
 import { fileKind } from './kind.js'
 import type { ApplyDeclarations } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
-
-const maxReloads = 20
-
-/** Recent reloads, newest first. Stores only summaries, since changes contain full definitions. */
-class RecentReloads {
-  #summaries: readonly ReloadSummary[] = []
-
-  get all(): readonly ReloadSummary[] {
-    return this.#summaries
-  }
-
-  add({ number, cause, at, took, outcome, settings, changes, diagnostics }: ReloadReport): void {
-    const count = (op: string): number => changes.filter(change => change.op === op).length
-    const found = (severity: string): number => diagnostics.filter(one => one.severity === severity).length
-    const summary: ReloadSummary = {
-      number,
-      cause,
-      at,
-      took,
-      outcome,
-      settings,
-      added: count('add'),
-      changed: count('change'),
-      removed: count('remove'),
-      errors: found('error'),
-      warnings: found('warning'),
-    }
-    this.#summaries = [summary, ...this.#summaries].slice(0, maxReloads)
-  }
-}
 
 /** The part of `ConfigSource` that reloads use. */
 export interface ReloadSource {
@@ -116,13 +89,14 @@ const unreadableRetryMs = 1000
 export class Reloader {
   readonly #deps: ReloaderDependencies
   readonly #log: ReloadLog
+  readonly #fileLog: FileLog
   #update: ApplyDeclarations = () => []
   #load: ConfigLoad
   #settings: Settings
   /** The initially loaded settings. Getting the same object again means that no file changed them. */
   #initialSettings: Settings | undefined
   #last: ReloadReport
-  readonly #recent = new RecentReloads()
+  readonly #recent: RecentReloads
   readonly #diagnostics = new FirstSeenTracker(diagnosticIdentity)
   readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
   #waiting: ReloadRequest | undefined
@@ -136,6 +110,8 @@ export class Reloader {
   constructor(deps: ReloaderDependencies) {
     this.#deps = deps
     this.#log = new ReloadLog(deps.log, deps.metrics)
+    this.#fileLog = new FileLog(deps.log, deps.clock)
+    this.#recent = new RecentReloads(deps.clock)
     this.#load = deps.initial.load
     this.#settings = deps.settings
     this.#initialSettings = deps.initial.load.settings
@@ -158,13 +134,16 @@ export class Reloader {
   }
   /** Recent reloads, newest first. */
   get recent(): readonly ReloadSummary[] {
-    return this.#recent.all
+    return this.#recent.summaries
+  }
+  get automatic(): readonly AutomaticReload[] {
+    return this.#recent.automatic
   }
 
   /** Declares the current entries through `update`, and those of every later reload. */
   start(update: ApplyDeclarations): void {
     this.#update = update
-    update(this.#load.declared)
+    this.#fileLog.record({ ...this.#last, changes: update(this.#load.declared) })
     this.#log.record(this.#last, totalsOf(this.#load))
     this.#retryUnreadableFiles()
   }
@@ -222,6 +201,7 @@ export class Reloader {
     this.#waiting?.done.resolve(Promise.resolve(this.#last))
     this.#waiting = undefined
     await this.#working
+    this.#fileLog.close()
   }
 
   #next(): void {
@@ -261,6 +241,7 @@ export class Reloader {
     const report = this.#report(this.#last.number + 1, cause, at, took, load, changes, update, extraDiagnostics)
     this.#last = report
     this.#recent.add(report)
+    this.#fileLog.record(report)
     this.#log.record(report, totalsOf(load))
     this.#deps.onReload?.(report)
     // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
@@ -315,13 +296,7 @@ export class Reloader {
   #settingsUpdate(load: ConfigLoad): SettingsUpdate {
     if (load.settings === undefined || load.settings === this.#initialSettings) return unchanged(this.#settings)
     const update = applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
-    const masked = (value: unknown): unknown => load.secrets.maskAll(value, { numbers: true })
-    const needsRestart = update.needsRestart.map(one => ({
-      ...one,
-      running: masked(one.running),
-      written: masked(one.written),
-    }))
-    return { ...update, needsRestart }
+    return { ...update, needsRestart: maskedRestarts(update.needsRestart, load.secrets) }
   }
 
   #report(

@@ -1,13 +1,13 @@
 import { MusterError } from '../../../lib/errors.js'
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
 import { nestedSettings } from '../../../compat/nested-settings.js'
-import { flattenSettings, readRedactedFile, withoutSecrets } from '../../../config/index.js'
+import { flattenSettings, formatOriginPosition, readRedactedFile, withoutSecrets } from '../../../config/index.js'
 import { agentRead } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
-import { configFileJson, formatOriginPosition, reloadSummaryJson, reloadJson } from '../../serializers/reload-json.js'
+import { configFileJson, reloadSummaryJson, reloadJson } from '../../serializers/reload-json.js'
 
 /** `/v1/agent/config`: the agent's configuration, the content of its files, and its individual settings. */
 export const agentConfigRoutes = (deps: RouteDeps): readonly Route[] => [

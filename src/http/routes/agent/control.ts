@@ -6,9 +6,9 @@ import { decodedAs } from '../../request/json-body.js'
 import { empty, json, text, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { aclDisabled } from '../../access/acl-disabled.js'
-import { maskExpanded, type AgentToken } from '../../../config/index.js'
+import { maskExpanded, reloadDiagnosticLine, type AgentToken } from '../../../config/index.js'
 import type { ApiRequest, Route } from '../../route.js'
-import { diagnosticText, planJson, reloadJson } from '../../serializers/reload-json.js'
+import { automaticReloadJson, planJson, reloadJson } from '../../serializers/reload-json.js'
 import { revealTo, templatePreviewJson } from '../../serializers/template-json.js'
 import { agentRead, agentWrite } from '../../access/agent-requirements.js'
 import { ConfigFilter } from '../../access/config-filter.js'
@@ -116,7 +116,8 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
       details:
         'Waits for the result. An invalid file keeps its last good content and the rest is applied; a 500 response lists the errors and their positions.',
       parameters: {
-        format: '`json` returns the changes and diagnostics as JSON. Its lower-case fields are deprecated.',
+        format:
+          '`json` returns the changes and diagnostics as JSON. `AlreadyApplied` lists the automatic reloads of the last minute, each with `At`, `Changes` and `Settings`. The lower-case fields are deprecated.',
       },
       requires: agentWrite(deps),
       filtersBy: 'nothing',
@@ -202,7 +203,9 @@ async function plan(
  * still have been applied.
  */
 async function reload({ agent, declarations }: RouteDeps, { query, caller }: ApiRequest): Promise<ApiResponse> {
-  const loaded = new ConfigFilter(caller, agent).reload(await agent.reload('api'))
+  const unfiltered = await agent.reload('api')
+  const filter = new ConfigFilter(caller, agent)
+  const loaded = filter.reload(unfiltered)
   const unwritten = maskExpanded((await declarations?.settle(caller)) ?? [], agent.expansion.secrets)
   const isIncomplete = loaded.outcome === 'applied' && unwritten.some(({ severity }) => severity === 'error')
   const report = {
@@ -211,8 +214,14 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
     ...(isIncomplete && { outcome: 'partly' as const }),
   }
   const status = report.outcome === 'applied' ? 200 : 500
-  if (query.first('format') === 'json') return json(withLegacyFields(reloadJson(report, agent.expansion)), status)
-  return status === 200 ? empty() : text(report.diagnostics.map(one => `${diagnosticText(one)}\n`).join(''), 500)
+  if (query.first('format') !== 'json')
+    return status === 200
+      ? empty()
+      : text(report.diagnostics.map(one => `${reloadDiagnosticLine(one)}\n`).join(''), 500)
+  const AlreadyApplied = agent.automaticReloads
+    .map(one => automaticReloadJson({ ...one, changes: filter.changes(one.changes) }, agent.expansion.secrets))
+    .filter(({ Changes, Settings }) => Changes.length + Settings.length > 0)
+  return json({ ...withLegacyFields(reloadJson(report, agent.expansion)), AlreadyApplied }, status)
 }
 
 /** `?keep`, a muster extension, persists the token unless the settings forbid it. */
