@@ -97,7 +97,7 @@ t.test("members, info, catalog, services, maint, checks, reload and leave print 
   )
   t.match(
     await ok('services', 'list'),
-    /^api +api +:9 +passing +x +api\n^web +web +:80 +passing +v1,a +\S*web\.json:\d+\n/m,
+    /^api +api +127\.0\.0\.1:9 +passing +x +api\n^web +web +127\.0\.0\.1:80 +passing +v1,a +\S*web\.json:\d+\n/m,
   )
   const file = path.join(agent.directory, 'db.json')
   fs.writeFileSync(
@@ -133,7 +133,7 @@ t.test("members, info, catalog, services, maint, checks, reload and leave print 
     code: 1,
     err: /"yaml" is not a valid format\n {2}pretty and json are allowed/,
   })
-  t.match(await ok('services', 'list'), /^db +db +:5432 +passing/m)
+  t.match(await ok('services', 'list'), /^db +db +127\.0\.0\.1:5432 +passing/m)
   t.equal(await ok('services', 'deregister', file), 'Deregistered service: db\n')
   t.equal(await ok('services', 'deregister', '-id=api'), 'Deregistered service: api\n')
   t.equal((await commandLine(['services', 'register'], { port })).code, 1)
@@ -143,7 +143,7 @@ t.test("members, info, catalog, services, maint, checks, reload and leave print 
   t.equal(await ok('maint', '-enable', '-service=web'), 'Service maintenance is now enabled for "web"\n')
   t.match(await ok('maint'), 'Node:\n  Name:   n1\n  Reason: why\n\n')
   t.match(await ok('maint'), 'Service:\n  ID:     web\n')
-  t.match(await ok('services', 'list'), /^ID .* Origin +Reason\n^web .* critical .* node maintenance: why$/m)
+  t.match(await ok('services', 'list'), /^ID .* Origin +Reason\n^web .* maintenance .* node maintenance: why$/m)
   t.match(
     await ok('checks'),
     /^Node +Service +Check +Status +Since +Output\n^n1 +- +Node Maintenance Mode +critical +\d+m?\d*s +why\n^n1 +web +Service Maintenance Mode +critical +\d+m?\d*s +Maintenance mode/m,

@@ -73,7 +73,7 @@ t.test('the local credential', async t => {
   })
 
   await t.test('it shows the services, checks and problems of the agent', async t => {
-    t.match(await cli('services'), { code: 0, out: /web +web +:80 +passing/, err: /^$/ })
+    t.match(await cli('services'), { code: 0, out: /web +web +127\.0\.0\.1:80 +passing/, err: /^$/ })
     t.match(await cli('checks'), { code: 0, out: /n1 +web +alive +passing/, err: /^The checks of other nodes may be/ })
     t.match(await cli('checks', '-state=critical'), { code: 0, out: /^$/, err: /^Nothing is shown/ })
     t.equal((await withCredential('agent/problems')).status, 200)

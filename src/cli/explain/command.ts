@@ -1,6 +1,5 @@
 import { anonymousAccessor } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
-import { hostPort } from '../../lib/net/host-port.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
@@ -9,6 +8,7 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { age } from '../services/check-lines.js'
+import { addressText } from '../services/service-address.js'
 import { explain, summary, type DnsExplanation, type DnsName, type InstanceExplanation } from './explanation.js'
 import { collectFacts, type TagCheckRow } from './facts.js'
 import { recentChanges, withLastChanges } from './last-changes.js'
@@ -92,7 +92,8 @@ function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExpla
     ['Names', instance.Names.map(nameText)],
     ['Last change', changeText(instance.LastChange, now)],
   ]
-  const where = `${ID} on ${Node || 'this node'} at ${hostPort(Address, Port)}`
+  const address = addressText(Address, instance.RequestedPort ?? Port)
+  const where = `${ID} on ${Node || 'this node'}${address === '' ? '' : ` at ${address}`}`
   return (
     lines([`${where} ${instance.InDNS === null ? 'may be' : instance.InDNS ? 'is' : 'is not'} in DNS`])
     + table(sections.flatMap(([label, values]) => values.map((value, i) => [i === 0 ? `  ${label}:` : '', value])))

@@ -5,6 +5,7 @@ import { count } from '../../lib/text/count.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { checkText, isMaintenance, type CheckRow } from '../services/check-lines.js'
+import { dnsAddress } from '../services/service-address.js'
 import {
   instanceKey,
   isPlainName,
@@ -31,6 +32,8 @@ export interface InstanceExplanation {
   readonly Node: string
   readonly Address: string
   readonly Port: number
+  /** The named port that DNS gives for this name, if the name selects one. */
+  readonly RequestedPort?: number
   /** null if unknown. */
   readonly InDNS: boolean | null
   /** Why it is not in DNS. */
@@ -82,8 +85,9 @@ export function explain(facts: Facts): DnsExplanation {
       return {
         ID: service.ID,
         Node: node,
-        Address: service.Address || nodeAddress,
+        Address: dnsAddress(service, nodeAddress),
         Port: service.Port,
+        ...requestedPort(service, verdict),
         ...instanceVerdict(instance, facts),
         ...(isKnown ? { Origin: declared.Origin ?? '' } : { Origin: '', OriginUnknown: declared }),
         Synced: problem === undefined ? (isCompared ? true : null) : false,
@@ -99,6 +103,14 @@ export function explain(facts: Facts): DnsExplanation {
     Notes: [...verdictNotes(facts), ...facts.notes],
   }
 }
+
+function requestedPort({ Ports = [] }: ServiceRow, { Port, Tag }: DnsVerdict): { readonly RequestedPort?: number } {
+  const found = Ports.find(({ Name }) => sameName(Name, Port) || isPortLabel(Tag, Name))
+  return found === undefined ? {} : { RequestedPort: found.Port }
+}
+
+/** Whether the labels before the service are `_PORT._PROTOCOL`. */
+const isPortLabel = (tag: string, port: string): boolean => tag.startsWith(`_${port.toLowerCase()}._`)
 
 const isInDns = ({ selected }: InstanceFacts): boolean => (selected?.Types.length ?? 0) > 0
 
@@ -281,9 +293,7 @@ function selectionReasons(
   if (Kind === 'query') return []
   if (!sameName(Service, Subject)) return ['its name is not a DNS label']
   const hasTag =
-    Tag === ''
-    || (Tags ?? []).some(one => sameName(one, Tag))
-    || Ports.some(({ Name }) => Tag.startsWith(`_${Name.toLowerCase()}._`))
+    Tag === '' || (Tags ?? []).some(one => sameName(one, Tag)) || Ports.some(({ Name }) => isPortLabel(Tag, Name))
   return [
     ...(hasTag ? [] : [`it has no tag ${Tag.startsWith('_') ? 'or port ' : ''}"${Tag}"`]),
     ...(Port === '' || Ports.some(({ Name }) => sameName(Name, Port)) ? [] : [`it has no port "${Port}"`]),

@@ -3,26 +3,23 @@ import { serfHealthCheckId, silentAgentOutput } from '../../model/catalog/health
 import { verdictOfOlderAgent } from '../../compat/dns-verdict.js'
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
 import { errorMessage } from '../../lib/errors.js'
-import { didYouMean } from '../../lib/text/hint.js'
-import { nearest } from '../../lib/text/nearest.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { declaredAt } from '../catalog/declared-node.js'
 import type { CheckRow } from '../services/check-lines.js'
-import { overrideText, readOverrides } from '../services/overrides.js'
+import { readNodeAddress, type ServiceAddresses } from '../services/service-address.js'
 import { readDenials, type Denial } from '../services/sync-denials.js'
 import { declarationNotes, readQuery, withQueryToken } from './declarations.js'
 import { longerNames } from './longer-names.js'
+import { concurrency, errorNotes, overrideNotes, remoteTimeoutMs, similarNameNotes } from './notes.js'
 import { optional } from './optional.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
 
-const concurrency = 16
 /** Maximum number of instances on other nodes whose definitions are fetched from their agents. */
 const maxRemoteLookups = 200
 /** Maximum number of tag and port names whose verdicts are fetched. */
 const maxLongerNames = 32
-const remoteTimeoutMs = 5000
 
 export interface TagCheckRow {
   readonly Status: string
@@ -31,10 +28,9 @@ export interface TagCheckRow {
 }
 
 /** A service in the catalog or on its agent. Only the agent knows `Origin` and `TagsFromChecks`. */
-export interface ServiceRow {
+export interface ServiceRow extends ServiceAddresses {
   readonly ID: string
   readonly Service: string
-  readonly Address: string
   readonly Port: number
   readonly Tags: readonly string[] | null
   readonly Priority?: number
@@ -161,9 +157,11 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const health = [...listing.rows, ...literalListing.rows]
   const { instances, dns } = await describeInstances(client, verdict, [service, literal], health)
   const isPartial = listing.isPartial || verdict.Cause === 'permission'
+  const isComplete = !isPartial && listing.error === undefined
   const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
   const notes = [
-    ...(dc === '' && service !== '' ? await overrideNotes(client, service, instances) : []),
+    ...(isAbsent && isComplete ? await similarNameNotes(client, service) : []),
+    ...(dc === '' && service !== '' ? await fileNotes(client, service, instances) : []),
     ...declarations,
     ...(verdict.Warnings ?? []).map(({ Cause, Remedy }) => `${Cause} (${Remedy})`),
     ...silentNotes(health),
@@ -174,11 +172,29 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
     ...(isPartial && verdict.Kind === 'service'
       ? [`to see every instance, use a token with service:read on "${service}" and node:read`]
       : []),
-    ...(isAbsent && !isPartial && listing.error === undefined ? await absenceNotes(client, service) : []),
+    ...(isAbsent && isComplete ? [elsewhereNote] : []),
   ]
   const longerVerdicts = await readLongerVerdicts(client, verdict, isPlainName(verdict, service) ? instances : [])
-  const isComplete = !isPartial && listing.error === undefined
   return { verdict, service, instances, longerVerdicts, isComplete, dns, notes }
+}
+
+const elsewhereNote =
+  'if another node declares it, run this command there; with ACLs, pass a token that may read it and its nodes'
+
+async function fileNotes(
+  client: ApiClient,
+  service: string,
+  instances: readonly InstanceFacts[],
+): Promise<readonly string[]> {
+  const otherNodes = instances.filter(({ isRemote }) => isRemote).map(({ node }) => node)
+  const origins = instances.flatMap(({ declared, isRemote }) =>
+    typeof declared === 'string' || isRemote === true ? [] : (declared.Origin ?? []),
+  )
+  const notes = await Promise.all([
+    overrideNotes(client, service, otherNodes),
+    errorNotes(client, service, { origins, isAbsent: instances.length === 0 }),
+  ])
+  return notes.flat()
 }
 
 async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly HealthServiceRow[]) {
@@ -197,10 +213,11 @@ async function describeInstances(
   health: readonly HealthServiceRow[],
 ): Promise<Pick<Facts, 'instances' | 'dns'>> {
   const isLocal = Datacenter === ''
-  const [services = {}, checks = {}, denials] = await Promise.all([
+  const [services = {}, checks = {}, denials, ownAddress] = await Promise.all([
     isLocal ? optional<Record<string, ServiceRow>>(client, '/v1/agent/services') : undefined,
     optional<Record<string, CheckRow>>(client, '/v1/agent/checks'),
     readDenials(client),
+    readNodeAddress(client),
   ])
   const localServices = Object.values(services).filter(({ Service }) =>
     serviceNames.some(name => sameName(Service, name)),
@@ -238,7 +255,7 @@ async function describeInstances(
     .filter(({ ID }) => !found.has(ID))
     .map(service => ({
       node: self ?? '',
-      nodeAddress: '',
+      nodeAddress: ownAddress,
       service,
       isInCatalog: false,
       declared: service,
@@ -297,45 +314,4 @@ async function declaredOn(client: ApiClient, row: HealthServiceRow): Promise<Ser
   } catch (error) {
     return timeout.aborted ? 'its agent does not respond' : errorMessage(error)
   }
-}
-
-/** The overridden entries of a service on this agent, and on the agents of its other instances. */
-async function overrideNotes(
-  client: ApiClient,
-  name: string,
-  instances: readonly InstanceFacts[],
-): Promise<readonly string[]> {
-  const others = new Set(instances.filter(({ isRemote }) => isRemote).map(({ node }) => node))
-  const notes = await mapConcurrently([undefined, ...others], concurrency, async node => {
-    const overrides = await readOverrides(client, { node }, AbortSignal.timeout(remoteTimeoutMs))
-    return overrides.filter(({ Service }) => sameName(Service, name)).map(one => overrideText(one, node))
-  })
-  return notes.flat()
-}
-
-interface DiagnosticSummary {
-  readonly Severity: string
-  readonly Text: string
-  readonly Origin?: string
-}
-
-/** Suggests a similar name, and lists the errors that stop this agent's files and containers from being registered. */
-async function absenceNotes(client: ApiClient, name: string): Promise<readonly string[]> {
-  const [catalog, config, sources] = await Promise.all([
-    optional<object>(client, '/v1/catalog/services', { stale: '' }),
-    optional<{ LastReload?: { Diagnostics: readonly DiagnosticSummary[] } }>(client, '/v1/agent/config'),
-    optional<readonly { Error?: string; Diagnostics: readonly DiagnosticSummary[] }[]>(client, '/v1/agent/sources'),
-  ])
-  const similar = nearest(name, Object.keys(catalog ?? {}))
-  const errors = [...(config?.LastReload?.Diagnostics ?? []), ...(sources ?? []).flatMap(one => one.Diagnostics)]
-    .filter(({ Severity }) => Severity === 'error')
-    .map(({ Origin, Text }) => `this error may be the cause: ${Origin === undefined ? '' : `${Origin} `}${Text}`)
-  return [
-    ...(similar === undefined ? [] : [didYouMean(similar)]),
-    ...errors.slice(0, 10),
-    ...(sources ?? []).flatMap(one =>
-      one.Error === undefined ? [] : `the container engine is unreachable: ${one.Error}`,
-    ),
-    'if another node declares it, run this command there; with ACLs, pass a token that may read it and its nodes',
-  ]
 }

@@ -1,6 +1,5 @@
 import { flagValue } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
-import { hostPort } from '../../lib/net/host-port.js'
 import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -8,13 +7,13 @@ import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { overrideWarnings, readOverrides } from './overrides.js'
+import { addressText, dnsAddress, readNodeAddress, type ServiceAddresses } from './service-address.js'
 import { denialWarnings, readDenials, type Denial } from './sync-denials.js'
 import { statusLayout, table } from '../output/table.js'
 
-interface Service {
+interface Service extends ServiceAddresses {
   readonly ID: string
   readonly Service: string
-  readonly Address: string
   readonly Port: number
   readonly Tags: readonly string[]
   /** Not set by Consul agents. */ readonly Origin?: string
@@ -26,7 +25,7 @@ const statusColumn = 3
 export const command: CliCommand = {
   usage: 'services list [options]',
   description:
-    'Lists the services of the agent: what they are, how their checks stand, and who declared them (a file at a line, or the API). The status is "denied" when the agent may not write the service to the catalog. A warning names each service or check of a file that is overridden through the API.',
+    'Lists the services of the agent, each with the address that DNS gives, the worst status of its checks, and its origin (a file and line, or the API). The status is "maintenance" in maintenance mode, and "denied" when the agent may not write the service to the catalog. A warning names each service or check of a file that is overridden through the API.',
   examples: [
     ['muster services list', 'a table'],
     ['muster services list -format=json', 'for scripts'],
@@ -44,11 +43,12 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
-    const [{ body: services, hidden }, { body: checks }, denials, overrides] = await Promise.all([
+    const [{ body: services, hidden }, { body: checks }, denials, overrides, nodeAddress] = await Promise.all([
       getList<Record<string, Service>>(client, '/v1/agent/services', { filter: flagValue(flags, 'filter') }),
       getList<Record<string, CheckRow>>(client, '/v1/agent/checks'),
       readDenials(client),
       readOverrides(client),
+      readNodeAddress(client),
     ])
     const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
     const rows = Object.values(services)
@@ -68,8 +68,8 @@ export const command: CliCommand = {
             ...rows.map(row => [
               row.ID,
               row.Service,
-              hostPort(row.Address, row.Port),
-              row.Status,
+              addressText(dnsAddress(row, nodeAddress), row.Port) || '-',
+              row.Maintenance === true ? 'maintenance' : row.Status,
               row.Tags.join(',') || '-',
               row.Origin ?? '-',
               ...(reasons ? [row.Reason || '-'] : []),
@@ -90,17 +90,21 @@ function serviceIdOf({ Kind, ID }: Denial, checks: Readonly<Record<string, Check
   return [Kind === 'service' ? ID : (checks[ID]?.ServiceID ?? '')]
 }
 
-const deniedStatus = (denial: Denial | undefined): { readonly Status: string; readonly Reason: string } | undefined =>
+interface ServiceStatus {
+  readonly Status: string
+  readonly Reason: string
+  /** The status is critical because the service or its node is in maintenance mode. */
+  readonly Maintenance?: true
+}
+
+const deniedStatus = (denial: Denial | undefined): ServiceStatus | undefined =>
   denial && { Status: 'denied', Reason: `requires ${denial.Permission}; fix: ${denial.Fix}` }
 
 /**
  * Returns the worst status among the service's and the node's checks, with the reason if it is not passing. Maintenance
  * outranks critical checks because an operator requested it. A service without checks is passing.
  */
-export function serviceStatusOf(
-  id: string,
-  checks: readonly CheckRow[],
-): { readonly Status: string; readonly Reason: string } {
+export function serviceStatusOf(id: string, checks: readonly CheckRow[]): ServiceStatus {
   const relevant = checks.filter(check => check.ServiceID === id || check.ServiceID === '')
   const rank = (check: CheckRow): number => severity.indexOf(check.Status) + (isMaintenance(check) ? 0.5 : 0)
   const [worst] = relevant.toSorted((a, b) => rank(b) - rank(a) || (a.CheckID < b.CheckID ? -1 : 1))
@@ -108,6 +112,7 @@ export function serviceStatusOf(
   if (isMaintenance(worst))
     return {
       Status: worst.Status,
+      Maintenance: true,
       Reason: `${worst.ServiceID === '' ? 'node maintenance' : 'maintenance'}: ${firstLine(checkText(worst))}`,
     }
   const output = firstLine(checkText(worst))

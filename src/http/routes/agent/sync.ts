@@ -13,11 +13,14 @@ export const agentSyncRoutes = ({ agent }: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List entries whose sync is denied',
       details:
-        '`Denied` lists the node, services and checks that this agent may not write to the catalog, each with `Kind`, `ID`, `Service`, `Origin`, the required `Permission`, the `Reason`, and a command as `Fix`.',
+        '`Denied` lists the node, services and checks that this agent may not write to the catalog, each with `Kind`, `ID`, `Service`, `Origin`, the required `Permission`, the `Reason`, and a command as `Fix`. `NodeAddress` is the address with which the agent syncs its node, or empty without `node:read`.',
       requires: 'nothing',
       filtersBy: ['node', 'service'],
       handler: ({ caller }) =>
         json({
+          NodeAddress: caller.authorizer.allows('node', 'read', agent.settings.nodeName)
+            ? agent.settings.advertiseAddr
+            : '',
           Denied: visibleDenials(agent, caller).map(({ kind, id, service, origin, permission, reason, fix }) => ({
             Kind: kind,
             ID: id,
