@@ -9,6 +9,11 @@ for (const name of ['firstService', 'acls'] as const)
     runTutorial(t, tutorials[name]),
   )
 
+/** Stands in for a clone in which npm has installed and built muster. */
+const clone = `ln -s ${path.resolve('bin')} ${path.resolve('dist')} .; npm() { :; }`
+
+t.test("the README's first screen prints the output shown", t => runTutorial(t, tutorials.quickStart, clone))
+
 /** The setup that the other pages assume: an agent that runs on conf.example, and a config file with an error. */
 const example = `
 cp -r ${path.resolve('conf.example')} example && mkdir conf

@@ -13,6 +13,7 @@ export const documents: readonly { readonly name: string; readonly text: string 
 
 /** The sections of the manual that the tests run from top to bottom, as file and heading. */
 export const tutorials = {
+  quickStart: ['README.md', 'Quick start'],
   firstService: ['docs/getting-started.md', 'Run your first service'],
   loadBalancer: ['docs/load-balancer.md', 'Run HAProxy from the catalog'],
   cluster: ['docs/try-a-cluster.md', 'Start a cluster and break it'],
