@@ -62,6 +62,7 @@ export const handWrittenPages = [
   'problems.md',
   'reloading.md',
   'stream.md',
+  'suspicious-values.md',
   'systemd.md',
   'templates.md',
   'tls.md',

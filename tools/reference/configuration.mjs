@@ -9,7 +9,9 @@ This page lists all agent settings by topic. A configuration file is JSON, JSON5
 how files are merged. ${durations}
 
 A *live* setting takes effect as soon as its file changes, like services, checks and watches. For a *restart* setting, the agent reports the change and uses the
-previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](consul.md).`
+previous value until you restart it. Aliases, and Consul keys that have no effect in muster, are listed under [differences from Consul](consul.md).
+
+Paths, prefixes and addresses are used as written. A URL, a \`~\` or a wildcard in the wrong place gets a [warning](suspicious-values.md).`
 
 const declarationsIntroduction = `# Services, checks and watches
 

@@ -1,7 +1,7 @@
 import { isObject } from '../../lib/data/plain-data.js'
 import type { ConfigContent } from '../read/content.js'
 import type { Claim, Contribution } from '../combine/contribution.js'
-import type { Path } from '../read/keys.js'
+import { valueAt, type Path } from '../read/keys.js'
 import type { Origin } from '../types.js'
 
 type Values = Readonly<Record<string, unknown>>
@@ -147,12 +147,4 @@ function deepMerge(current: Values, before: Values): Values {
     if (isObject(value) && isObject(other)) both[key] = deepMerge(other, value)
   }
   return both
-}
-
-function valueAt(value: unknown, path: Path): unknown {
-  return path.reduce<unknown>(
-    (found, step) =>
-      Array.isArray(found) ? (found as unknown[])[Number(step)] : isObject(found) ? found[step] : undefined,
-    value,
-  )
 }

@@ -2,6 +2,7 @@ import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
 import { applyDisplayLimit, omittedSummary } from './diagnostic-limit.js'
 import { expand, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
+import { formWarnings } from './form-warnings.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf, type Path } from './keys.js'
@@ -80,7 +81,8 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
   const invalid = schema.findings
     .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
     .map(finding => (expansion ? finding : withFlagHint(finding, value)))
-  const { shown: findings, hidden } = applyDisplayLimit([...invalid, ...spelling, ...notes.findings])
+  const suspicious = formWarnings(value, expansion && normalized)
+  const { shown: findings, hidden } = applyDisplayLimit([...invalid, ...spelling, ...notes.findings, ...suspicious])
   const invalidParts = new Set([
     ...schema.invalidParts,
     ...spelling.filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),

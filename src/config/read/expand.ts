@@ -9,7 +9,7 @@ import { parseBool } from '../../lib/text/parse-bool.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { secretWords, withoutRequestSecrets } from '../../lib/text/secret-words.js'
 import { quote, type KeyDiagnostic } from './key-diagnostic.js'
-import { nodeAt, type Path } from './keys.js'
+import { nodeAt, valueAt, type Path } from './keys.js'
 import { sizeLimit } from './syntax/index.js'
 
 const maxFileBytes = 64 * 1024
@@ -47,6 +47,9 @@ export const referenceCodes: ReadonlySet<string> = new Set([
 const references = /\$(?:\$|\{([^}]*)(\}?))/g
 const oneReference = /^\$\{[^}]+\}$/
 const secretKey = new RegExp(`(?:${secretWords})(?!.*(?:ttl|file|path)$)`, 'i')
+
+/** Removes what {@link expand} replaces: references and `$$`. */
+export const withoutReferences = (text: string): string => text.replace(references, '')
 
 /** Expands the values of a normalized file. What a reference yields is neither parsed nor expanded again. */
 export function expand(value: Fields, expansion: Expansion): ExpandedConfig {
@@ -152,10 +155,7 @@ export function readReferenced(file: string): FileValue {
 
 /** Adds a hint to an error about a value that would be a reference with the flag. */
 export function withFlagHint(finding: KeyDiagnostic, value: Fields): KeyDiagnostic {
-  const found = finding.path.reduce<unknown>(
-    (item, step) => (typeof item === 'object' && item !== null ? (item as Fields)[step] : undefined),
-    value,
-  )
+  const found = valueAt(value, finding.path)
   if (finding.pointsAt !== 'value' || typeof found !== 'string' || !oneReference.test(found)) return finding
   return { ...finding, hint: `pass -${expandEnvFlag.name} to replace references` }
 }

@@ -1,5 +1,6 @@
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { agentFlags, type AgentFlag } from '../agent-flags.js'
+import { formWarnings } from './form-warnings.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { dotted } from './keys.js'
@@ -41,7 +42,11 @@ export function flagSettings(flags: ParsedFlags): FlagSettings {
         flag.type === 'int' ? Number(values.at(-1)) : flag.type === 'bool' ? values.at(-1) === 'true' : values.at(-1),
       )
   }
-  const findings = [lists, last].map(value => [...schemaDiagnostics(value).findings, ...keyNotes(value).findings])
+  const findings = [lists, last].map(value => [
+    ...schemaDiagnostics(value).findings,
+    ...keyNotes(value).findings,
+    ...formWarnings(value),
+  ])
   for (const { path, severity, code, message, hint } of findings.flat()) {
     const key = dotted(path)
     const flag = byKey.get(key) ?? byKey.get(dotted(path.slice(0, -1)))

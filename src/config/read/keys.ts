@@ -1,4 +1,5 @@
 import { configKeys, type KeyNode } from '../../generated/keys.js'
+import type { Fields } from '../../lib/data/plain-data.js'
 import type { ListKeys } from './syntax/index.js'
 
 /** The path of a value in a file: keys and list indexes. */
@@ -36,6 +37,13 @@ export function nodeAt(path: Path): KeyNode | undefined {
   }
   return node
 }
+
+/** Returns the value at a path, or undefined if there is none. */
+export const valueAt = (root: unknown, path: Path): unknown =>
+  path.reduce<unknown>(
+    (item, step) => (typeof item === 'object' && item !== null ? (item as Fields)[step] : undefined),
+    root,
+  )
 
 /** Lets the HCL parser know which repeated blocks are lists. */
 export const listKeys: ListKeys = path => {

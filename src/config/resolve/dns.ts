@@ -11,6 +11,13 @@ export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 
   const serviceTtl = Object.entries(reader.map(key('service_ttl'))).map(
     ([name, text]) => [name, reader.parsed(key(`service_ttl.${name}`), text)] as const,
   )
+  for (const [name] of serviceTtl.filter(([name]) => name.slice(0, -1).includes('*')))
+    reader.report(key(`service_ttl.${name}`), {
+      severity: 'warning',
+      code: 'suspicious-value',
+      message: `${quote(name)} in "dns_config.service_ttl" matches no service: "*" is a wildcard only at the end`,
+      hint: 'write a name or a prefix, such as "web", "web-*" or "*"',
+    })
   const truncate = reader.written(key('enable_truncate'))
   const minTtl = reader.written(key('soa.min_ttl'))
   const prefer = byService(reader, key('prefer'), value => (value === 'node' || value === 'zone' ? value : 'off'))
