@@ -1,4 +1,3 @@
-import path from 'node:path'
 import { keySourceOf, listKeyFiles } from './key-files.js'
 import { PrivateFiles } from './private/private-files.js'
 import { readKeyFile } from './read-key-file.js'
@@ -33,16 +32,6 @@ export const hasSecretValue = (definition: ObjectDefinition, privateFiles: Priva
 /** The files and directories that `kv` names. */
 export const keySourcePaths = (objects: DeclaredEntries['objects']): readonly string[] =>
   [...objects.values()].flatMap(({ definition }) => keySourceOf(definition, 0)?.path ?? [])
-
-/** Removes the warnings about skipped files that hold the value of a key. */
-export function withoutKeyFiles(
-  skipped: readonly Diagnostic[],
-  objects: DeclaredEntries['objects'],
-): readonly Diagnostic[] {
-  if (skipped.length === 0) return skipped
-  const files = new Set(keySourcePaths(objects))
-  return skipped.filter(({ at }) => !files.has(path.resolve(at?.file ?? '')))
-}
 
 /**
  * Checks the files and directories that `kv` names. One that is absent or not readable is a warning, because `validate`

@@ -11,7 +11,7 @@ import { RemovalTracker, type RemovalInput, type RemovalResult } from './fallbac
 import { formatOf } from './read/listing.js'
 import { FileSet, type WatchTargets } from './fallback/file-set.js'
 import { flagSettings, type FlagSettings } from './read/flag-settings.js'
-import { withoutKeyFiles } from './key-file-findings.js'
+import { withoutNamedFiles, type NamingContent } from './named-files.js'
 import { configFilesOf } from './private/config-files.js'
 import { reportFiles, type LoadedFile } from './load-report.js'
 import type { Merged } from './combine/merge.js'
@@ -232,7 +232,7 @@ export class ConfigSource {
         ...this.#flags.diagnostics,
         ...pathErrors,
         ...this.#files.pathWarnings,
-        ...withoutKeyFiles(skipped, removals.declared.objects),
+        ...withoutNamedFiles(skipped, () => allContents(this.#flags, choices)),
         ...loadedSettings.diagnostics,
         ...conflicts,
         ...removals.warnings,
@@ -341,6 +341,14 @@ export class ConfigSource {
     this.#paths = hasPathErrors ? new Set([...this.#paths, ...paths]) : paths
   }
 }
+
+/** The flags, and the newest and the running content of each file. */
+const allContents = ({ first, last }: FlagSettings, choices: readonly VersionChoice[]): readonly NamingContent[] => [
+  { file: '', written: first },
+  { file: '', written: last },
+  ...choices.map(({ file }) => file.newest),
+  ...choices.filter(({ file, content }) => content !== file.newest).flatMap(({ content }) => content ?? []),
+]
 
 const waitingFiles = (files: readonly TrackedFile[], { waiting }: RemovalResult): ConfigLoad['waiting'] => [
   ...files.flatMap(({ path, settledAt }) => (settledAt === undefined ? [] : { path, at: settledAt })),

@@ -4,6 +4,7 @@ import { isObject } from '../lib/data/plain-data.js'
 import { errorMessage } from '../lib/errors.js'
 import { decodeText } from '../lib/text/decode-text.js'
 import { completeTemplate } from './complete/complete-template.js'
+import { withoutNamedFiles } from './named-files.js'
 import { diagnosticIn } from './read/content.js'
 import { formWarnings } from './read/form-warnings.js'
 import { dotted, listKeys, type Path } from './read/keys.js'
@@ -54,11 +55,16 @@ export function readTemplateFiles(paths: readonly string[], options: Options): T
     diagnostics.push(skipped(path, typeof content === 'string' ? content : `another file declares ${clash ?? ''}`))
     return []
   })
+  const templates = used.flatMap(content => content.templates)
+  const named = templates.map(({ definition: { source, destination, check, command } }) => ({
+    file: '',
+    written: { templates: [{ source, destination, check: [...check], command: [...command] }] },
+  }))
   return {
     files: used.flatMap(({ files, templates, settings }) => (templates.length + settings.length > 0 ? files : [])),
-    templates: used.flatMap(({ templates }) => templates),
+    templates,
     settings: used.flatMap(({ settings }) => settings),
-    diagnostics: [...diagnostics, ...used.flatMap(content => content.diagnostics)],
+    diagnostics: [...withoutNamedFiles(diagnostics, () => named), ...used.flatMap(content => content.diagnostics)],
   }
 }
 
