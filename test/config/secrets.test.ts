@@ -95,5 +95,7 @@ for (const [name, format, text] of files)
 void t.test('a config diagnostic still quotes values that are not secret', async t => {
   const hints = (text: string): unknown => validateText('a', text, 'json').diagnostics.map(({ hint }) => hint)
   t.strictSame(hints(`{"service": {"token": "${uuid}", "name": frontend}}`), ['text needs quotes: "frontend"'])
-  t.strictSame(hints('{"service": {"name": "a", "token": abc}}'), ['text needs quotes: "***"'])
+  t.strictSame(hints('{"service": {"name": "a", "token": abc}}'), [
+    'text needs quotes: "***", with the hidden part filled in',
+  ])
 })

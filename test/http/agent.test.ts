@@ -120,7 +120,7 @@ void t.test('a registration gets a warning header for an address unusable in DNS
   t.equal(await warningOf(service, { Name: 'fine', Address: 'web.example' }), '')
   t.equal(
     await warningOf(service, { Name: 'web', Address: '10.1.2.3:80' }),
-    '"10.1.2.3:80" cannot be served over DNS: it has a port; write "address": "10.1.2.3", "port": 80',
+    '"10.1.2.3:80" cannot be served over DNS: it has a port; write "10.1.2.3" as the address, and 80 as the port',
   )
   t.match(
     await warningOf(service, { Name: 'web', TaggedAddresses: { wan: { Address: '[fd00::1]' } } }),

@@ -9,16 +9,11 @@ import type { CheckDiagnostics } from './kind.js'
 export function validateAddress(key: string, address: string, diagnostics: CheckDiagnostics): void {
   const parsed = splitHostPort(address)
   if (parsed === undefined) {
-    const hint = address.includes('://')
-      ? 'remove the scheme and ://'
-      : /:.*:/.test(address)
-        ? 'write an IPv6 address in brackets: "[::1]:80"'
-        : `write ${key}: "host:port"`
     diagnostics.error(
       [key],
       'bad-address',
       `"${address}" is not host:port, with a port from 1 to 65535 or a service's name`,
-      hint,
+      addressHint(key, address),
     )
   } else if (typeof parsed.port === 'string' && !isWellKnownService(parsed.port)) {
     diagnostics.warning(
@@ -28,6 +23,20 @@ export function validateAddress(key: string, address: string, diagnostics: Check
       'use the port number',
     )
   }
+}
+
+function addressHint(key: string, address: string): string {
+  const [, scheme, rest = ''] = /^(\w+):\/\/(.{0,200}?)\/?$/.exec(address) ?? []
+  if (
+    scheme === key
+    && typeof splitHostPort(key === 'grpc' ? rest.replace(/\/.*/, '') : rest)?.port === 'number'
+    && !/[@$*~{]/.test(rest)
+  )
+    return `write ${JSON.stringify(rest)}`
+  if (address.includes('/')) return 'write only the host and the port, without a scheme or a path'
+  if (/^[1-9]\d{0,4}$/.test(address) && Number(address) < 65_536) return `write "127.0.0.1:${address}"`
+  if (/^[^[]*:.*:/.test(address)) return 'put an IPv6 address in brackets before the port, such as "[::1]:80"'
+  return 'write the host, a colon and the port, such as "127.0.0.1:80"'
 }
 
 /** Parses a duration of the check in milliseconds, and reports an error if it is invalid. */

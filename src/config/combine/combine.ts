@@ -217,7 +217,7 @@ function scriptsDisabled({ contribution: { content }, path }: Claim): Diagnostic
     at: content.locate(at),
     key: content.name(at),
     message: `Scripts are disabled on this agent; to enable, configure 'enable_script_checks' or 'enable_local_script_checks' to true`,
-    hint: 'add "enable_local_script_checks": true to a configuration file, or give the flag',
+    hint: 'set "enable_local_script_checks" to true in a configuration file, or pass -enable-local-script-checks',
   }
 }
 

@@ -15,7 +15,7 @@ export function objectError(
       path: [],
       code: 'servers-only',
       message: `only servers may declare the ${kind} ${quote(name)}, and this agent is a client agent`,
-      hint: 'move it to the files of the servers, or write "server": true if this agent is one',
+      hint: 'move it to the files of the servers, or set "server" to true if this agent is one',
     }
   if (kind === 'node' && sameName(name, nodeName))
     return {

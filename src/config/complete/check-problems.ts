@@ -9,6 +9,7 @@ import {
 } from '../../checks/schema/index.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import { isNonEmpty } from '../../lib/data/non-empty.js'
+import type { HostPort } from '../../lib/net/host-port.js'
 import { isCheckStatus } from '../../model/catalog/health.js'
 import type { WrittenCheck } from '../../generated/types.js'
 import { minDeregister } from './build-check.js'
@@ -21,7 +22,11 @@ const kindLabel = (kind: KindName): string => kindNamed(kind).targets.join(' or 
  * Validates a check in a config file and returns its kind if it has exactly one. Missing or contradictory settings are
  * errors. Consul instead starts with a check that can never run and only logs it.
  */
-export function validateCheck(written: WrittenCheck, problems: ProblemCollector): KindName | undefined {
+export function validateCheck(
+  written: WrittenCheck,
+  problems: ProblemCollector,
+  service?: HostPort,
+): KindName | undefined {
   const kinds = kindsOf(written)
   const kind = kinds[0]
   if (kind === undefined) reportMissingKind(written, problems)
@@ -35,7 +40,7 @@ export function validateCheck(written: WrittenCheck, problems: ProblemCollector)
     )
   } else {
     validateTimes(written, kind, problems)
-    kindNamed(kind).validate?.(written, problems)
+    kindNamed(kind).validate?.(written, problems, service)
   }
   validateCommonFields(written, problems)
   validateExpectations(written, problems)
@@ -49,7 +54,9 @@ function reportMissingKind(written: WrittenCheck, problems: ProblemCollector): v
     [],
     'missing-kind',
     'the check does not say what to test',
-    `write ttl: "30s" where the application reports itself, or one of ${keys.join(', ')} with an interval`,
+    isNonEmpty(written.interval)
+      ? `set one of ${keys.join(', ')}`
+      : `set "ttl" to "30s" where the application reports itself, or one of ${keys.join(', ')} with an interval`,
   )
 }
 
@@ -60,16 +67,16 @@ function validateTimes(written: WrittenCheck, kind: KindName, problems: ProblemC
     problems.error(['timeout'], 'bad-duration', `timeout is ${written.timeout ?? ''}, it cannot be negative`)
   if (!kindNamed(kind).polled) return
   if (!isNonEmpty(written.interval)) {
-    problems.error([], 'missing-interval', `the ${kindLabel(kind)} check has no interval`, 'write interval: "10s"')
+    problems.error([], 'missing-interval', `the ${kindLabel(kind)} check has no interval`, 'set "interval" to "10s"')
   } else if (interval !== undefined && interval <= 0) {
     problems.error(
       ['interval'],
       'bad-duration',
       `interval is ${written.interval}, it must be above 0`,
-      'write interval: "10s"',
+      'set "interval" to "10s"',
     )
   } else if (interval !== undefined && interval < minInterval) {
-    problems.warning(['interval'], 'raised', `interval ${written.interval} is raised to 1s`, 'write interval: "1s"')
+    problems.warning(['interval'], 'raised', `interval ${written.interval} is raised to 1s`, 'set "interval" to "1s"')
   }
 }
 
@@ -93,7 +100,7 @@ function validateCommonFields(written: WrittenCheck, problems: ProblemCollector)
       ['failures_before_warning'],
       'out-of-range',
       `failures_before_warning is ${warning}, above failures_before_critical, which is ${critical}`,
-      `write failures_before_critical: ${warning} or more`,
+      `set "failures_before_critical" to ${warning} or more`,
     )
   }
   const after = validateDuration(written, 'deregister_critical_service_after', problems)
@@ -110,7 +117,7 @@ function validateCommonFields(written: WrittenCheck, problems: ProblemCollector)
       ['deregister_critical_service_after'],
       'raised',
       `deregister_critical_service_after ${text} is raised to 1m`,
-      'write deregister_critical_service_after: "1m"',
+      'set "deregister_critical_service_after" to "1m"',
     )
   }
 }

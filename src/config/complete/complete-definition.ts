@@ -1,4 +1,5 @@
 import { isNonEmpty } from '../../lib/data/non-empty.js'
+import type { HostPort } from '../../lib/net/host-port.js'
 import { lengthError, maxIdBytes } from '../../model/catalog/name-limits.js'
 import type { WrittenCheck, WrittenService } from '../../generated/types.js'
 import type { CheckDefinition, ServiceDefinition } from '../types.js'
@@ -21,13 +22,19 @@ const noChecks: readonly never[] = Object.freeze([])
  * Builds the definition of a service from a config file: fills in IDs, names and defaults, and validates everything in
  * one pass. Checks are numbered by position, with `checks` first. The input must already be schema-validated, with
  * canonical keys.
+ * @param nodeAddress where checks reach a service that has no address of its own
  */
-export function completeService(written: WrittenService, limits: DefinitionLimits): Completed<ServiceDefinition> {
+export function completeService(
+  written: WrittenService,
+  limits: DefinitionLimits,
+  nodeAddress = '127.0.0.1',
+): Completed<ServiceDefinition> {
   const problems = new ProblemCollector()
   validateService(written, problems)
   const { checks: list = noChecks, check: single } = written
   const count = list.length + (single === undefined ? 0 : 1)
   const service = { id: serviceId(written), name: written.name, token: written.token ?? '' }
+  const address = addressOf(written, nodeAddress)
   const firstById = count > 1 ? new Map<string, string>() : undefined
   const checks: CheckDefinition[] = []
   for (let position = 0; position < count; position++) {
@@ -45,20 +52,25 @@ export function completeService(written: WrittenService, limits: DefinitionLimit
     }
     validateId(identity.id, checkProblems)
     if (firstById !== undefined) checkDuplicateId(identity, path, firstById, checkProblems)
-    const kind = validateCheck(check, checkProblems)
+    const kind = validateCheck(check, checkProblems, address)
     if (kind !== undefined) checks.push(buildCheck(check, kind, identity, limits))
   }
-  const tagChecks = buildTagChecks(written, validateCheck, limits, problems)
+  const tagChecks = buildTagChecks(written, (check, found) => validateCheck(check, found, address), limits, problems)
   // Copy the list to free the capacity that V8 reserves for growing arrays.
   const definition = problems.hasErrors ? undefined : buildService(written, checks.slice(), tagChecks)
   return { definition, problems: problems.list }
+}
+
+function addressOf({ address, port = 0, ports }: WrittenService, nodeAddress: string): HostPort | undefined {
+  const main = ports?.find(one => one.default === true)?.port ?? port
+  return main > 0 ? { host: isNonEmpty(address) ? address : nodeAddress, port: main } : undefined
 }
 
 /** Builds the definition of a top-level check. */
 export function completeCheck(written: WrittenCheck, limits: DefinitionLimits): Completed<CheckDefinition> {
   const problems = new ProblemCollector()
   const id = isNonEmpty(written.id) ? written.id : (written.name ?? '')
-  if (id === '') problems.error([], 'missing-name', 'the check has no name', 'write name: "..."')
+  if (id === '') problems.error([], 'missing-name', 'the check has no name', 'give it a "name"')
   const identity = {
     id,
     name: isNonEmpty(written.name) ? written.name : id,

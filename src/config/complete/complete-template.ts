@@ -80,7 +80,10 @@ function modeOf(perms: WrittenTemplate['perms'], problems: ProblemCollector): nu
     ['perms'],
     'bad-value',
     `"perms" must be an octal mode, found ${quote(String(perms))}`,
-    'write e.g. "0644"',
+    // An example such as 0644 could let others read the file.
+    /^(?:0o)?[0-7]{3}$/.test(String(perms))
+      ? `write "0${String(perms).slice(-3)}"`
+      : 'write three or four octal digits in quotes, such as "0600"',
   )
   return undefined
 }

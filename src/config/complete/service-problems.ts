@@ -17,7 +17,7 @@ const labelLimit = 63
 /** Validates a service in a config file, excluding its checks. */
 export function validateService(written: WrittenService, problems: ProblemCollector): void {
   const { name, address, port = 0, socket_path: socket, meta } = written
-  if (!isNonEmpty(name)) problems.error([], 'missing-name', 'the service has no name', 'write name: "..."')
+  if (!isNonEmpty(name)) problems.error([], 'missing-name', 'the service has no name', 'give it a "name"')
   else validateName(name, problems)
   if (isNonEmpty(written.id)) validateLength('id', written.id, problems)
   if (isNonEmpty(address)) validateAddress(address, problems)
@@ -75,12 +75,21 @@ function validateName(name: string, problems: ProblemCollector): void {
 function validateAddress(address: string, problems: ProblemCollector): void {
   if (isWildcard(address))
     problems.error(['address'], 'bad-address', wildcard(address), "leave address out for the node's own address")
-  else validateDnsAddress(address, ['address'], problems)
+  else validateDnsAddress(address, ['address'], problems, 'service')
 }
 
-function validateDnsAddress(address: string, path: readonly string[], problems: ProblemCollector): void {
+type AddressOwner = 'service' | 'node'
+
+function validateDnsAddress(
+  address: string,
+  path: readonly string[],
+  problems: ProblemCollector,
+  owner: AddressOwner,
+): void {
   const error = dnsAddressError(address)
-  if (error !== undefined) problems.warning(path, 'dns-address', error.text, error.hint)
+  if (error === undefined) return
+  const { text, hint, movesPort } = error
+  problems.warning(path, 'dns-address', text, movesPort && owner === 'node' ? `${hint} of the node's service` : hint)
 }
 
 function validateTaggedAddresses(
@@ -89,14 +98,19 @@ function validateTaggedAddresses(
 ): void {
   for (const [tag, { address, port = 0 }] of Object.entries(tagged)) {
     validatePort(port, ['tagged_addresses', tag, 'port'], problems)
-    validateReachable(address, ['tagged_addresses', tag, 'address'], problems)
+    validateReachable(address, ['tagged_addresses', tag, 'address'], problems, 'service')
   }
 }
 
-export function validateReachable(address: string, path: readonly string[], problems: ProblemCollector): void {
+export function validateReachable(
+  address: string,
+  path: readonly string[],
+  problems: ProblemCollector,
+  owner: AddressOwner,
+): void {
   if (isWildcard(address))
     problems.error(path, 'bad-address', wildcard(address), 'write the address that others can reach')
-  else validateDnsAddress(address, path, problems)
+  else validateDnsAddress(address, path, problems, owner)
 }
 
 function validatePort(port: number, path: readonly string[], problems: ProblemCollector): void {

@@ -75,7 +75,7 @@ function validateTimeout(tag: string, { kind }: CheckDefinition, problems: Probl
     ['timeout'],
     'slow-tag',
     `a service that hangs keeps the tag "${tag}" until the timeout of ${timeout}, although the interval is ${interval}`,
-    `set timeout to ${interval} or less`,
+    `set "timeout" to "${interval}" or less`,
   )
 }
 

@@ -1,5 +1,6 @@
 import { isNonEmpty } from '../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../lib/http/http-url.js'
+import { urlHint } from '../../lib/http/url-hint.js'
 import { inapplicableKeys, watchTypes } from '../../model/consumers/watch-types.js'
 import type { WrittenWatch } from '../../generated/types.js'
 import { alternatives, quote, type KeyDiagnostic } from '../read/key-diagnostic.js'
@@ -77,11 +78,16 @@ function validateHandler(watch: WrittenWatch, path: Path): readonly KeyDiagnosti
           [...path, 'http_handler_config', 'path'],
           'bad-value',
           `"path" must be an http or https URL, found ${quote(watch.http_handler_config.path)}`,
-          'write it with http:// or https://',
+          urlHint(watch.http_handler_config.path),
         )
   }
   if (watch.http_handler_config !== undefined)
-    return problem(path, 'bad-handler', '"http_handler_config" needs "handler_type": "http"', 'add it')
+    return problem(
+      path,
+      'bad-handler',
+      '"http_handler_config" needs "handler_type": "http"',
+      hasArgs || hasHandler ? 'remove "http_handler_config" to run the command' : 'set "handler_type" to "http"',
+    )
   if (hasArgs && hasHandler)
     return problem(
       path,

@@ -157,5 +157,7 @@ export function readReferenced(file: string): FileValue {
 export function withFlagHint(finding: KeyDiagnostic, value: Fields): KeyDiagnostic {
   const found = valueAt(value, finding.path)
   if (finding.pointsAt !== 'value' || typeof found !== 'string' || !oneReference.test(found)) return finding
+  // A reference never yields a list or an object.
+  if (nodeAt(finding.path)?.kind !== 'scalar') return finding
   return { ...finding, hint: `pass -${expandEnvFlag.name} to replace references` }
 }

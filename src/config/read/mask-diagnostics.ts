@@ -42,10 +42,14 @@ export function maskDiagnostics(
       ...diagnostic,
       ...(key !== undefined && { key: maskParts(key, written) }),
       message: mask(message),
-      ...(hint !== undefined && { hint: mask(hint) }),
+      ...(hint !== undefined && { hint: maskedHint(hint, mask(hint)) }),
     }
   })
 }
+
+/** Text that a hint proposes no longer works as printed once a part of it is masked. */
+const maskedHint = (hint: string, masked: string): string =>
+  masked !== hint && /^(?:write|text needs quotes)/.test(hint) ? `${masked}, with the hidden part filled in` : masked
 
 /** Masks the secrets that references have yielded, in diagnostics that quote no source text. */
 export const maskExpanded = (diagnostics: readonly Diagnostic[], expanded: SecretValues): readonly Diagnostic[] =>

@@ -1,4 +1,5 @@
 import { checkKinds } from '../../checks/schema/index.js'
+import { fieldsOf, type Fields } from '../../lib/data/plain-data.js'
 import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
 import { checkKeys, serviceKeys, type KeyNode } from '../../generated/keys.js'
@@ -6,7 +7,8 @@ import { validateConfig, type SchemaError } from '../../generated/validators.js'
 import { maxShown } from './diagnostic-limit.js'
 import { alternatives, describe, quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { unsupportedKey } from './unsupported-keys.js'
-import { findKey, nodeAt, partOf, type Path } from './keys.js'
+import { findKey, nodeAt, partOf, valueAt, type Path } from './keys.js'
+import { durationHint, typeHint } from './value-hints.js'
 
 export interface SchemaDiagnostics {
   /** The errors up to the display limit. */
@@ -80,7 +82,8 @@ function bareDeclaration(
   const known = Object.keys(value)
   const all = (node: KeyNode): boolean =>
     unknown.length > 0 && known.every(key => key === '$schema' || findKey(node, key) !== undefined)
-  const isCheck = all(checkKeys) && known.some(isKindKey)
+  // `http: 8500` is a port.
+  const isCheck = all(checkKeys) && known.some(key => isKindKey(key) && typeof value[key] !== 'number')
   const isService = all(serviceKeys) && known.some(key => key.toLowerCase() === 'name')
   if (!isCheck && !isService) return undefined
   const noun = isCheck ? 'check' : 'service'
@@ -91,7 +94,7 @@ function bareDeclaration(
       severity: 'error',
       code: `bare-${noun}`,
       message: `${quote(unknown[0] ?? '')} is not a setting of the agent; the file looks like the inside of a ${noun}`,
-      hint: `wrap it: { ${noun}: { ... } }`,
+      hint: `wrap it: { "${noun}": { ... } }, or in HCL ${noun} { ... }`,
     },
   ]
 }
@@ -103,7 +106,7 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
   const base = { path, pointsAt: 'value', severity: 'error' } as const
   switch (error.keyword) {
     case 'additionalProperties':
-      return unknownKey(path, node, String(error.params.additionalProperty))
+      return unknownKey(path, node, String(error.params.additionalProperty), fieldsOf(value))
     case 'required':
       return {
         ...base,
@@ -111,11 +114,11 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
         message: `${node?.noun ?? 'it'} needs ${quote(String(error.params.missingProperty))}`,
       }
     case 'type':
-      return wrongType(base, name, node, value)
+      return wrongType(base, name, node, value, fieldsOf(valueAt(root, path.slice(0, -1))))
     case 'pattern':
       return {
         ...base,
-        ...durationAdvice(value),
+        ...withHint(durationHint(value)),
         code: 'bad-duration',
         message: `${name} must be ${durations}, found ${describe(value)}`,
       }
@@ -136,7 +139,7 @@ function toDiagnostic(root: unknown, error: SchemaError): KeyDiagnostic {
 
 const durations = 'a duration such as "10s" or "1m30s"'
 
-function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiagnostic {
+function unknownKey(path: Path, node: KeyNode | undefined, key: string, parent: Fields): KeyDiagnostic {
   const unsupported = path.length === 0 ? unsupportedKey(key) : undefined
   if (unsupported !== undefined) {
     return {
@@ -148,16 +151,6 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiag
       hint: unsupported.hint,
     }
   }
-  const known = Object.entries(node?.keys ?? {})
-  const near =
-    nearest(
-      key,
-      known.filter(([, child]) => child.aliasOf === undefined).map(([name]) => name),
-    )
-    ?? nearest(
-      key,
-      known.map(([name]) => name),
-    )
   const noun = node?.noun ?? 'this object'
   return {
     path: [...path, key],
@@ -165,19 +158,49 @@ function unknownKey(path: Path, node: KeyNode | undefined, key: string): KeyDiag
     severity: 'error',
     code: 'unknown-key',
     message: `${quote(key)} is not a key of ${noun}`,
-    hint: near === undefined ? (otherBlockHint(key, path) ?? 'see the schemas folder for all keys') : didYouMean(near),
+    hint:
+      nestedKeyHint([...path, ...key.split('.')], path.length)
+      ?? spellingHint(key, node, parent)
+      ?? otherBlockHint(key, path, parent[key])
+      ?? 'see the schemas folder for all keys',
   }
 }
 
+/** The manual names a nested key with dots, as in `acl.enabled`, but a file cannot. */
+function nestedKeyHint(path: Path, from: number): string | undefined {
+  const steps = path.slice(from).map(String)
+  const isNested = steps.length > 1 && nodeAt(path) !== undefined
+  return isNested ? `write ${steps.reverse().map(quote).join(' inside ')}` : undefined
+}
+
+function spellingHint(key: string, node: KeyNode | undefined, parent: Fields): string | undefined {
+  const known = Object.entries(node?.keys ?? {})
+  const near =
+    nearest(
+      key,
+      known.flatMap(([name, { aliasOf }]) => (aliasOf === undefined ? name : [])),
+    )
+    ?? nearest(
+      key,
+      known.map(([name]) => name),
+    )
+  if (near === undefined) return undefined
+  if (Object.hasOwn(parent, near)) return `${quote(near)} is already set; remove this key`
+  const deprecated = node?.keys?.[near]?.deprecated
+  return deprecated === undefined ? didYouMean(near) : `${quote(near)} is deprecated; ${deprecated}`
+}
+
 /** Returns a hint if an unknown key would be valid in another block. */
-function otherBlockHint(key: string, path: Path): string | undefined {
+function otherBlockHint(key: string, path: Path, value: unknown): string | undefined {
   const lower = key.toLowerCase()
   const blocks = [
     ...(path.length === 0
       ? [['dns_config'], ['http_config'], ['ports'], ['telemetry'], ['limits'], ['ui_config'], ['addresses']]
       : [[]]),
   ]
-  const block = blocks.find(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
+  const having = blocks.filter(candidate => Object.hasOwn(nodeAt(candidate)?.keys ?? {}, lower))
+  // `http` is a key of both `ports` and `addresses`.
+  const block = having.find(candidate => nodeAt([...candidate, lower])?.types.includes(typeof value)) ?? having[0]
   if (block === undefined) return undefined
   return block.length === 0
     ? `${quote(lower)} is a setting of the agent: move it to the top`
@@ -198,12 +221,13 @@ function wrongType(
   name: string,
   node: KeyNode | undefined,
   value: unknown,
+  parent: Fields,
 ): KeyDiagnostic {
   const found = describe(value, name)
   if (node?.format === 'duration')
     return {
       ...base,
-      ...durationAdvice(value),
+      ...withHint(durationHint(value)),
       code: 'bad-duration',
       message: `${name} must be ${durations}, found ${found}`,
     }
@@ -211,42 +235,13 @@ function wrongType(
   const expected = types.map(type => typeNames[type] ?? type).join(' or ')
   return {
     ...base,
-    ...typeAdvice(types, value),
+    ...withHint(node && typeHint(node, value, parent)),
     code: 'wrong-type',
     message: `${name} must be ${expected}, found ${found}`,
   }
 }
 
-/**
- * Whether a string is short enough to be a mistyped number, duration or keyword. Longer ones are not matched, because a
- * repeating pattern can overflow the stack on megabytes of input.
- */
-const isShort = (text: string): boolean => text.length <= 100
-
-function durationAdvice(value: unknown): { hint?: string } {
-  if (typeof value === 'number') return { hint: `write "${value}s" for ${value} seconds` }
-  if (typeof value !== 'string') return {}
-  const short = isShort(value) ? value : ''
-  const days = /^(\d+)\s*d(ays?)?$/.exec(short)
-  if (days !== null) return { hint: `there are no days: write "${Number(days[1]) * 24}h"` }
-  return /^\d+$/.test(short) ? { hint: `name the unit: "${short}s"` } : { hint: 'units are ns, us, ms, s, m and h' }
-}
-
-function typeAdvice(types: readonly string[], value: unknown): { hint?: string } {
-  if (typeof value === 'string') {
-    const short = isShort(value) ? value : ''
-    if ((types.includes('integer') || types.includes('number')) && /^-?\d+$/.test(short))
-      return { hint: `write ${short} without quotes` }
-    if (types.includes('boolean') && /^(true|false)$/i.test(short))
-      return { hint: `write ${short.toLowerCase()} without quotes` }
-    if (types.includes('array')) return { hint: `write [${quote(value)}]` }
-  }
-  if (types.includes('string') && (typeof value === 'number' || typeof value === 'boolean'))
-    return { hint: `write "${value}" with quotes` }
-  if (types.includes('array') && typeof value === 'object' && value !== null)
-    return { hint: 'put it in brackets: [ ... ]' }
-  return {}
-}
+const withHint = (hint: string | undefined): { hint?: string } => (hint === undefined ? {} : { hint })
 
 function suggestion(value: unknown, values: readonly string[]): { hint?: string } {
   const near =

@@ -44,7 +44,7 @@ export function expandTemplates(
     if (!(error instanceof TemplateError)) throw error
     const dependsOnMachine = error.callee === 'index' || error.callee === 'slice'
     if (interfaces === undefined && dependsOnMachine) return { kind: 'unknown' }
-    return { kind: 'error', message: error.message, hint: error.hint ?? 'write e.g. {{ GetPrivateIP }}' }
+    return { kind: 'error', message: error.message, hint: error.hint ?? 'write e.g. "{{ GetPrivateIP }}"' }
   }
   if (interfaces === undefined && text.includes('{{')) return { kind: 'unknown' }
   if (empty === undefined && output.trim() !== '') return { kind: 'text', text: output }

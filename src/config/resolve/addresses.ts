@@ -1,6 +1,6 @@
 import { isIP, isIPv4, isIPv6 } from 'node:net'
 import { isIpv6Wildcard, isWildcard } from '../../lib/net/listen.js'
-import { quote } from '../read/key-diagnostic.js'
+import { alternatives, quote } from '../read/key-diagnostic.js'
 import type { ListenerKind, Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
 import type { InterfaceAddress } from './interface-address.js'
@@ -124,12 +124,12 @@ function resolveAdvertise(reader: SettingsReader, bind: string, interfaces: Inte
 function requireSingleAddress(reader: SettingsReader, found: readonly string[], kind: string, key: string): string {
   const [first] = found
   if (first !== undefined && found.length === 1) return first
-  const hint = `write "${key}_addr": one of ${found.join(', ')}`
+  const hint = `set "${key}_addr" to ${alternatives(found)}`
   if (first === undefined)
     reader.report('bind_addr', {
       code: 'no-address',
       message: `No ${kind} address found`,
-      hint: 'write "advertise_addr": the address that others reach',
+      hint: 'set "advertise_addr" to the address that others reach',
     })
   else
     reader.report('bind_addr', {
@@ -148,7 +148,7 @@ function resolveTagged(reader: SettingsReader, interfaces: Interfaces): Settings
   for (const [name, address] of Object.entries(reader.map('tagged_addresses'))) {
     const key = `tagged_addresses.${name}`
     if (derived.has(name)) {
-      const use = name.startsWith('wan') ? 'advertise_addr_wan' : 'advertise_addr'
+      const use = `advertise_addr_${name}`.replace('_lan', '')
       reader.report(key, {
         severity: 'warning',
         code: 'ignored-key',
@@ -202,23 +202,26 @@ function listenerAddresses(reader: SettingsReader, key: string, interfaces: Inte
         reader.report(key, {
           code: 'bad-address',
           message: sockets ? `${text} has no path` : `${label} cannot be a unix socket`,
-          hint: sockets ? 'write unix:///path' : 'specify an IP address',
+          hint: sockets ? 'add the path, as in "unix:///run/muster/http.sock"' : 'specify an IP address',
         })
         return []
       }
       const address = stripBrackets(text)
       if (isIP(address) !== 0) return [isIpv6Wildcard(address) ? '::' : address]
-      const hint =
-        text === 'localhost'
-          ? 'write "127.0.0.1"'
-          : 'write an IP address, or a template such as {{ GetInterfaceIP "eth0" }}'
       reader.report(key, {
         code: 'bad-address',
         message: `${quote(key)} must be an IP address, found ${quote(text)}`,
-        hint,
+        hint: ipHint(key, text),
       })
       return []
     })
+}
+
+function ipHint(key: string, text: string): string {
+  if (key.endsWith('_ipv6')) return 'write an IPv6 address'
+  if (text === 'localhost') return 'write "127.0.0.1" in place of "localhost"'
+  // A template with quotes would end the string that it is written in.
+  return 'write an IP address without a port, or a template such as "{{ GetPrivateIP }}"'
 }
 
 /** Expands address templates and reports errors under `key`. Returns '' if the interfaces may not be queried. */

@@ -11,7 +11,11 @@ export function networks(reader: SettingsReader, key: string): readonly string[]
     reader.report(`${key}[${i}]`, {
       code: 'bad-cidr',
       message: `a network must be in CIDR notation, found ${quote(network)}`,
-      hint: isIP(network) === 0 ? 'write e.g. "192.0.2.0/24"' : `write "${network}/${isIPv6(network) ? 128 : 32}"`,
+      // An address that ends in zeros is meant as a network, whose size is unknown.
+      hint:
+        isIP(network) === 0 || /(?:\.0|::)$/.test(network)
+          ? 'write e.g. "192.0.2.0/24"'
+          : `write "${network}/${isIPv6(network) ? 128 : 32}"`,
     })
   })
   return list

@@ -57,7 +57,7 @@ export function resolveDeclaredAcl(
       severity: 'warning',
       code: 'no-effect',
       message: `${quote(base)} has no effect: ${reason}`,
-      ...(!acl.enabled && { hint: 'write "acl": {"enabled": true}' }),
+      ...(!acl.enabled && { hint: 'set "enabled" to true inside "acl"' }),
     })
   // Each file was validated against the schema, and invalid ones contribute no settings.
   const written = found as Written

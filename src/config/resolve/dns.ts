@@ -26,7 +26,7 @@ export function resolveDns(reader: SettingsReader, { locality }: Pick<Settings, 
       severity: 'warning',
       code: 'bad-value',
       message: '"dns_config.prefer" has "zone", but this agent has no "locality", so it answers with all instances',
-      hint: 'add locality: { region: "eu-west", zone: "eu-west-1a" }',
+      hint: 'set "region" and "zone" inside "locality"',
     })
   return {
     allowStale: reader.flag(key('allow_stale')),
@@ -92,7 +92,7 @@ function recursor(reader: SettingsReader, key: string, text: string): string[] {
     reader.report(key, {
       code: 'bad-address',
       message: `a recursor is an IP address or a host name, with or without a port, found ${quote(text)}`,
-      hint: 'write "192.0.2.53" or "192.0.2.53:53"',
+      hint: 'write e.g. "192.0.2.53" or "192.0.2.53:53"',
     })
   } else return [isIPv6(host) ? `[${host}]:${port}` : `${host}:${port}`]
   return []

@@ -1,5 +1,5 @@
 import { formatDuration, milliseconds, parseDuration, type Duration } from '../../lib/time/duration.js'
-import { quote } from '../read/key-diagnostic.js'
+import { alternatives, quote } from '../read/key-diagnostic.js'
 import { isSingleServer, type Settings } from '../settings.js'
 import { networks } from './cidr.js'
 import type { SettingsReader } from './settings-reader.js'
@@ -10,10 +10,11 @@ const defaultHeaderBytes = 1 << 20
 export function resolveHttp(reader: SettingsReader): Settings['http'] {
   reader.list('http_config.block_endpoints').forEach((path, i) => {
     if (!path.startsWith('/')) {
+      const meant = /^(?:https?:\/\/[^/]+\/)?((?:v1|ui|debug|metrics)(?:\/[\w-]+){0,8}\/?)\*?$/.exec(path)?.[1]
       reader.report(`http_config.block_endpoints[${i}]`, {
         code: 'bad-value',
         message: `a blocked endpoint must start with "/", found ${quote(path)}`,
-        hint: `write "/${path}"`,
+        hint: meant === undefined ? 'write the start of a path, such as "/v1/kv/"' : `write "/${meant}"`,
       })
     }
   })
@@ -108,7 +109,7 @@ export function resolveRequestLimits(reader: SettingsReader): Settings['limits']
       severity: 'warning',
       code: 'bad-value',
       message: `${quote(written)} is not a mode of "request_limits"; requests are not limited`,
-      hint: `write one of ${limitModes.join(', ')}`,
+      hint: `write ${alternatives(limitModes)}`,
     })
   }
   return {

@@ -87,13 +87,13 @@ function checkBootstrap(reader: SettingsReader): void {
     report('bootstrap_expect', {
       code: 'bootstrap',
       message: "'bootstrap_expect > 0' requires 'server = true'",
-      hint: 'add "server": true',
+      hint: 'set "server" to true',
     })
   else if (bootstrap)
     report('bootstrap', {
       code: 'bootstrap',
       message: "'bootstrap = true' requires 'server = true'",
-      hint: 'add "server": true',
+      hint: 'set "server" to true',
     })
 }
 
@@ -155,7 +155,7 @@ function checkClient(reader: SettingsReader): void {
   report(join, {
     code: 'client-mode',
     message: `${quote(join)} requires 'server = true': only servers know other datacenters`,
-    hint: 'remove it, or add "server": true',
+    hint: 'remove it, or set "server" to true',
   })
 }
 

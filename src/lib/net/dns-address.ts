@@ -1,9 +1,12 @@
 import { isIP, isIPv6 } from 'node:net'
+import { parseHostPort } from './host-port.js'
 
 /** Why an address cannot be used in a DNS answer, and how to fix it. */
 export interface DnsAddressError {
   readonly text: string
   readonly hint: string
+  /** The hint ends with the port that the address contains. */
+  readonly movesPort?: true
 }
 
 /** Maximum length of a host name (RFC 1035, 2.3.4). */
@@ -22,16 +25,17 @@ export function dnsAddressError(address: string): DnsAddressError | undefined {
     hint,
   })
   if (/\s/.test(address)) return addressError('it contains whitespace', 'write one IP address or one host name')
-  if (address.includes('://')) return addressError('it is a URL', 'write the host alone, and its port into "port"')
+  const withParts = (reason: string, hostAndPort: string): DnsAddressError => ({
+    ...addressError(reason, 'write only an IP address or a host name that others can reach'),
+    ...splitHint(hostAndPort),
+  })
+  if (address.includes('://')) return withParts('it is a URL', /:\/\/([^/?#]*)[^@]*$/.exec(address)?.[1] ?? '')
   if (address.includes('%') && isIP(address) === 6)
     return addressError('the zone after "%" is only valid on this machine', 'write an address that others can reach')
   const bracketed = /^\[([^\]]*)\](?::(\d+))?$/.exec(address)
-  if (bracketed !== null && isIPv6(bracketed[1] ?? '')) {
-    const [, inside = '', port] = bracketed
-    return addressError(port === undefined ? 'it has brackets' : 'it has brackets and a port', withPort(inside, port))
-  }
-  const [, host = '', port] = /^([^:]+):(\d+)$/.exec(address) ?? []
-  if (port !== undefined) return addressError('it has a port', withPort(host, port))
+  if (bracketed !== null && isIPv6(bracketed[1] ?? ''))
+    return withParts(bracketed[2] === undefined ? 'it has brackets' : 'it has brackets and a port', address)
+  if (/^[^:]+:\d+$/.test(address)) return withParts('it has a port', address)
   return hostNameError(address, addressError)
 }
 
@@ -58,7 +62,12 @@ function hostNameError(
 
 const isPlainIp = (address: string): boolean => isIP(address) !== 0 && !address.includes('%')
 
-const withPort = (host: string, port: string | undefined): string =>
-  `write "address": "${host}"${port === undefined ? '' : `, "port": ${port}`}`
+/** Proposes the host and the port separately, unless one of them is wrong by itself. */
+function splitHint(hostAndPort: string): Pick<DnsAddressError, 'hint' | 'movesPort'> | undefined {
+  const { host = '', port = 0 } = parseHostPort(hostAndPort, 1) ?? {}
+  if (/^(?:[0:]*|0\.0\.0\.0)$/.test(host) || dnsAddressError(host) !== undefined) return undefined
+  const hint = `write "${host}" as the address`
+  return /:\d+$/.test(hostAndPort) ? { hint: `${hint}, and ${port} as the port`, movesPort: true } : { hint }
+}
 
 const quote = (text: string): string => JSON.stringify(text.length > 60 ? `${text.slice(0, 57)}...` : text)

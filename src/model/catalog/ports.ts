@@ -34,7 +34,7 @@ export function portsProblem(ports: readonly NamedPort[], port: number, socketPa
   if (invalid !== undefined) return invalid
   const preferred = defaultPort(ports)
   if (preferred === undefined)
-    return problem([], 'none of the ports is the default', 'add default: true to one of them')
+    return problem([], 'none of the ports is the default', 'set "default" to true in one of them')
   if (socketPath !== '')
     return { path: ['socket_path'], message: 'a service with ports cannot have a socket', hint: 'remove one of them' }
   return port === 0 || port === preferred
@@ -43,7 +43,7 @@ export function portsProblem(ports: readonly NamedPort[], port: number, socketPa
 }
 
 function portProblem(entry: NamedPort, at: number, earlier: readonly NamedPort[]): PortsProblem | undefined {
-  if (entry.name === '') return problem([at], `port ${entry.port} has no name`, 'write name: "http"')
+  if (entry.name === '') return problem([at], `port ${entry.port} has no name`, 'give it a "name"')
   const tooLong = lengthError('the port name', entry.name, maxNameBytes)
   if (tooLong !== undefined) return problem([at, 'name'], tooLong, 'shorten it')
   const name = JSON.stringify(entry.name)
@@ -52,7 +52,7 @@ function portProblem(entry: NamedPort, at: number, earlier: readonly NamedPort[]
   if (entry.port < 1 || entry.port > 65535)
     return problem([at, 'port'], `port ${name} is ${entry.port}`, '1 to 65535 are allowed')
   return entry.default && earlier.some(other => other.default)
-    ? problem([at, 'default'], `port ${name} is a second default`, 'keep default: true on only one port')
+    ? problem([at, 'default'], `port ${name} is a second default`, 'set "default" to true in only one port')
     : undefined
 }
 

@@ -239,13 +239,13 @@ t.test("a check's ID, name, status and thresholds get defaults, and its output s
 
 t.test('an invalid check declaration gives exactly one error, at the offending key', async t => {
   const cases: readonly (readonly [WrittenCheck, path: string, code: string, message: RegExp, hint?: RegExp])[] = [
-    [{}, '', 'missing-kind', /what to test/, /ttl: "30s"/],
+    [{}, '', 'missing-kind', /what to test/, /"ttl" to "30s"/],
     [{ interval: '10s' }, '', 'missing-kind', /what to test/],
     [{ http: '' }, '', 'missing-kind', /what to test/],
     [{ docker_container_id: 'c', interval: '10s' }, '', 'missing-args', /no program/, /args/],
     [{ http: 'http://h/', tcp: 'h:1', interval: '10s' }, '', 'two-kinds', /http and tcp/, /several checks/],
     [{ ttl: '10s', http: 'http://h/' }, '', 'two-kinds', /ttl and http/],
-    [{ http: 'http://h/' }, '', 'missing-interval', /http check has no interval/, /interval: "10s"/],
+    [{ http: 'http://h/' }, '', 'missing-interval', /http check has no interval/, /"interval" to "10s"/],
     [{ args: ['true'] }, '', 'missing-interval', /args check/],
     [{ tcp: 'h:1', interval: '0s' }, 'interval', 'bad-duration', /above 0/],
     [{ tcp: 'h:1', interval: 'soon' }, 'interval', 'bad-duration', /"soon" is not a duration/, /10s/],
@@ -258,7 +258,7 @@ t.test('an invalid check declaration gives exactly one error, at the offending k
     [{ tcp: 'localhost:99999', interval: '10s' }, 'tcp', 'bad-address', /65535/],
     [{ udp: '::1:53', interval: '10s' }, 'udp', 'bad-address', /host:port/, /brackets/],
     [{ grpc: 'http://h:1', interval: '10s' }, 'grpc', 'bad-address', /host:port/],
-    [{ h2ping: 'https://h:1', interval: '10s' }, 'h2ping', 'bad-address', /host:port/, /remove the scheme/],
+    [{ h2ping: 'https://h:1', interval: '10s' }, 'h2ping', 'bad-address', /host:port/, /without a scheme/],
     [{ ttl: '1h', status: 'fine' as 'passing' }, 'status', 'bad-status', /passing, warning and critical/],
     [{ ttl: '1h', output_max_size: -1 }, 'output_max_size', 'out-of-range', /negative/],
     [{ ttl: '1h', success_before_passing: -1 }, 'success_before_passing', 'out-of-range', /negative/],

@@ -36,7 +36,7 @@ t.test('a check in tags_from_checks whose timeout exceeds its interval gets a wa
     completeService({ name: 'db', tags_from_checks: { primary: { ...tcp, ...more } } }, limits)
   t.match(complete({}), {
     definition: { name: 'db' },
-    problems: [{ severity: 'warning', message: 'until the timeout of 10s', hint: 'set timeout to 1s or less' }],
+    problems: [{ severity: 'warning', message: 'until the timeout of 10s', hint: 'set "timeout" to "1s" or less' }],
   })
   t.equal(complete({ timeout: '2s' }).problems.length, 1)
   for (const more of [{ timeout: '1s' }, { interval: '10s' }]) t.strictSame(complete(more).problems, [])

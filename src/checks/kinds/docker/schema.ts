@@ -41,7 +41,7 @@ export const docker: KindOf<DockerOptions> = {
       [],
       'missing-args',
       'the check names a container but no program to run in it',
-      'write args: ["/path/to/program"]',
+      'set "args" to a list such as ["/path/to/program"]',
     )
     return true
   },

@@ -26,8 +26,10 @@ export const grpc: KindOf<GrpcOptions> = {
     },
   },
   polled: true,
-  validate(written, diagnostics) {
-    validateAddress('grpc', split(written.grpc ?? '')[0], diagnostics)
+  validate({ grpc: target = '' }, diagnostics) {
+    const [address] = split(target)
+    // The first slash of a URL is not the one before the service.
+    validateAddress('grpc', /^\w+:\/\//.test(target) ? target : address, diagnostics)
   },
   options: written => {
     const [address, service] = split(written.grpc ?? '')

@@ -93,7 +93,11 @@ export function validateExpectations(
   for (const [name, pattern] of Object.entries(headers)) validateRegex(['headers', name], pattern, report)
   for (const pointer of Object.keys(json))
     if (!/^(\/|$)/.test(pointer) || /~(?![01])/.test(pointer))
-      report(['json', pointer], `"${pointer}" is not a JSON Pointer`, 'write "/db/status"; escape ~ as ~0 and / as ~1')
+      report(
+        ['json', pointer],
+        `"${pointer}" is not a JSON Pointer`,
+        'write a path such as "/db/status"; escape ~ as ~0 and / as ~1',
+      )
   if (latency !== undefined && (durationOf(latency) ?? 0) <= 0)
     report(['max_latency'], `max_latency is "${latency}", it must be above 0`, 'write it like "500ms"')
   if (method.toUpperCase() === 'HEAD' && (body !== undefined || Object.keys(json).length > 0))

@@ -1,6 +1,7 @@
 import { isBoolean, isMapOf, isString, isStringArray } from '../../../lib/data/type-checks.js'
 import { isNonEmpty } from '../../../lib/data/non-empty.js'
 import { readHttpUrl } from '../../../lib/http/http-url.js'
+import { urlHint } from '../../../lib/http/url-hint.js'
 import type { KindOf, PollTiming, Tls } from '../../schema/kind.js'
 import { pollTiming, timingValidators, tlsValidators, tlsOptions } from '../../schema/options.js'
 import { isObject } from '../../../lib/data/plain-data.js'
@@ -46,10 +47,9 @@ export const http: KindOf<HttpOptions> = {
     expect: expectKey,
   },
   polled: true,
-  validate({ http: url = '' }, diagnostics) {
+  validate({ http: url = '' }, diagnostics, service) {
     if (readHttpUrl(url) !== undefined) return
-    const hint = url.includes('://') ? undefined : `write http: "http://${url}"`
-    diagnostics.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, hint)
+    diagnostics.error(['http'], 'bad-url', `"${url}" is not an http or https URL`, urlHint(url, service))
   },
   options: written => ({
     type: 'http',

@@ -28,7 +28,11 @@ export const script: KindOf<ScriptOptions> = {
       value: 'text',
       description: 'Deprecated form of `args`.',
       aliasOf: 'args',
-      schema: { 'deprecated': true, 'x-deprecated': 'use args', 'x-alias-is-shell': true },
+      schema: {
+        'deprecated': true,
+        'x-deprecated': 'use args, a list such as ["sh", "-c", "COMMAND"]',
+        'x-alias-is-shell': true,
+      },
     },
   },
   polled: true,

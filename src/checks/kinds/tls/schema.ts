@@ -51,7 +51,7 @@ export const tls: KindOf<TlsCheckOptions> = {
         ['tls_warning_days'],
         'out-of-range',
         `tls_warning_days is ${warning}, below tls_critical_days, which is ${critical}`,
-        `write tls_critical_days: ${warning} or less`,
+        `set "tls_critical_days" to ${warning} or less`,
       )
     }
   },

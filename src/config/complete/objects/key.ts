@@ -23,7 +23,7 @@ export function completeKey(
   if (!forms.includes(given.join())) {
     const found = given.map(quote).join(' and ') || 'none of them'
     const message = `an entry of "kv" needs "key" with "value" or "file", or "prefix" with "directory"; found ${found}`
-    problems.error([], 'bad-source', message, 'write e.g. { key: "app/flag", value: "on" }')
+    problems.error([], 'bad-source', message, 'keep exactly one of these pairs')
     return undefined
   }
   const { key, prefix = '', value, directory = '', flags = 0, initial: isInitial = false } = written
@@ -52,7 +52,12 @@ function validateName(name: string, field: 'key' | 'prefix', problems: ProblemCo
   const tooLong = lengthError(`the ${field}`, name, maxKvKeyBytes)
   if (tooLong !== undefined) problems.error([field], 'too-long', tooLong, 'shorten it')
   if (name.startsWith('/'))
-    problems.error([field], 'bad-value', `the ${field} ${quote(name)} starts with a slash`, 'remove the slash')
+    problems.error(
+      [field],
+      'bad-value',
+      `the ${field} ${quote(name)} starts with a slash`,
+      'remove every slash at the start',
+    )
   if (/[\p{Cc}\p{Cs}]/u.test(name))
     problems.error([field], 'bad-value', `the ${field} ${quote(name)} has unprintable characters`, 'remove them')
 }

@@ -30,7 +30,7 @@ export function completeNode(
 ): NodeDefinition {
   const { name, address, meta = {}, tagged_addresses: taggedAddresses = null } = written
   validateNode(written, problems)
-  const contents = new NodeContents(name, problems, limits)
+  const contents = new NodeContents(written, problems, limits)
   for (const { kind, path, item } of listedEntries(written))
     if (kind === 'service') contents.addService(item as WrittenService, path)
     else contents.addCheck(item as WrittenCheck, path)
@@ -52,8 +52,8 @@ function validateNode(written: WrittenNode, problems: ProblemCollector): void {
     const message = `the name ${quote(name)} may not be discoverable over DNS`
     problems.warning(['name'], 'dns-name', message, 'use up to 63 letters, digits and dashes')
   }
-  validateReachable(address, ['address'], problems)
-  for (const [tag, one] of Object.entries(tagged)) validateReachable(one, ['tagged_addresses', tag], problems)
+  validateReachable(address, ['address'], problems, 'node')
+  for (const [tag, one] of Object.entries(tagged)) validateReachable(one, ['tagged_addresses', tag], problems, 'node')
   const badMeta = metaError(meta)
   if (badMeta !== undefined)
     problems.error(badMeta.key === undefined ? ['meta'] : ['meta', badMeta.key], 'bad-meta', badMeta.text)
@@ -69,18 +69,20 @@ class NodeContents {
   /** Includes invalid services, so that their checks cause no further errors. */
   readonly #serviceIds = new Set<string>()
   readonly #node: string
+  readonly #address: string
   readonly #problems: ProblemCollector
   readonly #limits: DefinitionLimits
 
-  constructor(node: string, problems: ProblemCollector, limits: DefinitionLimits) {
-    this.#node = node
+  constructor({ name, address }: WrittenNode, problems: ProblemCollector, limits: DefinitionLimits) {
+    this.#node = name
+    this.#address = address
     this.#problems = problems
     this.#limits = limits
   }
 
   addService(written: WrittenService, path: Path): void {
     const id = isNonEmpty(written.id) ? written.id : written.name
-    const service = this.#unwrap(completeService(written, this.#limits), path)
+    const service = this.#unwrap(completeService(written, this.#limits, this.#address), path)
     const checks = listedEntries(written).map(one => ({ item: one.item as WrittenCheck, path: [...path, ...one.path] }))
     for (const one of [{ item: written, path }, ...checks]) this.#warnOfAgentKeys(one.item, one.path)
     if (Object.keys(written.tags_from_checks ?? {}).length > 0) {
