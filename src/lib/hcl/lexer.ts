@@ -1,4 +1,4 @@
-import { endOf, SyntaxProblemError, quoted } from '../syntax/syntax-problem.js'
+import { endOf, SyntaxProblemError, quoted, quotesHint } from '../syntax/syntax-problem.js'
 import type { LineMap } from '../syntax/line-map.js'
 import { isSpace } from '../syntax/space.js'
 import { readHclString, readHeredoc } from './strings.js'
@@ -111,7 +111,7 @@ export class HclLexer {
     throw new SyntaxProblemError({
       at,
       message: `expected a value, found ${quoted(text)}, which is not a number`,
-      hint: `text needs quotes: "${text}"`,
+      hint: quotesHint(this.#text, at, text),
     })
   }
 

@@ -1,4 +1,4 @@
-import { depthLimit, SyntaxProblemError, quoted, tooDeep } from '../syntax/syntax-problem.js'
+import { depthLimit, SyntaxProblemError, quoted, quotesHint, tooDeep } from '../syntax/syntax-problem.js'
 import { HclLexer, type HclComment, type HclToken } from './lexer.js'
 import type { LineMap } from '../syntax/line-map.js'
 
@@ -42,6 +42,7 @@ export const parseHclItems = (text: string, lines: LineMap, comments?: HclCommen
 class HclParser {
   readonly #lexer: HclLexer
   readonly #lines: LineMap
+  readonly #text: string
   /** Whether JSON rules apply: `:` between key and value, commas between members. */
   #json = false
   #depth = 0
@@ -49,6 +50,7 @@ class HclParser {
   constructor(text: string, lines: LineMap, comments: HclComment[] | undefined) {
     this.#lexer = new HclLexer(text.startsWith('\ufeff') ? ` ${text.slice(1)}` : text, lines, comments)
     this.#lines = lines
+    this.#text = text
   }
 
   file(): HclItem[] {
@@ -146,7 +148,7 @@ class HclParser {
     throw syntaxError(
       token,
       `expected a value for "${key}"`,
-      missing ? `the value of "${key}" is missing` : wordHint(token.text),
+      missing ? `the value of "${key}" is missing` : wordHint(this.#text, token),
     )
   }
 
@@ -200,7 +202,7 @@ class HclParser {
       )
     }
     if (labels.length > 0) {
-      const hint = `write ${key.text} = "${labels[0]?.text ?? ''}" for a value, ${key.text} "${labels[0]?.text ?? ''}" { } for a block`
+      const hint = `put "=" after ${key.text} for a value, or "{" after its label for a block`
       return syntaxError(token, `expected "{" after ${key.text} "${labels.map(label => label.text).join('" "')}"`, hint)
     }
     const hint = is(token, ':')
@@ -237,7 +239,8 @@ const listHint = (token: HclToken, open: string): string =>
       ? 'a list holds values; for keys write { }'
       : 'a comma is missing before it'
 
-function wordHint(word: string): string {
+function wordHint(text: string, { text: word, at }: HclToken): string {
   const simple = word.toLowerCase()
-  return simple === 'true' || simple === 'false' ? `write ${simple} in lowercase` : `text needs quotes: "${word}"`
+  if (simple === 'null') return 'HCL has no null: remove the key'
+  return simple === 'true' || simple === 'false' ? `write ${simple} in lowercase` : quotesHint(text, at, word)
 }

@@ -1,4 +1,4 @@
-import { backslashHint, endOf, quoted, tooDeep, type SyntaxProblem } from '../syntax/syntax-problem.js'
+import { backslashHint, endOf, quoted, quotesHint, tooDeep, type SyntaxProblem } from '../syntax/syntax-problem.js'
 import { LineMap } from '../syntax/line-map.js'
 import type { JsonDialect } from './dialects.js'
 import { skipComment } from './skip.js'
@@ -236,7 +236,7 @@ class SyntaxErrorFinder {
       message: `expected ${state === 'root' ? this.#dialect.root : state === 'element' ? 'a value or "]"' : 'a value'}, found ${this.#found()}`,
     }
     if (state === 'root') return { ...problem, hint: rootHint(this.#text.slice(this.#at)) }
-    if (value === '')
+    if (value === '' && found !== '/')
       return {
         ...problem,
         hint:
@@ -250,7 +250,7 @@ class SyntaxErrorFinder {
     if (simple === 'true' || simple === 'false' || simple === 'null')
       return { ...problem, hint: `write ${simple} in lowercase` }
     if (/^0\d+$/.test(value)) return { ...problem, hint: 'numbers cannot have leading zeros' }
-    return { ...problem, hint: `text needs quotes: "${value.replace(/[\u201c\u201d\u201e]/g, '')}"` }
+    return { ...problem, hint: quotesHint(this.#text, this.#at, value) }
   }
 
   #trailing(found: string): SyntaxProblem {

@@ -26,6 +26,17 @@ export const endOf = (text: string): number => text.trimEnd().length
 
 export const backslashHint = 'write \\\\ for a backslash, or use / in a path'
 
+/** Returns the hint for an unquoted `word` at `at`. It proposes the word only if that is the whole value. */
+export function quotesHint(text: string, at: number, word: string): string {
+  const isWhole = /^(?:[ \t]*(?:[,}\]\r\n]|$)|[ \t]+(?:#|\/[/*]))/.test(
+    text.slice(at + word.length, at + word.length + 80),
+  )
+  const bare = word.replace(/^[\u201c\u201e]|[\u201c\u201d]$/g, '')
+  return isWhole && /^[\p{L}\d_.:+@*-]{1,100}$/u.test(bare)
+    ? `text needs quotes: "${bare}"`
+    : 'text needs quotes: put the whole value in straight double quotes'
+}
+
 /** Maximum nesting of objects and lists. Real configurations stay below ten. */
 export const depthLimit = 64
 

@@ -109,7 +109,10 @@ class Builder {
     const path = [...scope.path, text]
     const kind = this.#listKeys(path)
     if (item.assigned || before.assigned || before.labels.length > 0 || kind === 'object') {
-      const hint = !item.assigned && kind === 'object' ? repeatedBlockHint(text) : undefined
+      const hint =
+        !item.assigned && kind === 'object'
+          ? repeatedBlockHint(text, this.#listKeys([...scope.path, `${text}s`]) === 'list')
+          : undefined
       this.problems.push(duplicateKey(this.#lines, path, before.key.at, at, hint))
       return
     }
@@ -142,7 +145,9 @@ class Builder {
         at: label?.at ?? item.key.at,
         key: dotted(path),
         message,
-        hint: `write ${item.key.text} { name = "${label?.text ?? ''}" }`,
+        hint: /^(?:watches|templates?|kv)$/i.test(item.key.text)
+          ? 'remove the label'
+          : 'move the label into the block, as its "name"',
       })
       return
     }
@@ -187,7 +192,5 @@ function newScope(value: Record<string, unknown>, path: Path, offsets: ValueOffs
   return { value, path, members, written: new Map(), labelled: new Map() }
 }
 
-const repeatedBlockHint = (key: string): string | undefined =>
-  /^(?:service|check)$/i.test(key)
-    ? `write ${key.toLowerCase()}s { ... } for each of them`
-    : 'put their attributes into one block'
+const repeatedBlockHint = (key: string, hasList: boolean): string =>
+  hasList ? `write ${key.toLowerCase()}s { ... } for each of them` : 'put their attributes into one block'

@@ -85,7 +85,7 @@ export function parseJson(file: string, text: string): ParseResult {
       code: 'not-an-object',
       at: skipTrivia(text, 0),
       message: `a file holds an object, found ${found}`,
-      hint: Array.isArray(value) ? 'write { services: [ ... ] }' : 'begin it with "{"',
+      hint: Array.isArray(value) ? 'put the list under its key, such as { "services": [ ... ] }' : 'begin it with "{"',
     })
   }
   const seen = { keys: 0, deep: false, protos: [] }
