@@ -105,7 +105,7 @@ const invalidTemplates: readonly (readonly [template: string, expectedError: Reg
   ['{{ GetPrivateIPX }}', /unknown function "GetPrivateIPX"; Did you mean "GetPrivateIPs?"\?/],
   ['{{ range . }}', /this range is not closed/],
   ['{{ }}', /expected a value/],
-  ['{{ GetAllInterfaces }}', /prints interfaces instead of a string; add \| attr "address"/],
+  ['{{ GetAllInterfaces }}', /prints interfaces instead of a string; add \| attr `address`/],
   ['{{ attr "address" }}', /attr: expected 2 arguments, found 1/],
   ['{{ GetPrivateIP | limit 1 }}', /limit: expected interfaces, found string/],
   ['{{ GetInterfaceIP }}', /GetInterfaceIP: expected 1 argument, found 0/],

@@ -62,7 +62,7 @@ const entryOfValue = new WeakMap<Struct, InterfaceEntry>()
 
 function valueOf(entry: InterfaceEntry): Struct {
   const text = (): never =>
-    fail('the template prints interfaces instead of a string', 'add | attr "address", or | join "address" " "')
+    fail('the template prints interfaces instead of a string', 'add | attr `address`, or | join `address` ` `')
   const value = new Struct('sockaddr.IfAddr', { Name: toBytes(entry.name), SockAddr: entryText(entry) }, { text })
   entryOfValue.set(value, entry)
   return value
