@@ -44,12 +44,12 @@ function subjectsOfNode(item: unknown): readonly FileSubject[] {
   return [{ kind: 'node', name }, ...contents]
 }
 
-/** The keys that an entry of `kv` or a watch names. */
+/** The keys that an entry of `kv` or a watch names. A watch ignores a leading slash. */
 function keysIn(item: unknown): readonly FileSubject[] {
   const { key, prefix } = fieldsOf(item)
   return [
-    ...(typeof key === 'string' ? [{ kind: 'key', name: key } as const] : []),
-    ...(typeof prefix === 'string' ? [{ kind: 'prefix', name: prefix } as const] : []),
+    ...(typeof key === 'string' ? [{ kind: 'key', name: key.replace(/^\//, '') } as const] : []),
+    ...(typeof prefix === 'string' ? [{ kind: 'prefix', name: prefix.replace(/^\//, '') } as const] : []),
   ]
 }
 

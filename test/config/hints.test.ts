@@ -120,7 +120,7 @@ const values: readonly (readonly [string | Build, unknown, unknown])[] = [
   [expecting('status'), [], ['2xx']],
   [expecting('max_latency'), '0s', '500ms'],
   ['mirror.kv_prefixes.*', '*', ''],
-  ['watches.*.prefix', '/', 'app/'],
+  ['watches.*.prefix', '*', '/'],
 ]
 
 t.test('the value that a hint proposes is valid in every syntax, and is what was meant', t => {

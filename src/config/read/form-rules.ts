@@ -145,8 +145,6 @@ const everyKey: FormRule = {
   isFinal: true,
 }
 
-const keyPrefix = [...keyName, leadingSlash, prefixWildcard]
-
 /** Endpoints that have no paths below them. */
 const wholeEndpoints = [
   'acl/(?:auth-methods|binding-rules|bootstrap|join-tokens|login|logout|policies|replication|roles|tokens)',
@@ -194,23 +192,32 @@ export const rulesByForm: Readonly<Record<ValueForm, readonly FormRule[]>> = {
     },
     ...placeholders,
   ],
-  keyPrefix: [everyKey, ...keyPrefix],
+  keyPrefix: [everyKey, ...keyName, leadingSlash, prefixWildcard],
   // A leading slash is an error in a declaration, and a declared key may be named `*`.
   declaredKey: [
     ...keyName,
     { pattern: /[^/]\/$/, problem: 'ends in a slash, so it names a folder', hint: 'remove the slash at the end' },
   ],
   declaredPrefix: [...keyName, prefixWildcard],
+  // A watch ignores a leading slash.
   watchedKey: [
     ...keyName,
-    leadingSlash,
     {
       pattern: new RegExp(`${star.source}|/$`),
       problem: 'has a wildcard or ends in a slash, but a watch of type "key" watches exactly one key',
       hint: 'name one key, or use a watch of type "keyprefix"',
     },
   ],
-  watchedPrefix: [{ ...everyKey, hint: 'write the start of the keys, such as "app/"' }, ...keyPrefix],
+  watchedPrefix: [
+    {
+      ...everyKey,
+      pattern: /^\/?\*+$/,
+      problem: 'is only a wildcard, which does not stand for all keys',
+      hint: 'write "/" for all keys',
+    },
+    ...keyName,
+    prefixWildcard,
+  ],
   // The keys of etcd may start with a slash.
   namePrefix: [prefixUrl, prefixWildcard, ...placeholders],
   metricsPrefix: [

@@ -106,14 +106,17 @@ type MakeQuery = (written: WatchConfig, invalid: ErrorFactory) => WatchQuery
 
 const same: WatchQuery['pick'] = body => body
 
+/** Consul's client drops one leading slash, so the prefix `/` stands for all keys. */
+const kvPath = (key: string): string => `/v1/kv/${encodeKey(key.replace(/^\//, ''))}`
+
 const queries: Readonly<Record<string, MakeQuery>> = {
   key: (written, invalid) => ({
-    path: `/v1/kv/${encodeKey(required(written.key, 'Must specify a single key to watch', invalid))}${search(written)}`,
+    path: `${kvPath(required(written.key, 'Must specify a single key to watch', invalid))}${search(written)}`,
     read: readEntries,
     pick: (body, present) => (present && Array.isArray(body) ? (body[0] as unknown) : null),
   }),
   keyprefix: (written, invalid) => ({
-    path: `/v1/kv/${encodeKey(required(written.prefix, 'Must specify a single prefix to watch', invalid))}${search(written, ['recurse', ''])}`,
+    path: `${kvPath(required(written.prefix, 'Must specify a single prefix to watch', invalid))}${search(written, ['recurse', ''])}`,
     read: readEntries,
     pick: (body, present) => (present ? body : null),
   }),
