@@ -47,6 +47,15 @@ for (const enabled of [true, false])
         for (const name of ['db', 'backup.db.service.dc2', 'own.service.dc2', 'db.service.dc9', 'any-db.query.dc2'])
           t.match(await explain(agent, name), { code: 2 }, name)
       }
+      await client.api(`/v1/agent/service/register?token=${root}`, { method: 'PUT', body: '{"Name": "own"}' })
+      t.match(
+        await explain(home, 'own'),
+        {
+          code: 0,
+          out: /service "own" \(.*a\.json:\d+\) on client is overridden: .* "muster reload" on client restores/,
+        },
+        'the override of an instance on another node',
+      )
       if (enabled) {
         const Rules = 'service_prefix "" { policy = "read" } node_prefix "" { policy = "read" }'
         await write('acl/policy', { Name: 'home', Rules, Datacenters: ['dc1'] })

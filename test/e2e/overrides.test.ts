@@ -12,6 +12,7 @@ void t.test('the API and the CLI report overrides to those who may read them, un
   const conf = {
     'agent.json': { acl },
     'web.json': { service: { name: 'web', port: 80 } },
+    'disk.json': { check: { name: 'disk', ttl: '1h', status: 'passing' } },
     'shop.json': { service: { name: 'shop', port: 81 } },
   }
   const agent = await startAgent(t, { conf })
@@ -42,13 +43,15 @@ void t.test('the API and the CLI report overrides to those who may read them, un
     { ...problem, File: /web\.json$/ },
     { ...problem, File: /shop\.json$/ },
   ])
+  await put('/v1/agent/check/deregister/disk')
+  t.match(await get('/v1/agent/sync', shopper), { NodeAddress: /^$/ }, 'the address requires node:read')
   for (const target of ['/v1/agent/overrides', '/v1/agent/problems']) {
     const seen = JSON.stringify(await get(target, shopper))
-    t.strictSame([seen.includes('shop.json'), seen.includes('web')], [true, false], target)
+    t.strictSame([seen.includes('shop.json'), /web|disk/.test(seen)], [true, false], target)
   }
 
   writeConf(path.join(agent.conf, 'final.json'), { reject_api_overrides: true })
-  await until('both are restored', async () => (await run('services')).err === '')
+  await until('all are restored', async () => (await run('services')).err === '')
   t.match(await get('/v1/agent/services'), { web: { Port: 80 }, shop: { Port: 81 } })
   const rejected = await put('/v1/agent/service/deregister/web')
   t.match([rejected.status, await rejected.text()], [409, /^the service "web" is declared at .*web\.json:\d: change/])
