@@ -1,6 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { isUuid } from '../../lib/text/uuid.js'
+import { anonymousAccessor } from '../../model/acl/access.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import type { Io } from '../output/io.js'
 import { aclCommandError } from './command-errors.js'
@@ -20,11 +21,12 @@ const listHint = (kind: KindWithId): string =>
   `run "muster acl ${kind === 'rule' ? 'binding-rule' : kind} list" to list them`
 
 /**
- * Resolves an ID prefix to the full ID. A full ID is returned unchanged.
+ * Resolves an ID prefix to the full ID. A full ID is returned unchanged, and `anonymous` names that token.
  * @throws MusterError CLI_ACL if the prefix matches no ID or more than one
  */
 export async function resolveId(client: ApiClient, kind: KindWithId, prefix: string): Promise<string> {
   if (isUuid(prefix)) return prefix
+  if (kind === 'token' && prefix === 'anonymous') return anonymousAccessor
   const { label, list, id } = kinds[kind]
   const errorPrefix = `Error determining ${kind === 'rule' ? 'binding rule' : label} ID`
   let all: readonly Readonly<Record<string, unknown>>[]

@@ -20,7 +20,7 @@ export const tokenIdFlag: FlagSpec = {
   aliases: ['accessor-id'],
   type: 'string',
   placeholder: 'ID',
-  help: 'accessor ID of the token, or a unique prefix',
+  help: 'accessor ID of the token, a unique prefix, or "anonymous"',
 }
 
 export const boolFlag = (name: string, help: string): FlagSpec => ({ name, type: 'bool', help })
