@@ -69,6 +69,7 @@ export function banner(data: BannerData): string {
         : `${data.configPaths.join(' ')} (${count(data.files.length, 'file')}${settings.autoReloadConfig ? ', watched' : ''})`,
     ],
     ['Declared', `${count(declared.services.size, 'service')}, ${count(checks, 'check')}`],
+    ...webUiRow(data),
   ]
   const width = Math.max(...rows.map(([name]) => name.length)) + 6
   return [
@@ -82,6 +83,12 @@ export function banner(data: BannerData): string {
     '',
     '',
   ].join('\n')
+}
+
+/** A browser cannot open a Unix socket, so an agent that listens only on one has no such row. */
+function webUiRow({ settings: { ui }, http }: BannerData): [string, string][] {
+  const address = http.find(({ port }) => port !== 0)
+  return address !== undefined && (ui.enabled || ui.dir !== '') ? [['Web UI', baseUrl(address) + ui.contentPath]] : []
 }
 
 const bound = (port: number): string => (port === 0 ? 'off' : String(port))
@@ -113,10 +120,12 @@ function examples({ settings, http, dns, exampleService }: BannerData): string[]
   return lines
 }
 
-const curlTarget = ({ scheme, host, port, url }: HttpAddress): string =>
-  port === 0
-    ? `--unix-socket ${url.replace('unix://', '')} ${scheme}://localhost`
-    : `${scheme}://${bracketed(reachable(host))}:${port}`
+const curlTarget = (address: HttpAddress): string =>
+  address.port === 0
+    ? `--unix-socket ${address.url.replace('unix://', '')} ${address.scheme}://localhost`
+    : baseUrl(address)
+
+const baseUrl = ({ scheme, host, port }: HttpAddress): string => `${scheme}://${bracketed(reachable(host))}:${port}`
 
 const port = (bound: readonly { readonly port: number }[]): number => bound[0]?.port ?? -1
 
