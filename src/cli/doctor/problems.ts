@@ -2,6 +2,7 @@ import { tryParseJson } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
+import { topicOf } from './topics.js'
 import type { AgentContext, DoctorResult } from './types.js'
 import { examineAgentUnit } from './units.js'
 
@@ -12,15 +13,6 @@ interface ProblemRow {
   readonly Subject: string
   readonly Cause: string
   readonly Remedy: string
-}
-
-/** The topics that differ from the first word of a code. */
-const topics: Readonly<Record<string, string>> = {
-  config: 'configuration',
-  restart: 'configuration',
-  certificate: 'certificates',
-  source: 'docker',
-  no: 'cluster',
 }
 
 /** An agent without a working cluster cannot resolve the tokens of the catalog. */
@@ -47,13 +39,12 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   return [
     ...sources.filter(({ state }) => state === 'good'),
     ...(problems as readonly ProblemRow[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
-      const [word = ''] = code.split('-')
       const message = printable(
         Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
       )
       const state = Severity === 'error' ? 'bad' : 'warning'
       return {
-        topic: topics[word] ?? printable(word),
+        topic: topicOf(code),
         state,
         message,
         remedy: printable(Remedy),

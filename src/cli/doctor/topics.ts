@@ -1,0 +1,42 @@
+import type { ProblemCode } from '../../lib/problem.js'
+
+/** The first word of a code. "not" names nothing, so the codes that start with it are listed in full. */
+type TopicKey<Code> = Code extends `not-${string}` ? Code : Code extends `${infer Word}-${string}` ? Word : Code
+
+const topics: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'acl': 'acl',
+    'address': 'address',
+    'catalog': 'catalog',
+    'certificate': 'certificates',
+    'change': 'changes',
+    'cluster': 'cluster',
+    'config': 'configuration',
+    'data': 'cluster',
+    'declared': 'declared',
+    'disk': 'disk',
+    'dns': 'dns',
+    'etcd': 'etcd',
+    'export': 'export',
+    'mirror': 'mirror',
+    'move': 'cluster',
+    'no': 'cluster',
+    'node': 'node',
+    'not-enrolled': 'enrollment',
+    'not-listening': 'ports',
+    'rate': 'requests',
+    'registrations': 'registrations',
+    'request': 'requests',
+    'restart': 'configuration',
+    'server': 'server',
+    'service': 'service',
+    'snapshot': 'snapshot',
+    'source': 'docker',
+    'sync': 'sync',
+    'template': 'template',
+    'views': 'cache',
+  } satisfies Record<TopicKey<ProblemCode>, string>),
+)
+
+/** Returns the topic under which doctor lists a problem. An agent of a later release may report an unknown code. */
+export const topicOf = (code: string): string => topics.get(code) ?? topics.get(code.replace(/-.*/, '')) ?? 'agent'
