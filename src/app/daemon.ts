@@ -224,6 +224,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     lookupDns: settings.ports.dns < 0 ? undefined : (name, type) => lookup(dns, name, type),
     dnsQueries: () => dns.totalQueries,
     stopAgent: options.stopOnCommand,
+    clusterPort: rpc.server.ports.lan,
     traceDns: name => dns.trace(name),
     internalEvents: event => {
       remoteExec?.handleEvent(event)

@@ -162,6 +162,8 @@ export interface RouteDeps {
   readonly traceDns?: ((name: string) => Promise<DnsTrace>) | undefined
   /** Does what SIGTERM does, or for a restart what SIGUSR2 does. Resolves with why no server was notified, if so. */
   readonly stopAgent: (isRestart: boolean) => Promise<string | undefined>
+  /** The LAN cluster port that the agent has bound. 0 if it has none, for example because another process holds it. */
+  readonly clusterPort?: number | undefined
   /** Enrolls the agent with a join token, and resolves with whether it will restart. */
   readonly enroll: (token: string, addresses: readonly string[]) => Promise<boolean>
   /** Undefined on a client agent. */

@@ -1,8 +1,10 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
+import { isLoopback } from '../../lib/net/listen.js'
 import { agentListeners, type AgentListeners } from '../api/agent-listeners.js'
 import type { ApiClient } from '../api/client.js'
+import { isLocalAgent } from '../api/is-local-agent.js'
 import type { Io } from '../output/io.js'
 
 const pollMs = 100
@@ -20,7 +22,7 @@ export async function stopAgent(
   outcome: string,
   io: Io,
 ): Promise<void> {
-  const { Member: member } = await agentListeners(client)
+  const member = await clusterListener(client)
   await request()
   const deadline = performance.now() + maxWaitMs
   while (await isStopping(client, member)) {
@@ -32,10 +34,20 @@ export async function stopAgent(
   }
 }
 
-/** A draining agent responds with 503. It closes its HTTP port first and its cluster port last. */
+/** Returns the agent's cluster address, unless a connection from here to that address would reach another process. */
+async function clusterListener(client: ApiClient): Promise<AgentListeners['Member']> {
+  const { Config, Member } = await agentListeners(client)
+  const isOtherLoopback = isLoopback(Member?.Addr ?? '') && !(await isLocalAgent(client))
+  return Config?.HasClusterPort === false || isOtherLoopback ? undefined : Member
+}
+
+/**
+ * A draining agent responds with 503. It closes its HTTP port first and its cluster port last. An agent that has
+ * replaced it responds with 200 at the level "started", even if it has no leader yet.
+ */
 async function isStopping(client: ApiClient, member: AgentListeners['Member']): Promise<boolean> {
   const response = await client
-    .request('GET', '/v1/agent/ready', {}, undefined, AbortSignal.timeout(probeTimeoutMs))
+    .request('GET', '/v1/agent/ready', { level: 'started' }, undefined, AbortSignal.timeout(probeTimeoutMs))
     .catch(() => undefined)
   if (response !== undefined) return response.status === 503
   if (member === undefined || member === null) return false

@@ -3,9 +3,9 @@ import { errorCode } from '../../lib/errors.js'
 import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.js'
 import { isLoopback, isWildcard } from '../../lib/net/listen.js'
 import { platform } from '../../lib/platform/index.js'
-import { machineInterfaces } from '../../config/index.js'
 import { agentListeners } from '../api/agent-listeners.js'
 import type { ApiClient } from '../api/client.js'
+import { isLocalAgent } from '../api/is-local-agent.js'
 import { readResolvedConfig, serversForDomain } from './resolved.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
@@ -110,9 +110,8 @@ async function dnsListener({ client, settings }: DoctorContext): Promise<(HostPo
   const [first = ''] = reported ?? [hostPort(configured, settings.ports.dns)]
   const listener = parseHostPort(first.replace(/^\w+:\/\//, ''), 0)
   if (listener === undefined) return undefined
+  if (isLoopback(listener.host) && !(await isLocalAgent(client))) return undefined
   const { address } = await lookup(client.host)
-  const isLocal = isLoopback(address) || machineInterfaces().some(one => one.address === address)
-  if (isLoopback(listener.host) && !isLocal) return undefined
   const isAtClient = isWildcard(listener.host) || listener.host === client.host
   // Of 127.0.0.0/8, a wildcard serves UDP only on the assigned address.
   const isAtLoopback = client.host === 'localhost' || (isWildcard(listener.host) && address.startsWith('127.'))

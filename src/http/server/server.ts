@@ -108,6 +108,7 @@ class AgentHttpServer implements HttpServer {
       lookupDns: options.lookupDns,
       traceDns: options.traceDns,
       stopAgent: options.stopAgent,
+      clusterPort: options.clusterPort,
       enroll: options.enroll,
       init: options.init,
       joinTokens: options.joinTokens,

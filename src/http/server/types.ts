@@ -58,6 +58,7 @@ export interface HttpServerOptions {
   /** Returns the number of DNS queries so far. */
   readonly dnsQueries?: () => number
   readonly stopAgent: RouteDeps['stopAgent']
+  readonly clusterPort?: RouteDeps['clusterPort']
   readonly enroll: RouteDeps['enroll']
   readonly init?: RouteDeps['init']
   readonly joinTokens?: RouteDeps['joinTokens']

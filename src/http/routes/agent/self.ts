@@ -29,6 +29,8 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
     whileNotReady: true,
     GET: {
       summary: 'Show the agent and its settings',
+      details:
+        '`Config.HasClusterPort` is false if the agent does not listen on `Member.Port`, for example because another agent holds that port.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: cachedSelf(deps),
@@ -118,7 +120,7 @@ function cachedSelf(deps: RouteDeps): RouteHandler {
 }
 
 /** Consul's client and Prometheus decode this as a map of objects, so every top-level value must be an object. */
-async function self({ settings, agent, membership, coordinates, clock }: RouteDeps) {
+async function self({ settings, agent, membership, coordinates, clock, clusterPort = 0 }: RouteDeps) {
   const now = settings()
   const consul = consulVersions[now.consulVersion]
   const member = membership.members().find(({ name }) => name === now.nodeName)
@@ -135,6 +137,7 @@ async function self({ settings, agent, membership, coordinates, clock }: RouteDe
       // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
       NeedsRestart: restartsJson(agent.lastReload.needsRestart),
+      HasClusterPort: clusterPort !== 0,
     },
     DebugConfig: agent.expansion.secrets.maskAll(debugConfigJson(now, agent.nodeId)),
     Coord: coordinates?.local === undefined ? null : coordinateJson(coordinates.local),
