@@ -6,7 +6,7 @@ import { checkArgumentEncoding } from './input/argument-encoding.js'
 import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
 import { errorLines } from './output/error-lines.js'
-import { commandHelp, groupHelp, overview } from './output/help.js'
+import { allCommands, commandHelp, groupHelp, overview } from './output/help.js'
 import type { Io } from './output/io.js'
 
 /**
@@ -16,7 +16,7 @@ import type { Io } from './output/io.js'
 export async function dispatch(argv: readonly string[], io: Io): Promise<number> {
   const [first] = argv
   if (first === undefined) {
-    io.err(overview())
+    io.err(overview(io.width))
     return 127
   }
   if (['-v', '-version', '--version'].includes(first)) return dispatch(['version', ...argv.slice(1)], io)
@@ -47,7 +47,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
   let flagHint = ''
   try {
     if (wantsHelp(command, argv)) {
-      io.out(commandHelp(command))
+      io.out(commandHelp(command, io.width))
       return 0
     }
     checkArgumentEncoding(argv)
@@ -102,9 +102,10 @@ function wantsHelp(command: CliCommand, argv: readonly string[]): boolean {
 
 async function help(argv: readonly string[], io: Io): Promise<number> {
   const entry = find(argv)
-  if (entry !== undefined) io.out(commandHelp((await entry.load()).command))
-  else if (groupIn(argv) !== undefined) io.out(groupHelp(groupIn(argv) ?? ''))
-  else io.out(overview())
+  if (entry !== undefined) io.out(commandHelp((await entry.load()).command, io.width))
+  else if (groupIn(argv) !== undefined) io.out(groupHelp(groupIn(argv) ?? '', io.width))
+  else if (argv.some(word => ['-all', '--all'].includes(word))) io.out(allCommands(io.width))
+  else io.out(overview(io.width))
   return 0
 }
 
@@ -121,17 +122,17 @@ function reportUnknownCommand(argv: readonly string[], io: Io): number {
   if (group !== undefined) {
     const word = argv[group.split(' ').length]
     if (word !== undefined && isHelp(word)) {
-      io.out(groupHelp(group))
+      io.out(groupHelp(group, io.width))
       return 0
     }
-    if (word === undefined) io.err(groupHelp(group))
+    if (word === undefined) io.err(groupHelp(group, io.width))
     else
       io.err(
         `muster ${group} has no command "${word}".${suggestion(word, `${group} `)}\n  muster ${group} -h lists its commands\n`,
       )
     return 1
   }
-  io.err(`"${first}" is not a muster command.${suggestion(first, '')}\n  muster -h lists all commands\n`)
+  io.err(`"${first}" is not a muster command.${suggestion(first, '')}\n  muster help -all lists all commands\n`)
   return 127
 }
 

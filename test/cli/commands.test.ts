@@ -120,7 +120,7 @@ t.test("members, info, catalog, services, maint, checks, reload and leave print 
   t.strictSame(await commandLine(['membres']), {
     code: 127,
     out: '',
-    err: '"membres" is not a muster command. Did you mean "muster members"?\n  muster -h lists all commands\n',
+    err: '"membres" is not a muster command. Did you mean "muster members"?\n  muster help -all lists all commands\n',
   })
   t.match(JSON.parse(await ok('members', '-format=json')), [{ Name: 'n1', Status: 1, Tags: { role: 'consul' } }])
   t.match(JSON.parse(await ok('catalog', 'nodes', '-format', 'json')), [{ Node: 'n1', Address: '127.0.0.1' }])

@@ -13,6 +13,8 @@ export async function commandLine(
     readonly port?: number
     readonly input?: string
     readonly cwd?: string
+    /** The width of the terminal. By default, the output goes to a pipe. */
+    readonly width?: number
     readonly env?: Readonly<Record<string, string | undefined>>
   } = {},
 ): Promise<RunResult> {
@@ -29,7 +31,7 @@ export async function commandLine(
     env: { HOME: '/', MUSTER_HTTP_ADDR: port === undefined ? '' : `127.0.0.1:${port}`, ...options.env },
     cwd: options.cwd ?? '/',
     color: false,
-    width: undefined,
+    width: options.width,
     interrupted: new AbortController().signal,
   })
   return { code, out, err }

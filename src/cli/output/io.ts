@@ -42,7 +42,8 @@ export function processIo(): Io {
     env: process.env,
     cwd: workingDirectory(),
     color,
-    width: process.stdout.isTTY ? process.stdout.columns : undefined,
+    // A terminal that has no size, such as that of some containers, reports 0 columns.
+    width: process.stdout.isTTY ? process.stdout.columns || 80 : undefined,
     get interrupted() {
       listenOnce(interrupted)
       return interrupted.signal
