@@ -70,8 +70,10 @@ export const command: CliCommand = {
     if (nodes.length === 0)
       reportEmpty(io, hidden, !json && 'No nodes match the given query - try expanding your search.')
     if (json) printJson(io, nodes)
-    else if (nodes.length > 0)
-      io.out(table(flagIsSet(flags, 'detailed') ? detailed(await withOrigins(client, nodes)) : standard(nodes)))
+    else if (nodes.length > 0) {
+      const rows = flagIsSet(flags, 'detailed') ? detailed(await withOrigins(client, nodes)) : standard(nodes)
+      io.out(table(rows, { width: io.width }))
+    }
     return 0
   },
 }

@@ -44,7 +44,10 @@ export const command: CliCommand = {
     if (json) printJson(io, Object.fromEntries(rows))
     else if (rows.length > 0)
       io.out(
-        table(rows.map(([name, tags]) => (flagIsSet(flags, 'tags') ? [name, [...tags].sort().join(',')] : [name]))),
+        table(
+          rows.map(([name, tags]) => (flagIsSet(flags, 'tags') ? [name, [...tags].sort().join(',')] : [name])),
+          { width: io.width },
+        ),
       )
     return 0
   },

@@ -100,8 +100,10 @@ async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSi
 function printChanges(io: Io, { Changes }: ChangeReport, isJson: boolean): void {
   const now = new Date()
   if (isJson) io.out(Changes.map(change => `${printable(JSON.stringify(change))}\n`).join(''))
-  else
-    io.out(table(Changes.map(({ Time, Subject, Action, Message }) => [localTime(Time, now), Subject, Action, Message])))
+  else {
+    const rows = Changes.map(({ Time, Subject, Action, Message }) => [localTime(Time, now), Subject, Action, Message])
+    io.out(table(rows, { width: io.width }))
+  }
 }
 
 const missingServers = ({ Unresponsive }: ChangeReport): string =>

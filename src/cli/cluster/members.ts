@@ -79,7 +79,8 @@ export const command: CliCommand = {
       return 2
     }
     const rows = flagIsSet(flags, 'detailed') ? detailed(matching) : standard(matching)
-    if (!json) io.out(table(rows) + matching.map(absenceNote).join('') + unknownStatusNote(matching))
+    if (!json)
+      io.out(table(rows, { width: io.width }) + matching.map(absenceNote).join('') + unknownStatusNote(matching))
     return 0
   },
 }

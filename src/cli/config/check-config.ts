@@ -50,6 +50,7 @@ export const command: CliCommand = {
           section(
             status,
             keys.filter(key => key.status === status),
+            io.width,
           ),
         )
       if (others.length > 0) io.out(`Other diagnostics:\n${others.map(one => `  ${diagnosticLine(one)}\n`).join('')}\n`)
@@ -77,7 +78,7 @@ const extraNotes: Readonly<Record<string, string>> = {
 }
 
 /** Formats one section. A key with the same note in several files is listed once. */
-function section(status: KeyStatus, keys: readonly ClassifiedKey[]): string {
+function section(status: KeyStatus, keys: readonly ClassifiedKey[], width: number | undefined): string {
   if (keys.length === 0) return ''
   const rows = [...grouped(keys, one => `${one.key}\n${noteOf(one)}`).values()].map(([first, ...more]) => {
     if (first === undefined) return []
@@ -85,7 +86,7 @@ function section(status: KeyStatus, keys: readonly ClassifiedKey[]): string {
     const location = `${at.file}:${at.line}:${at.column}${more.length === 0 ? '' : ` and ${more.length} more`}`
     return [`  ${key}`, location, noteOf(first)].filter(cell => cell !== '')
   })
-  return `${headings[status]}\n${table(rows)}\n`
+  return `${headings[status]}\n${table(rows, { width })}\n`
 }
 
 /** Returns the notes for a key, without the text that the heading already states. */

@@ -33,7 +33,9 @@ export const command: CliCommand = {
     else if (tokens.length === 0) io.err('There are no join tokens.\n')
     else
       io.out(
-        table([['ID', 'Role', 'Status', 'Used', 'Expires', 'Nodes', 'Services', 'Description'], ...tokens.map(row)]),
+        table([['ID', 'Role', 'Status', 'Used', 'Expires', 'Nodes', 'Services', 'Description'], ...tokens.map(row)], {
+          width: io.width,
+        }),
       )
     return 0
   },

@@ -44,7 +44,7 @@ export const command: CliCommand = {
       ...columns.map(([, count]) => String(count(counts))),
     ])
     if (json) printJson(io, usage)
-    else io.out(table([['Datacenter', ...columns.map(([title]) => title)], ...rows]))
+    else io.out(table([['Datacenter', ...columns.map(([title]) => title)], ...rows], { width: io.width }))
     return 0
   },
 }

@@ -1,47 +1,49 @@
 import { printable } from '../../lib/text/printable.js'
 import type { Io } from './io.js'
 import { styled, type Style } from './style.js'
+import { wrap } from './wrap.js'
 
 /** By default, a table is as wide as its content and has no colors. */
 export interface TableLayout {
-  /**
-   * Terminal width in columns. Cells that do not fit are truncated with an ellipsis. Undefined (a file or pipe)
-   * disables truncation.
-   */
+  /** Terminal width in columns, to which cells are wrapped. If undefined, as for a file or pipe, a row is one line. */
   readonly width?: number | undefined
+  /** Shortens a cell that does not fit with an ellipsis, instead of wrapping it. */
+  readonly truncates?: boolean
   /** Returns the style of a cell. Undefined disables colors. */
   readonly style?: ((row: number, column: number, text: string) => Style | undefined) | undefined
 }
 
-/** Minimum column widths. In a narrower terminal, lines wrap instead of being truncated further. */
-const minWidths = { last: 24, other: 8 }
+/** No column shrinks below this width, even if the table is then wider than the terminal. */
+const minWidth = 8
+/** The last column often holds a sentence, so it shrinks below this width only if no other column can. */
+const preferredLastWidth = 24
 const gap = '  '
 const ellipsis = '…'
 
 /**
  * Formats left-aligned columns separated by two spaces, with a newline after each row. Control characters are escaped
- * so that each cell stays on one line.
+ * so that a cell cannot forge a row.
  */
-export function table(rows: readonly (readonly string[])[], { width, style }: TableLayout = {}): string {
+export function table(rows: readonly (readonly string[])[], { width, truncates, style }: TableLayout = {}): string {
   const cells = rows.map(row => row.map(printable))
   const widths = fitted(naturalWidths(cells), width)
-  return cells
-    .map(
-      (row, y) =>
-        `${row
-          .map((cell, x) => {
-            const last = x === row.length - 1
-            const max = widths[x] ?? 0
-            const text = last && width === undefined ? cell : truncate(cell, max)
-            const cellStyle = style?.(y, x, cell)
-            return (
-              (cellStyle === undefined || text === '' ? text : styled(cellStyle, text))
-              + (last ? '' : ' '.repeat(max - text.length))
-            )
-          })
-          .join(gap)}\n`,
+  const formatRow = (row: readonly string[], y: number): string => {
+    const columns = row.map((cell, x) =>
+      truncates === true ? [truncate(cell, widths[x] ?? 0)] : wrap(cell, widths[x] ?? 0),
     )
-    .join('')
+    const formatLine = (index: number): string => {
+      const parts = columns.map((lines, x) => {
+        const text = lines[index] ?? ''
+        const cellStyle = style?.(y, x, row[x] ?? '')
+        const padding = x === row.length - 1 ? '' : ' '.repeat((widths[x] ?? 0) - text.length)
+        return (cellStyle === undefined || text === '' ? text : styled(cellStyle, text)) + padding
+      })
+      return `${parts.join(gap)}\n`
+    }
+    const height = Math.max(1, ...columns.map(lines => lines.length))
+    return Array.from({ length: height }, (_, index) => formatLine(index)).join('')
+  }
+  return cells.map(formatRow).join('')
 }
 
 function naturalWidths(cells: readonly (readonly string[])[]): readonly number[] {
@@ -64,14 +66,15 @@ function fitted(natural: readonly number[], width: number | undefined): readonly
     widths[column] = (widths[column] ?? 0) - by
     excess -= by
   }
-  shrink(last, minWidths.last)
+  shrink(last, preferredLastWidth)
   while (excess > 0) {
     const others = widths.slice(0, last)
     const [widest = 0, next = 0] = others.toSorted((a, b) => b - a)
-    if (widest <= minWidths.other) break
+    if (widest <= minWidth) break
     // Shrink to the width of the next widest column, or by one if they are equal.
-    shrink(others.indexOf(widest), Math.max(minWidths.other, Math.min(widest - 1, next)))
+    shrink(others.indexOf(widest), Math.max(minWidth, Math.min(widest - 1, next)))
   }
+  shrink(last, minWidth)
   return widths
 }
 
@@ -84,9 +87,10 @@ const statusStyles: ReadonlyMap<string, Style> = new Map([
   ['denied', 'red'],
 ])
 
-/** Returns the layout for a table with a header row: it fits the terminal, if any, and colors the status column. */
+/** Returns the layout for a table with a header row: one line for each row, and a colored status column. */
 export const statusLayout = ({ width, color }: Pick<Io, 'width' | 'color'>, statusColumn: number): TableLayout => ({
   width,
+  truncates: true,
   ...(color && {
     style: (row, column, text) => (row > 0 && column === statusColumn ? statusStyles.get(text) : undefined),
   }),

@@ -32,7 +32,7 @@ export const command: CliCommand = {
     const keys = flagIsSet(flags, 'kvdetails') ? countKv(saved, depth, flagValue(flags, 'kvfilter') ?? '') : undefined
     const notRestored = saved.writer === 'consul' ? await skippedRecordsOf(saved.records) : undefined
     if (json) printJson(io, summaryJson(saved, keys, notRestored), ' '.repeat(3))
-    else io.out(pretty(saved, keys, notRestored))
+    else io.out(pretty(saved, keys, io.width, notRestored))
     return 0
   },
 }
@@ -50,7 +50,12 @@ type KvTotals = ReturnType<typeof countKv> | undefined
 
 const total = (sums: readonly { readonly size: number }[]): number => sums.reduce((sum, { size }) => sum + size, 0)
 
-function pretty(saved: SavedState, keys: KvTotals, notRestored: readonly string[] = []): string {
+function pretty(
+  saved: SavedState,
+  keys: KvTotals,
+  width: number | undefined,
+  notRestored: readonly string[] = [],
+): string {
   const { meta } = saved
   const types = countRecords(saved)
   const parts = [
@@ -83,6 +88,7 @@ function pretty(saved: SavedState, keys: KvTotals, notRestored: readonly string[
           ['----', '----', '----'],
           ['Total', '', formatSize(total(keys))],
         ].map(indent),
+        { width },
       ),
     )
   }

@@ -3,33 +3,77 @@ import { age, type CheckRow } from '../../../src/cli/services/check-lines.js'
 import { serviceStatusOf } from '../../../src/cli/services/list.js'
 import { renderText } from '../../../src/cli/output/style.js'
 import { statusLayout, table } from '../../../src/cli/output/table.js'
+import { startApiStub } from '../../support/api-stub.js'
+import { commandLine } from '../../support/command-line.js'
 
-t.test('a CLI table is truncated to the terminal width, and is not truncated without a terminal', async t => {
+t.test('a table of statuses is truncated to the terminal width, and is not truncated without a terminal', async t => {
+  const layout = (width?: number) => statusLayout({ width, color: false }, 0)
   const rows = [
     ['ID', 'Tags', 'Reason'],
     ['web', 'a,b,c', 'x'.repeat(60)],
     ['db', '-', '-'],
   ]
-  t.equal(table(rows), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(60)}\ndb   -      -\n`)
-  t.equal(table(rows, { width: 40 }), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(27)}…\ndb   -      -\n`)
+  t.equal(table(rows, layout()), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(60)}\ndb   -      -\n`)
+  t.equal(table(rows, layout(40)), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(27)}…\ndb   -      -\n`)
   const wide = [
     ['ID', 'Tags', 'Reason'],
     ['i'.repeat(30), 't'.repeat(200), 'r'.repeat(200)],
   ]
-  for (const width of [60, 80, 100, 300, 1000]) {
+  for (const width of [30, 60, 80, 100, 300, 1000]) {
     t.ok(
-      table(wide, { width })
+      table(wide, layout(width))
         .trimEnd()
         .split('\n')
         .every(line => line.length <= width),
       `${width} columns`,
     )
   }
-  t.match(table(wide, { width: 80 }), /^i{25}… {2}t{25}… {2}r{23}…$/m, 'the widest column shrinks')
-  t.equal(table(wide, { width: 1000 }), table(wide), 'a table that fits is not truncated')
-  t.match(table(wide, { width: 5 }), /^i{7}… {2}t{7}… {2}r{23}…$/m, 'columns have a minimum width')
+  t.match(table(wide, layout(80)), /^i{25}… {2}t{25}… {2}r{23}…$/m, 'the widest column shrinks')
+  t.equal(table(wide, layout(1000)), table(wide), 'a table that fits is not truncated')
+  t.match(table(wide, layout(5)), /^i{7}… {2}t{7}… {2}r{7}…$/m, 'columns have a minimum width')
   t.equal(table([]), '')
   t.equal(table([['a\u001b[2J', 'b\nc']]), 'a\\u001b[2J  b\\nc\n')
+})
+
+t.test('any other CLI table wraps its cells to the terminal width, at spaces where it can', async t => {
+  const rows = [
+    ['ID', 'Message'],
+    ['  0123456789', 'the check of web is critical: connection refused'],
+    ['db', '-'],
+  ]
+  t.strictSame(table(rows, { width: 34 }).split('\n'), [
+    'ID        Message',
+    '  012345  the check of web is',
+    '6789      critical: connection',
+    '          refused',
+    'db        -',
+    '',
+  ])
+  t.equal(table(rows, { width: 62 }), table(rows), 'a table that fits is unchanged')
+})
+
+t.test('commands wrap their tables in a terminal, and print one line for each row to a pipe', async t => {
+  const long = 'x'.repeat(100)
+  const Tags = { role: 'node', dc: long }
+  const { port } = await startApiStub(t, {
+    'GET /v1/agent/members': { body: [{ Name: 'n1', Addr: '10.0.0.1', Port: 8301, Status: 1, ProtocolCur: 2, Tags }] },
+    'GET /v1/catalog/nodes': { body: [{ Node: long, ID: '', Address: '10.0.0.1', Datacenter: 'dc1' }] },
+    'GET /v1/catalog/services': { body: { web: [long] } },
+    'GET /v1/operator/raft/configuration': {
+      body: { Servers: [{ ID: long, Node: 'n1', Address: '', ProtocolVersion: '3' }] },
+    },
+    'GET /v1/changes': {
+      body: {
+        Changes: [{ Time: '2026-03-10T12:00:00Z', Subject: 'web', Action: 'set', Message: long }],
+        Unresponsive: [],
+      },
+    },
+  })
+  for (const line of ['members', 'catalog nodes', 'catalog services -tags', 'operator raft list-peers', 'changes']) {
+    const { code, out } = await commandLine(line.split(' '), { port, width: 80 })
+    t.strictSame([code, out.split('\n').filter(one => one.length > 80)], [0, []], line)
+    t.match((await commandLine(line.split(' '), { port })).out, long, line)
+  }
 })
 
 t.test('a CLI table colors only its status column, and only if color is enabled', async t => {

@@ -33,26 +33,29 @@ export const command: CliCommand = {
     if (json) printJson(io, Servers)
     else
       io.out(
-        table([
+        table(
           [
-            'Node',
-            'ID',
-            'Address',
-            'State',
-            'Voter',
-            'RaftProtocol',
-            ...(hasIndexes ? ['Commit Index', 'Trails Leader By'] : []),
+            [
+              'Node',
+              'ID',
+              'Address',
+              'State',
+              'Voter',
+              'RaftProtocol',
+              ...(hasIndexes ? ['Commit Index', 'Trails Leader By'] : []),
+            ],
+            ...Servers.map(server => [
+              server.Node,
+              server.ID,
+              server.Address,
+              server.Leader ? 'leader' : 'follower',
+              String(server.Voter),
+              server.ProtocolVersion,
+              ...(hasIndexes ? [String(server.LastIndex ?? 0), trailing(server, Servers)] : []),
+            ]),
           ],
-          ...Servers.map(server => [
-            server.Node,
-            server.ID,
-            server.Address,
-            server.Leader ? 'leader' : 'follower',
-            String(server.Voter),
-            server.ProtocolVersion,
-            ...(hasIndexes ? [String(server.LastIndex ?? 0), trailing(server, Servers)] : []),
-          ]),
-        ]),
+          { width: io.width },
+        ),
       )
     return 0
   },
