@@ -3,6 +3,7 @@
  * carry those fields first: a decoder that ignores case, such as Go's, then ends up with the current values.
  */
 import { isObject, type Fields } from '../lib/data/plain-data.js'
+import { MusterError } from '../lib/errors.js'
 
 /** The fields that 4b75d01 had, by their current names. */
 const fieldNames = [
@@ -44,6 +45,12 @@ export const withLegacyFields = <Report extends object>(report: Report, override
   ...report,
 })
 
-/** A plan or reload report from an agent of any release, with both spellings. */
-export const fromAnyRelease = <Report extends object>(report: Report): Report =>
-  'Outcome' in report ? withLegacyFields(report) : { ...report, ...renamed(report, toCurrent) }
+/**
+ * A plan or reload report from an agent of any release, with both spellings.
+ * @throws MusterError CLI_ANSWER for other JSON, such as the error of a proxy
+ */
+export function fromAnyRelease<Report extends object>(report: Report): Report {
+  if ('Outcome' in report) return withLegacyFields(report)
+  if (!('diagnostics' in report)) throw new MusterError('CLI_ANSWER', 'the response is not a plan or reload report')
+  return { ...report, ...renamed(report, toCurrent) }
+}

@@ -139,7 +139,7 @@ t.test('the CLI reports a truncated HTTP response as an unreachable agent', asyn
   const agent = await startAgent(t, { dev: true })
   await agent.api('/v1/kv/k', { method: 'PUT', body: 'value' })
   const torn = await startProxy(t, agent, (_, response) => {
-    response.writeHead(200, { 'Content-Length': 100 })
+    response.writeHead(200, { 'Content-Length': 100, 'X-Consul-Index': 1 })
     response.write('[{"LockIndex"', () => {
       response.destroy()
     })

@@ -79,6 +79,7 @@ t.test('against a Consul agent, snapshot save writes only a complete archive, an
   const stub = { snapshot: archive, requests: [] as string[] }
   const server = http.createServer((request, response) => {
     stub.requests.push(`${request.method ?? ''} ${request.url ?? ''}`)
+    response.setHeader('X-Consul-Default-ACL-Policy', 'allow')
     if (request.url?.startsWith('/v1/snapshot') === true) response.end(stub.snapshot)
     else response.end()
   })

@@ -45,7 +45,8 @@ export async function startApiStub(
         body = '',
         headers = {},
       } = found === undefined ? { status: 404 } : typeof found === 'function' ? found() : found
-      response.writeHead(status, headers)
+      // The CLI recognizes an agent by any X-Consul header.
+      response.writeHead(status, { 'X-Consul-Effective-Consistency': 'leader', ...headers })
       response.end(typeof body === 'string' ? body : JSON.stringify(body))
     })
   })

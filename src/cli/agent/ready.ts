@@ -8,6 +8,7 @@ import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { consulVersion } from '../api/consul-agent.js'
+import { requestReadiness } from '../api/readiness.js'
 import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
@@ -97,7 +98,7 @@ async function warningsOf(client: ApiClient): Promise<string> {
 /** Returns `ready`, or the reason why the agent is not. */
 async function checkReady(client: ApiClient, level: string): Promise<string> {
   try {
-    const { status, body } = await client.request('GET', '/v1/agent/ready', { level })
+    const { status, body } = await requestReadiness(client, level)
     if (status === 200) return 'ready'
     if (status === 404 && (await consulVersion(client)) !== undefined) return await checkConsulReady(client, level)
     return reasonIn(body) ?? (body.trim() === '' ? `it responded with status ${status}` : body.trim())

@@ -9,6 +9,7 @@ import { readAtMost } from '../../lib/data/read-at-most.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { clientSettings, type ClientSettings } from './client-settings.js'
 import { findLocalCredential, type LocalCredential } from './local-credential.js'
+import { describeResponse, isInDoubt, isOtherProgram, otherProgramError } from './other-program.js'
 import { SavedTokens, type SavedToken } from './saved-token.js'
 import type { Io } from '../output/io.js'
 import { explainTls } from '../tls/explain.js'
@@ -83,9 +84,15 @@ export class ApiClient {
     return target.kind === 'tcp' ? target.host : 'localhost'
   }
 
+  /** The agent's address for a message: `host:port`, or the path of a Unix socket. */
+  get endpoint(): string {
+    const { target } = this.#settings
+    return target.kind === 'unix' ? target.path : hostPort(target.host, target.port)
+  }
+
   /**
    * GETs JSON.
-   * @throws MusterError CLI_ANSWER for any status but 200, CLI_UNREACHABLE if there is no response
+   * @throws MusterError CLI_ANSWER for any status but 200; otherwise as {@link ApiClient.request}
    */
   async get<Body>(path: string, query: ApiQuery = {}, signal?: AbortSignal): Promise<Body> {
     return JSON.parse((await this.getResponse(path, query, signal)).body) as Body
@@ -103,7 +110,7 @@ export class ApiClient {
 
   /**
    * Sends a request and returns the response regardless of its status.
-   * @throws MusterError CLI_UNREACHABLE
+   * @throws MusterError CLI_UNREACHABLE, or CLI_NOT_AGENT if another program has responded
    */
   async request(
     method: string,
@@ -191,6 +198,7 @@ export class ApiClient {
       ...(saved !== undefined && { saved }),
     }
     const response = await this.#dial(method, path + this.#search(query), options)
+    await this.#assertFromAgent(path, response)
     const hint = response.headers['x-muster-hint']
     if (saved !== undefined && response.statusCode === 403 && typeof hint === 'string')
       response.headers['x-muster-hint'] = `${hint} (the token is from ${saved.file})`
@@ -202,6 +210,14 @@ export class ApiClient {
     )
       response.headers['x-muster-hint'] = `${hint}, or run this command as root or as the agent's user`
     return response
+  }
+
+  /** @throws MusterError CLI_NOT_AGENT */
+  async #assertFromAgent(path: string, response: http.IncomingMessage): Promise<void> {
+    if (!isInDoubt(path, response)) return
+    if (!(await isOtherProgram((probe, signal) => this.#dial('GET', probe, { signal })))) return
+    response.destroy()
+    throw otherProgramError(this.endpoint, describeResponse(response))
   }
 
   async #dial(
@@ -255,7 +271,7 @@ export class ApiClient {
   #unreachable(thrown: unknown): MusterError {
     const error = thrown instanceof Error ? thrown : new Error(String(thrown))
     const { target, tls } = this.#settings
-    const endpoint = target.kind === 'unix' ? target.path : hostPort(target.host, target.port)
+    const { endpoint } = this
     const explained =
       target.kind === 'tcp' && target.tls
         ? explainTls(error, endpoint, { hasCa: tls.ca !== undefined, hasCertificate: tls.pair !== undefined })
@@ -264,6 +280,7 @@ export class ApiClient {
       const { message, hint } = explained
       return new MusterError('CLI_UNREACHABLE', message, { cause: error, hint })
     }
+    if (errorCode(error) === 'HPE_INVALID_CONSTANT') return otherProgramError(endpoint, 'its response is not HTTP')
     const isNotListening = ['ECONNREFUSED', 'ENOENT'].includes(errorCode(error) ?? '')
     const hasDefaultPort = target.kind === 'tcp' && [80, 443].includes(target.port)
     return new MusterError(

@@ -1,8 +1,9 @@
-import { errorMessage } from '../../lib/errors.js'
+import { MusterError, errorMessage } from '../../lib/errors.js'
 import { tryParseJson, fieldsOf } from '../../lib/data/plain-data.js'
 import { platform } from '../../lib/platform/index.js'
 import { version } from '../../version.js'
 import type { ApiClient } from '../api/client.js'
+import { requestReadiness } from '../api/readiness.js'
 import type { DoctorResult, AgentContext } from './types.js'
 
 /** Checks whether the agent responds, and returns a diagnostic if it does not. */
@@ -10,10 +11,11 @@ export async function probeAgent(
   client: ApiClient,
 ): Promise<{ readonly isReachable: boolean; readonly finding?: DoctorResult }> {
   try {
-    await client.request('GET', '/v1/agent/ready', { level: 'started' })
+    await requestReadiness(client, 'started')
     return { isReachable: true }
   } catch (error) {
-    const remedy = platform.advice.startAgent
+    const hint = error instanceof MusterError && error.code === 'CLI_NOT_AGENT' ? error.hint : undefined
+    const remedy = hint ?? platform.advice.startAgent
     return { isReachable: false, finding: { topic: 'agent', state: 'bad', message: errorMessage(error), remedy } }
   }
 }

@@ -88,7 +88,7 @@ async function compare(client: ApiClient, flags: ParsedFlags, cwd: string) {
 
 /** The agent's `limits.kv_max_value_size`, or its default if the token lacks agent:read. */
 async function valueLimit(client: ApiClient): Promise<number> {
-  const { body } = await client.request('GET', '/v1/agent/self')
+  const { body } = await client.request('GET', '/v1/agent/self').catch(() => ({ body: '' }))
   return Number(fieldsOf(tryParseObject(body)?.DebugConfig).KVMaxValueSize) || 512 * 1024
 }
 
