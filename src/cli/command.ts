@@ -15,10 +15,11 @@ export interface CliCommand {
   /** The positional arguments are a child command line. Flags in it, including `-h`, belong to the child. */
   readonly runsProgram?: boolean
   /**
-   * Rejects positional arguments; a string is the hint to print. Other commands that need none ignore them with a
-   * notice, because some Consul scripts pass them.
+   * Rejects positional arguments, because the result would be wrong if the command ignored them. A string is the hint
+   * to print, and a function builds the hint from the command line. Other commands that need no arguments ignore them
+   * with a note, because some Consul scripts pass them.
    */
-  readonly rejectsArguments?: true | string
+  readonly rejectsArguments?: true | string | ((flags: ParsedFlags) => string)
   /** Flags may follow positional arguments. */
   readonly interspersed?: boolean
   /**

@@ -1,8 +1,9 @@
 import { MusterError, errorCode } from '../lib/errors.js'
-import { flagIsSet, parseFlags, type FlagSpec, type ParsedFlags } from '../lib/process/flags.js'
+import { flagIsSet, parseFlags, type FlagSpec } from '../lib/process/flags.js'
 import { didYouMean } from '../lib/text/hint.js'
 import { nearest } from '../lib/text/nearest.js'
 import { checkArgumentEncoding } from './input/argument-encoding.js'
+import { strayArguments } from './input/stray-arguments.js'
 import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
 import { errorLines } from './output/error-lines.js'
@@ -44,7 +45,6 @@ function findGroupDefault([group, next]: readonly string[]): CommandEntry | unde
 
 async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io): Promise<number> {
   const { command } = await entry.load()
-  let flagHint = ''
   try {
     if (wantsHelp(command, argv)) {
       io.out(commandHelp(command, io.width))
@@ -52,45 +52,17 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     }
     checkArgumentEncoding(argv)
     const flags = parseFlags(command.flags, argv, command.interspersed)
-    flagHint = misplacedFlagHint(command, flags)
-    validateArguments(entry.name, command, flags.positional, io)
-    const code = await command.run(flags, io)
-    if (code !== 0) io.err(flagHint)
-    return code
+    const ignored = strayArguments(command, argv, flags.positional)
+    if (ignored.length > 0) io.err(`note: muster ${entry.name} takes no arguments and ignores ${ignored.join(' ')}\n`)
+    return await command.run(flags, io)
   } catch (error) {
     // System errors are not bugs, so print them without a stack trace.
     if (!(error instanceof MusterError) && !/^E[A-Z0-9]+$/.test(errorCode(error) ?? '')) throw error
-    io.err(errorLines('Error', error) + flagHint)
+    io.err(errorLines('Error', error))
     if (error instanceof MusterError && error.code === 'USAGE')
       io.err(`  usage: muster ${command.usage}   (see muster ${entry.name} -h)\n`)
     return 1
   }
-}
-
-/**
- * Warns about positional arguments that the command ignores.
- * @throws MusterError USAGE if the command rejects them
- */
-function validateArguments(name: string, command: CliCommand, args: readonly string[], io: Io): void {
-  if (args.length === 0 || !command.usage.endsWith('[options]')) return
-  const { rejectsArguments: hint } = command
-  if (hint !== undefined)
-    throw new MusterError('USAGE', `Too many arguments (expected 0, got ${args.length})`, hint === true ? {} : { hint })
-  io.err(`note: muster ${name} takes no arguments and ignores ${args.join(' ')}\n`)
-}
-
-/**
- * Returns a hint line if a flag follows a positional argument and was therefore parsed as an argument, or ''. Go parses
- * flags this way, which also allows values such as `-5`.
- */
-function misplacedFlagHint({ flags: known, runsProgram }: CliCommand, { positional }: ParsedFlags): string {
-  if (runsProgram === true) return ''
-  const misplaced = positional
-    .slice(1)
-    .find(word => known.some(({ name }) => word.startsWith('-') && word.replace(/^--?|=.*$/g, '') === name))
-  return misplaced === undefined
-    ? ''
-    : `  options go before the arguments: ${misplaced.replace(/=.*$/, '')} follows an argument\n`
 }
 
 const helpFlag: FlagSpec = { name: 'h', aliases: ['help'], type: 'bool', help: '' }

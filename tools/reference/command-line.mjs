@@ -7,6 +7,10 @@ The same text is available from \`muster COMMAND -h\` and, if you installed a pa
 before the arguments. Give an option's value after \`=\` or as the next argument. The exit code is 0 on success, 1 on failure and 127 for an unknown
 command. Commands with other exit codes list them.
 
+A boolean option accepts a value only after \`=\`, as in \`-wan=false\`. If an argument starts with a dash and is also the name of an option, write \`--\` before the first argument.
+
+An argument that a command does not expect is a usage error, and nothing changes. Only commands that list everything, such as \`members\`, ignore it with a note.
+
 \`-format=json\` prints machine-readable JSON with field names in the style of the [API](http-api.md), such as \`NodeName\` and \`ID\`. Settings use their configuration keys, such as \`node_name\`.`
 
 /**

@@ -48,12 +48,21 @@ interface ObjectCommand extends CommandHelp {
 
 const slugOf = (noun: string): string => noun.replace(' ', '-')
 
+function argumentHint(flags: readonly FlagSpec[]): string {
+  const examples = flags
+    .filter(({ name }) => name === 'id' || name === 'name')
+    .map(({ name }) => `-${name}=${name.toUpperCase()}`)
+  return `give each value its own flag, such as ${examples.join(' or ') || '-description=TEXT'}, and quote a value that contains spaces`
+}
+
 /** Builds the command `acl NOUN VERB`. */
 export const objectCommand = (noun: string, verb: string, command: ObjectCommand): CliCommand => ({
   usage: `acl ${slugOf(noun)} ${verb} [options]`,
   description: command.description,
   examples: command.examples,
   flags: [...(command.flags ?? []), ...(command.commonFlags ?? objectFlags)],
+  // A list has every object that an argument could name.
+  ...(verb !== 'list' && { rejectsArguments: argumentHint(command.flags ?? []) }),
   run: (flags, io) =>
     runWithErrorPrefix(io, command.errorPrefix(flags), async () => {
       // Rejects an invalid -format before anything is changed.

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
@@ -7,6 +7,7 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 import { printable } from '../../lib/text/printable.js'
+import { shellWord } from '../../lib/text/shell-word.js'
 
 interface MaintenanceCheckRow {
   readonly CheckID: string
@@ -32,6 +33,7 @@ export const command: CliCommand = {
     formatFlag,
     ...clientFlags,
   ],
+  rejectsArguments: rightForm,
   async run(flags, io) {
     const enable = flagIsSet(flags, 'enable')
     const disable = flagIsSet(flags, 'disable')
@@ -64,6 +66,17 @@ export const command: CliCommand = {
     )
     return 0
   },
+}
+
+/** Returns the hint for a positional argument, which is most likely the ID of a service. */
+function rightForm(flags: ParsedFlags): string {
+  const [word = ''] = flags.positional
+  if (word === 'enable' || word === 'disable') return `write -${word}, with a dash`
+  const others = [...flags.values]
+    .filter(([name]) => !['enable', 'disable', 'service'].includes(name))
+    .map(([name, [value = '']]) => `-${name}=${name === 'token' ? 'TOKEN' : shellWord(value)}`)
+  const words = [flagIsSet(flags, 'disable') ? '-disable' : '-enable', ...others, `-service=${shellWord(word || 'ID')}`]
+  return `select one service with -service, and quote a reason that contains spaces:\n    muster maint ${words.join(' ')}`
 }
 
 interface MaintenanceEntry {

@@ -17,6 +17,7 @@ export const command: CliCommand = {
     { name: 'log-json', type: 'bool', help: 'print one JSON object per line' },
     ...clientFlags,
   ],
+  rejectsArguments: 'select a level with -log-level=LEVEL',
   async run(flags, io) {
     const client = await ApiClient.connect(flags, io)
     const query = {

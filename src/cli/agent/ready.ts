@@ -50,6 +50,8 @@ export const command: CliCommand = {
     formatFlag,
     ...clientFlags,
   ],
+  rejectsArguments:
+    'it checks the agent, with -level=LEVEL and -wait=DURATION; for a service, run "muster explain NAME"',
   async run(flags, io) {
     const wait = waitTime(flags) ?? 0
     const level = flagValue(flags, 'level') ?? 'writable'

@@ -54,6 +54,7 @@ export const command: CliCommand = {
     ...clientFlags,
     ...serverFlags,
   ],
+  rejectsArguments: 'select nodes with -service=NAME, -node-meta=KEY=VALUE or -filter=EXPRESSION',
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)

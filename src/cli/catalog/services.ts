@@ -29,6 +29,8 @@ export const command: CliCommand = {
     ...serverFlags,
     ...tenancyFlags,
   ],
+  rejectsArguments:
+    'select a node with -node=NAME; for the nodes of a service, run "muster catalog nodes -service=NAME"',
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)

@@ -21,6 +21,7 @@ export const command: CliCommand = {
       help: 'print the join key that client agents can use instead of this key; - reads it from stdin, @FILE from a file',
     },
   ],
+  rejectsArguments: 'to derive a join key from a key, write -join=KEY',
   async run(flags, io) {
     const source = flagValue(flags, 'join')
     if (source === undefined) {

@@ -46,6 +46,7 @@ export const command: CliCommand = {
     formatFlag,
     ...clientFlags,
   ],
+  rejectsArguments: 'specify one key with -install=KEY, -use=KEY or -remove=KEY',
   async run(flags, io) {
     const listing = flagIsSet(flags, 'list') || flagIsSet(flags, 'list-primary')
     const chosen = changes.filter(([name]) => flagValue(flags, name) !== undefined)

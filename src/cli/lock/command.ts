@@ -76,6 +76,8 @@ export const command: CliCommand = {
     const [path, ...argv] = flags.positional
     if (path === undefined || argv.length === 0)
       throw new MusterError('USAGE', 'Key prefix and child command must be specified')
+    if (argv[0]?.startsWith('-') === true)
+      throw new MusterError('USAGE', `options go before the prefix: ${argv[0].replace(/=.*/s, '')} is not a program`)
     const prefix = cleanPrefix(path)
     const limit = Number(flagValue(flags, 'n') ?? '1')
     if (limit < 1) throw new MusterError('USAGE', `Lock holder limit must be positive, found -n=${limit}`)

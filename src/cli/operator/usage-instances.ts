@@ -29,6 +29,7 @@ export const command: CliCommand = {
     ...clientFlags,
     ...serverFlags,
   ],
+  rejectsArguments: 'select a datacenter with -datacenter=NAME',
   async run(flags, io) {
     const json = wantsJson(flags)
     const columns = Object.entries(columnsOf(flags))

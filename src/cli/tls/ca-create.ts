@@ -33,6 +33,8 @@ export const command: CliCommand = {
       help: 'with -name-constraint: another permitted domain. Repeatable',
     },
   ],
+  rejectsArguments:
+    'specify names with -domain or -common-name, and repeat -additional-name-constraint for each domain',
   run(flags, io) {
     const domain = flagValue(flags, 'domain') ?? 'consul'
     const constrained = flagIsSet(flags, 'name-constraint')

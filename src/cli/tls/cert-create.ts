@@ -47,6 +47,8 @@ export const command: CliCommand = {
       help: 'additional IP address for the certificate. Repeatable',
     },
   ],
+  rejectsArguments:
+    'specify names with -dc or -node, and repeat -additional-dnsname or -additional-ipaddress for each value',
   run(flags, io) {
     const kind = kindOf(flags)
     const dc = flagValue(flags, 'dc') ?? 'dc1'

@@ -31,6 +31,7 @@ export const command: CliCommand = {
         io.out(`${translateLegacyRules(await readDataText(rules, io))}\n`)
         return
       }
+      if (flags.positional.length > 0) throw new MusterError('USAGE', 'specify either RULES or a token, not both')
       const client = await ApiClient.connect(flags, io)
       const id =
         accessor === undefined ? await accessorOf(client, secret ?? '') : await resolveId(client, 'token', accessor)

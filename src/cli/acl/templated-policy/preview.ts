@@ -30,6 +30,7 @@ export const command: CliCommand = {
     },
     ...objectFlags,
   ],
+  rejectsArguments: 'select one template with -name=NAME, and set its variable with -var=name:VALUE',
   run: async (flags, io) => {
     const name = flagValue(flags, 'templated-policy') ?? ''
     return runWithErrorPrefix(io, `Failed to generate the templated policy preview ${name}`.trimEnd(), async () => {

@@ -19,6 +19,7 @@ export const command: CliCommand = {
     formatFlag,
     ...agentFlags,
   ],
+  rejectsArguments: 'select one template with -name=NAME',
   run: async (flags, io) => {
     const name = flagValue(flags, 'name') ?? ''
     return runWithErrorPrefix(io, `Error reading templated policy ${JSON.stringify(name)}`, async () => {

@@ -65,6 +65,7 @@ export const command: CliCommand = {
     ],
   ],
   flags: [...settingFlags, ...clientFlags, ...serverFlags],
+  rejectsArguments: 'specify each setting as a flag, such as -min-quorum=3',
   async run(flags, io) {
     const client = await ApiClient.connect(flags, io)
     const current = await autopilotConfiguration(client)

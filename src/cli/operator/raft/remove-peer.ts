@@ -18,6 +18,7 @@ export const command: CliCommand = {
     ...clientFlags,
     ...serverFlags,
   ],
+  rejectsArguments: 'specify one server with -id=ID or -address=IP:PORT',
   async run(flags, io) {
     const id = flagValue(flags, 'id') ?? ''
     const address = flagValue(flags, 'address') ?? ''

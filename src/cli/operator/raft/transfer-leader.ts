@@ -16,6 +16,7 @@ export const command: CliCommand = {
     ...clientFlags,
     ...serverFlags,
   ],
+  rejectsArguments: 'specify the new leader with -id=ID, which "muster operator raft list-peers" shows',
   async run(flags, io) {
     const client = await ApiClient.connect(flags, io)
     const response = await client.request('POST', '/v1/operator/raft/transfer-leader', { id: flagValue(flags, 'id') })

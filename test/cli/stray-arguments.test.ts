@@ -1,0 +1,139 @@
+import fs from 'node:fs'
+import path from 'node:path'
+import t, { type Test } from 'tap'
+import { commands } from '../../src/cli/commands.js'
+import { startApiStub } from '../support/api-stub.js'
+import { commandLine } from '../support/command-line.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
+
+/**
+ * What each command does with one more word than it requires. An entry is the name of the command, and after a colon
+ * the arguments that precede that word.
+ */
+const decisions = {
+  /** Without the word, the command would act on or report about something else than the user named. */
+  error: [
+    ...['agent', 'ready', 'stop', 'leave', 'checks', 'maint: -enable', 'monitor', 'changes', 'debug', 'explain: web'],
+    ...['catalog nodes', 'catalog services', 'event: -name=deploy payload', 'init', 'keygen', 'keyring: -install=a'],
+    ...['kv get: a', 'kv put: a b', 'kv delete: a', 'kv export: a', 'kv import: []', 'kv sync: . a'],
+    ...['template', 'template reload', 'template stop', 'remove: n1', 'force-leave: n1', 'rtt: n1 n2'],
+    ...['join-token create', 'join-token list', 'join-token revoke: a', 'join-token generate: a'],
+    ...['operator raft remove-peer: -id=a', 'operator raft transfer-leader', 'operator usage instances'],
+    ...['operator autopilot set-config', 'import: -from=a', 'mirror remove-copies: -from=a'],
+    ...['snapshot save: a', 'snapshot restore: a', 'snapshot inspect: a', 'snapshot decode: a'],
+    ...['tls ca create', 'tls cert create: -server', 'completion: bash', 'man: pages', 'login', 'logout'],
+    ...['acl bootstrap: a', 'acl agent-tokens', 'acl set-agent-token: agent a', 'acl explain: operator read'],
+    ...['acl missing', 'acl translate-rules: a', 'acl translate-rules: -token-accessor=a', 'acl token clone: -id=a'],
+    ...['acl templated-policy read: -name=a', 'acl templated-policy preview: -name=a'],
+    ...['token', 'policy', 'role', 'auth-method', 'binding-rule'].flatMap(noun =>
+      ['create', 'read', 'update', 'delete'].map(verb => `acl ${noun} ${verb}`),
+    ),
+  ],
+  /** The command changes nothing, and its output has everything that the word could have selected. */
+  note: [
+    ...['info', 'version', 'members', 'services list', 'catalog datacenters', 'template status', 'plan', 'reload'],
+    ...['operator raft list-peers', 'operator autopilot get-config', 'operator autopilot state'],
+    ...['token', 'policy', 'role', 'auth-method', 'binding-rule', 'templated-policy'].map(noun => `acl ${noun} list`),
+  ],
+  /** The command accepts any number of arguments. */
+  used: [
+    ...['validate', 'check', 'check-config', 'doctor', 'services register', 'services deregister'],
+    ...['join', 'watch', 'lock', 'exec'],
+  ],
+}
+
+const nameOf = (entry: string): string => entry.replace(/:.*/, '')
+const wordsOf = (entry: string): readonly string[] => entry.split(/:? /)
+
+/** Returns a function that runs a command in a directory with one service file, against an agent that has nothing. */
+async function setUp(t: Test) {
+  const stub = await startApiStub(t, {})
+  const cwd = temporaryDirectory(t)
+  fs.writeFileSync(path.join(cwd, 'web.json'), '{"service": {"name": "web"}}')
+  return async (args: readonly string[]) => {
+    stub.requests.length = 0
+    const result = await commandLine(args, { port: stub.port, cwd })
+    return { ...result, hasActed: stub.requests.length > 0 || fs.readdirSync(cwd).length > 1 }
+  }
+}
+
+/** Asserts that each command line is a usage error that sends no request, writes no file, and prints the text. */
+async function assertRejected(t: Test, cases: readonly (readonly [line: string, text: string | RegExp])[]) {
+  const run = await setUp(t)
+  for (const [line, text] of cases) {
+    const { code, out, err, hasActed } = await run(wordsOf(line))
+    t.strictSame({ code, out, hasActed }, { code: 1, out: '', hasActed: false }, line)
+    t.match(err, text, line)
+  }
+}
+
+async function assertAccepted(t: Test, lines: readonly string[]) {
+  const run = await setUp(t)
+  for (const line of lines) t.equal((await run(wordsOf(line))).hasActed, true, line)
+}
+
+t.test('the table decides for every command what a stray argument does', async t => {
+  const decided = Object.values(decisions).flatMap(entries => [...new Set(entries.map(nameOf))])
+  t.strictSame(decided.toSorted(), commands.map(({ name }) => name).sort())
+  for (const { name, load } of commands)
+    t.equal((await load()).command.usage.includes('...'), decisions.used.includes(name), name)
+})
+
+t.test('a stray argument that would make the result wrong is a usage error', t =>
+  assertRejected(
+    t,
+    decisions.error.map(entry => [`${entry} stray`, /Too many arguments|\n {2}usage: muster /]),
+  ),
+)
+
+t.test('any other stray argument gets a note, and changes neither the output nor the exit code', async t => {
+  const run = await setUp(t)
+  for (const name of decisions.note) {
+    const plain = await run(wordsOf(name))
+    const note = `note: muster ${name} takes no arguments and ignores stray\n`
+    t.strictSame(await run(wordsOf(`${name} stray`)), { ...plain, err: note + plain.err }, name)
+  }
+})
+
+t.test('maint shows the command that puts the named service into maintenance', t =>
+  assertRejected(t, [
+    ['maint -enable web3', '  muster maint -enable -service=web3\n'],
+    ['maint web3', '  muster maint -enable -service=web3\n'],
+    ['maint web3 -disable', '  muster maint -disable -service=web3\n'],
+    ['maint -enable 1', '  muster maint -enable -service=1\n'],
+    ['maint -enable -reason=a;b web3', `  muster maint -enable -reason='a;b' -service=web3\n`],
+    ['maint -token=secret -http-addr=n2:8500 -enable web3', '-enable -token=TOKEN -http-addr=n2:8500 -service=web3\n'],
+    ['maint enable', 'write -enable'],
+  ]),
+)
+
+t.test('a flag that follows an argument is a usage error, unless it belongs to a program or follows --', async t => {
+  await assertRejected(t, [
+    ['members stray -status=failed', 'remove the argument before -status'],
+    ['info stray -http-addr n2:8500', 'remove the argument before -http-addr'],
+    ['kv put color -cas', 'options go before the arguments: -cas follows an argument'],
+    ['join 10.0.0.1 -wan', '-wan follows an argument'],
+    ['acl set-agent-token agent --token=secret', /--token follows an argument\n(?![^]*secret)/],
+    ['lock jobs -n=3 backup', 'options go before the prefix'],
+  ])
+  await assertAccepted(t, ['kv put color -5', 'kv put -- color -cas', 'lock jobs backup -n=3', 'exec ls -verbose'])
+})
+
+t.test('a separate value after a boolean flag is a usage error, unless ignoring it changes nothing', async t => {
+  await assertRejected(t, [
+    ['members -wan false', 'write -wan=false'],
+    ['members -wan no', 'write -wan=false'],
+    ['members -detailed true -status=failed', 'write -detailed=true'],
+    ['maint -enable false', 'write -enable=false'],
+    ['maint -enable true -service=web3', 'write -enable=true'],
+    ['operator autopilot set-config -cleanup-dead-servers False', 'write -cleanup-dead-servers=false'],
+    ['kv put -base64 false color', 'write -base64=false'],
+    ['join -wan false 10.0.0.1', 'write -wan=false'],
+    ['lock -shell false jobs backup', 'write -shell=false'],
+    ['exec -shell false uptime', 'write -shell=false'],
+  ])
+  await assertAccepted(t, [
+    ...['maint -enable true', 'members -wan true', 'members -wan=false false', 'members -detailed n1'],
+    ...['exec -verbose false', 'kv put -base64=false false color', 'kv put -cas 0 color'],
+  ])
+})
