@@ -137,3 +137,58 @@ t.test('a separate value after a boolean flag is a usage error, unless ignoring 
     ...['exec -verbose false', 'kv put -base64=false false color', 'kv put -cas 0 color'],
   ])
 })
+
+t.test('an empty flag that would widen the target is a usage error', async t => {
+  const flagsOf = {
+    'maint -enable': ['service'],
+    'event -name=deploy -service=web': ['node', 'tag'],
+    'event -name=deploy': ['service'],
+    'exec': ['node', 'service', 'tag'],
+    'watch -type=checks': ['service', 'state'],
+    'watch -type=event': ['name'],
+    'watch -type=service -service=web': ['tag'],
+    'changes': ['service', 'node', 'accessor'],
+    'services deregister -id=web': ['node'],
+    'kv import': ['prefix'],
+    'operator raft transfer-leader': ['id'],
+    'join-token create': ['node', 'node-prefix', 'service'],
+    'acl policy update -name=web': ['id'],
+    'acl binding-rule list': ['method'],
+    'acl token create': ['policy-id', 'role-id', 'expires-ttl'],
+    'acl binding-rule create -method=ci -bind-name=web': ['selector'],
+    'acl token update -id=a': ['append-policy-id', 'append-role-id'],
+    'acl missing': ['accessor'],
+    'acl explain operator read': ['accessor'],
+  }
+  await assertRejected(
+    t,
+    Object.entries(flagsOf).flatMap(([line, names]) =>
+      names.map(name => [`${line} -${name}=`, `-${name} is empty`] as const),
+    ),
+  )
+  await assertAccepted(t, [
+    ...['maint -enable -reason=', 'members -filter=', 'changes -key=', 'services register -name=web -id= -address='],
+    ...[
+      'acl policy read -id= -name=web',
+      'acl binding-rule update -id=a -selector=',
+      'kv get -datacenter= -token= color',
+    ],
+  ])
+})
+
+t.test('a second value for a flag that selects one target is a usage error', async t => {
+  await assertRejected(t, [
+    ['maint -enable -service=web1 -service=web2', '-service is given twice'],
+    ['services deregister -id=web1 -id=web2', '-id is given twice'],
+    ['exec -node=n1 -node=n2 uptime', '-node is given twice'],
+    ['acl token delete -id=a -accessor-id=b', '-id is given twice'],
+    ['acl policy delete -name=a -name=b', '-name is given twice'],
+    ['operator raft remove-peer -id=a -id=b', '-id is given twice'],
+    ['keyring -remove=a -remove=b', '-remove is given twice'],
+  ])
+  await assertAccepted(t, [
+    'maint -enable -service=web1 -service=web1',
+    'members -format=pretty -format=json',
+    'join-token create -service=a -service=b',
+  ])
+})

@@ -9,7 +9,7 @@ command. Commands with other exit codes list them.
 
 A boolean option accepts a value only after \`=\`, as in \`-wan=false\`. If an argument starts with a dash and is also the name of an option, write \`--\` before the first argument.
 
-An argument that a command does not expect is a usage error, and nothing changes. Only commands that list everything, such as \`members\`, ignore it with a note.
+An argument that a command does not expect is a usage error, and nothing changes. Only commands that list everything, such as \`members\`, ignore it with a note. An option that selects a target, such as \`-service\` of \`maint\`, rejects an empty value, so that an unset shell variable does not select everything. It also rejects a second value.
 
 \`-format=json\` prints machine-readable JSON with field names in the style of the [API](http-api.md), such as \`NodeName\` and \`ID\`. Settings use their configuration keys, such as \`node_name\`.`
 

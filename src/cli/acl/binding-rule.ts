@@ -1,7 +1,7 @@
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
 import { resolveId } from './api.js'
 import { bindingRuleFlags, bindingRuleFromFlags } from './binding-rule-flags.js'
-import { idFlag, noMergeFlag, stringFlag } from './flags.js'
+import { idFlag, noMergeFlag, selectorFlag, stringFlag } from './flags.js'
 import { bindingRuleEntry, bindingRuleLines } from './format-objects.js'
 import {
   createCommand,
@@ -34,7 +34,11 @@ export const commands = {
         'grant a role to matching identities',
       ],
     ],
-    flags: [stringFlag('method', 'NAME', 'the auth method (required)'), ...bindingRuleFlags],
+    flags: [
+      stringFlag('method', 'NAME', 'the auth method (required)'),
+      // An empty selector matches every identity. An update needs it to clear the selector.
+      ...bindingRuleFlags.map(flag => (flag.name === 'selector' ? { ...flag, rejectsEmpty: true as const } : flag)),
+    ],
     required: ['method', 'bind-name'],
     body: ({ flags }) => ({
       AuthMethod: flagText(flags, 'method'),
@@ -45,7 +49,7 @@ export const commands = {
   list: listCommand(bindingRule, {
     description: 'Lists binding rules.',
     examples: [['muster acl binding-rule list -method ci', 'the rules of one auth method']],
-    flags: [stringFlag('method', 'NAME', 'list only the rules of this auth method')],
+    flags: [selectorFlag('method', 'NAME', 'list only the rules of this auth method')],
     query: flags => ({ authmethod: flagValue(flags, 'method') }),
   }),
   read: readCommand(bindingRule, {

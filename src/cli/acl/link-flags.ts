@@ -37,9 +37,15 @@ const repeatableFlag = (name: string, placeholder: string, help: string): FlagSp
   repeatable: true,
 })
 
+/** An empty prefix would select the only policy or role that exists. */
+const idLinkFlag = (noun: string): FlagSpec => ({
+  ...repeatableFlag(`${noun}-id`, 'ID', `ID of a ${noun}, or a unique prefix`),
+  rejectsEmpty: true,
+})
+
 /** Policy and identity flags, shared by tokens and roles. */
 export const grantFlags: readonly FlagSpec[] = [
-  repeatableFlag('policy-id', 'ID', 'ID of a policy, or a unique prefix'),
+  idLinkFlag('policy'),
   repeatableFlag('policy-name', 'NAME', 'name of a policy'),
   repeatableFlag('service-identity', 'NAME[:DC,DC]', 'service identity, optionally limited to some datacenters'),
   repeatableFlag('node-identity', 'NAME:DC', 'node identity, for the agent on that node'),
@@ -68,7 +74,7 @@ export const templateUpdateFlags: readonly FlagSpec[] = grantFlags
 
 /** Role flags, for tokens only. */
 export const roleFlags: readonly FlagSpec[] = [
-  repeatableFlag('role-id', 'ID', 'ID of a role, or a unique prefix'),
+  idLinkFlag('role'),
   repeatableFlag('role-name', 'NAME', 'name of a role'),
 ]
 

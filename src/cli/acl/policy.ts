@@ -72,7 +72,8 @@ export const commands = {
       ['muster acl policy update -id 5a17 -name kv-readers', 'rename the policy'],
     ],
     flags: [
-      idFlag('policy'),
+      // Without an ID, -name would select another policy instead of renaming this one.
+      { ...idFlag('policy'), rejectsEmpty: true },
       stringFlag('name', 'NAME', 'name of the policy; with -id, its new name'),
       ...contentFlags,
       noMergeFlag,

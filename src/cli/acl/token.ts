@@ -45,7 +45,10 @@ export const commands = {
       stringFlag('accessor', 'UUID', 'accessor ID of the token (default: random)'),
       stringFlag('secret', 'UUID', 'secret ID of the token (default: random)'),
       boolFlag('local', 'valid in this datacenter only'),
-      stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+      {
+        ...stringFlag('expires-ttl', 'DURATION', 'lifetime of the token, 1m to 24h (default: no expiration)'),
+        rejectsEmpty: true,
+      },
       stringFlag(
         'token-sink-file',
         'FILE',

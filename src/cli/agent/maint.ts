@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
@@ -29,7 +29,13 @@ export const command: CliCommand = {
     { name: 'enable', type: 'bool', help: 'put into maintenance' },
     { name: 'disable', type: 'bool', help: 'end the maintenance' },
     { name: 'reason', type: 'string', placeholder: 'TEXT', help: 'reason for the maintenance; with -enable' },
-    { name: 'service', type: 'string', placeholder: 'ID', help: 'a service of the agent instead of the whole node' },
+    {
+      name: 'service',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'ID',
+      help: 'a service of the agent instead of the whole node',
+    },
     formatFlag,
     ...clientFlags,
   ],

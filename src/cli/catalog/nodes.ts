@@ -1,5 +1,5 @@
 import { mapConcurrently } from '../../lib/async/map-concurrently.js'
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
 import { ApiClient, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
@@ -49,7 +49,7 @@ export const command: CliCommand = {
       placeholder: 'KEY=VALUE',
       help: 'only nodes with this metadata; repeatable',
     },
-    { name: 'service', type: 'string', placeholder: 'NAME', help: 'only nodes that run this service' },
+    { name: 'service', type: 'string', ...selectsOne, placeholder: 'NAME', help: 'only nodes that run this service' },
     formatFlag,
     ...clientFlags,
     ...serverFlags,

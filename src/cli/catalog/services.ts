@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import { getList, reportEmpty, type Listing } from '../api/hidden-results.js'
@@ -15,7 +15,13 @@ export const command: CliCommand = {
     ['muster catalog services -node=n1', 'the services on one node'],
   ],
   flags: [
-    { name: 'node', type: 'string', placeholder: 'NAME', help: 'only services on this node (name or ID)' },
+    {
+      name: 'node',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'NAME',
+      help: 'only services on this node (name or ID)',
+    },
     {
       name: 'node-meta',
       type: 'string',

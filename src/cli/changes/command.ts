@@ -2,7 +2,7 @@ import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { printable, printableLines } from '../../lib/text/printable.js'
 import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
@@ -28,17 +28,25 @@ export const command: CliCommand = {
     ['muster changes -follow -format=json', 'one JSON object per line, as changes happen'],
   ],
   flags: [
-    { name: 'service', type: 'string', placeholder: 'NAME', help: 'only this service, and the nodes that had it' },
-    { name: 'node', type: 'string', placeholder: 'NAME', help: 'only this node, and what is on it' },
+    {
+      name: 'service',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'NAME',
+      help: 'only this service, and the nodes that had it',
+    },
+    { name: 'node', type: 'string', ...selectsOne, placeholder: 'NAME', help: 'only this node, and what is on it' },
     {
       name: 'key',
       type: 'string',
+      rejectsSecond: true,
       placeholder: 'PREFIX',
       help: 'only keys with this prefix, if `change_log.key_prefixes` covers them',
     },
     {
       name: 'accessor',
       type: 'string',
+      ...selectsOne,
       placeholder: 'ID',
       help: 'only changes by or of the token with this accessor ID or ID prefix',
     },

@@ -1,5 +1,5 @@
 import { MusterError } from '../../lib/errors.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, selectsOne } from '../../lib/process/flags.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -15,14 +15,27 @@ export const command: CliCommand = {
   ],
   flags: [
     { name: 'name', type: 'string', placeholder: 'NAME', help: 'name of the event (required)' },
-    { name: 'node', type: 'string', placeholder: 'REGEXP', help: 'only for agents whose node name matches' },
+    {
+      name: 'node',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'REGEXP',
+      help: 'only for agents whose node name matches',
+    },
     {
       name: 'service',
       type: 'string',
+      ...selectsOne,
       placeholder: 'REGEXP',
       help: 'only for agents that run a service whose id matches',
     },
-    { name: 'tag', type: 'string', placeholder: 'REGEXP', help: 'with -service: only where one of its tags matches' },
+    {
+      name: 'tag',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'REGEXP',
+      help: 'with -service: only where one of its tags matches',
+    },
     formatFlag,
     ...clientFlags,
     ...serverFlags,

@@ -34,9 +34,15 @@ export const command: CliCommand = {
   flags: [
     { name: 'list', type: 'bool', help: 'list all keys' },
     { name: 'list-primary', type: 'bool', help: 'list the primary keys' },
-    { name: 'install', type: 'string', placeholder: 'KEY', help: 'add a key' },
-    { name: 'use', type: 'string', placeholder: 'KEY', help: 'encrypt with this key from now on' },
-    { name: 'remove', type: 'string', placeholder: 'KEY', help: 'remove a key that is not in use' },
+    { name: 'install', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'add a key' },
+    { name: 'use', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'encrypt with this key from now on' },
+    {
+      name: 'remove',
+      type: 'string',
+      rejectsSecond: true,
+      placeholder: 'KEY',
+      help: 'remove a key that is not in use',
+    },
     {
       name: 'relay-factor',
       type: 'int',

@@ -1,7 +1,7 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -30,9 +30,21 @@ export const command: CliCommand = {
     ['muster exec -datacenter=dc2 uptime', 'in another datacenter'],
   ],
   flags: [
-    { name: 'node', type: 'string', placeholder: 'REGEXP', help: 'only nodes whose name matches' },
-    { name: 'service', type: 'string', placeholder: 'REGEXP', help: 'only nodes with a service whose name matches' },
-    { name: 'tag', type: 'string', placeholder: 'REGEXP', help: 'only those with a matching tag; needs -service' },
+    { name: 'node', type: 'string', ...selectsOne, placeholder: 'REGEXP', help: 'only nodes whose name matches' },
+    {
+      name: 'service',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'REGEXP',
+      help: 'only nodes with a service whose name matches',
+    },
+    {
+      name: 'tag',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'REGEXP',
+      help: 'only those with a matching tag; needs -service',
+    },
     {
       name: 'prefix',
       type: 'string',

@@ -1,4 +1,4 @@
-import { flagIsSet, flagValue } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne } from '../../lib/process/flags.js'
 import { MusterError } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -29,16 +29,24 @@ export const command: CliCommand = {
       type: 'int',
       help: 'how many machines it adds; 0 for any number (default 0; with -server or -node 1)',
     },
-    { name: 'node-prefix', type: 'string', placeholder: 'PREFIX', help: 'accept only node names that start with this' },
+    {
+      name: 'node-prefix',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'PREFIX',
+      help: 'accept only node names that start with this',
+    },
     {
       name: 'node',
       type: 'string',
+      ...selectsOne,
       placeholder: 'NAME',
       help: 'accept only this node name, even if a machine that has stopped has it',
     },
     {
       name: 'service',
       type: 'string',
+      rejectsEmpty: true,
       placeholder: 'NAME',
       repeatable: true,
       help: "let the machine's files register only this service (default: all)",
@@ -54,9 +62,6 @@ export const command: CliCommand = {
     const [ttl, uses] = [flagValue(flags, 'ttl'), flagValue(flags, 'uses')]
     if (ttl !== undefined && parseDuration(ttl) === undefined)
       throw new MusterError('USAGE', `-ttl: "${ttl}" is not a duration`, { hint: 'write 30m, 24h or 720h' })
-    // An unset shell variable would otherwise lift the limit.
-    const empty = ['node', 'node-prefix', 'service'].find(name => flags.values.get(name)?.includes(''))
-    if (empty !== undefined) throw new MusterError('USAGE', `-${empty} is empty`)
     const client = await ApiClient.connect(flags, io)
     const request = {
       Server: flagIsSet(flags, 'server'),

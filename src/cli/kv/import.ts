@@ -27,7 +27,13 @@ export const command: CliCommand = {
     ['muster kv export app/ | muster kv import -prefix=copy -', 'copy under another prefix'],
   ],
   flags: [
-    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'write the keys under this prefix' },
+    {
+      name: 'prefix',
+      type: 'string',
+      rejectsEmpty: true,
+      placeholder: 'PREFIX',
+      help: 'write the keys under this prefix',
+    },
     ...clientFlags,
     ...serverFlags,
     ...tenancyFlags,

@@ -1,6 +1,6 @@
 import { expandEnvFlag } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { flagValue, selectsOne } from '../../lib/process/flags.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
@@ -75,10 +75,11 @@ export const command: CliCommand = {
     ['muster services deregister web.json', 'all services that a file declares'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'ID of the service' },
+    { name: 'id', type: 'string', rejectsSecond: true, placeholder: 'ID', help: 'ID of the service' },
     {
       name: 'node',
       type: 'string',
+      ...selectsOne,
       placeholder: 'NODE',
       help: "node that has the service (default: the agent's, or else the only node that has it)",
     },

@@ -1,5 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
-import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, flagValue, selectsOne, type ParsedFlags } from '../../lib/process/flags.js'
 import { openInput } from '../../lib/process/pipes.js'
 import { jsonText } from '../../lib/json/write.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
@@ -43,26 +43,41 @@ export const command: CliCommand = {
       placeholder: 'TYPE',
       help: 'key, keyprefix, services, nodes, service, checks, event or agent_service',
     },
-    { name: 'key', type: 'string', placeholder: 'KEY', help: 'with key: the key to watch' },
-    { name: 'prefix', type: 'string', placeholder: 'PREFIX', help: 'with keyprefix: the prefix to watch' },
+    { name: 'key', type: 'string', rejectsSecond: true, placeholder: 'KEY', help: 'with key: the key to watch' },
+    {
+      name: 'prefix',
+      type: 'string',
+      rejectsSecond: true,
+      placeholder: 'PREFIX',
+      help: 'with keyprefix: the prefix to watch',
+    },
     {
       name: 'service',
       type: 'string',
+      ...selectsOne,
       placeholder: 'NAME',
       help: 'with service and checks: the service name; with agent_service: the ID of a service on the agent',
     },
     {
       name: 'tag',
       type: 'string',
+      rejectsEmpty: true,
       repeatable: true,
       placeholder: 'TAG',
       help: 'with service: only instances with this tag; repeatable',
     },
     { name: 'passingonly', type: 'string', placeholder: 'true|false', help: 'with service: only passing instances' },
-    { name: 'state', type: 'string', placeholder: 'STATE', help: 'with checks: any, passing, warning or critical' },
+    {
+      name: 'state',
+      type: 'string',
+      ...selectsOne,
+      placeholder: 'STATE',
+      help: 'with checks: any, passing, warning or critical',
+    },
     {
       name: 'name',
       type: 'string',
+      ...selectsOne,
       placeholder: 'NAME',
       help: 'with event: the name; with agent_service: the same as -service',
     },

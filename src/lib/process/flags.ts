@@ -12,11 +12,18 @@ export interface FlagSpec {
   readonly type: 'string' | 'int' | 'bool'
   /** May be given more than once; otherwise the last value wins. */
   readonly repeatable?: boolean
+  /** An empty value is an error. Set it if an unset shell variable would widen what the command acts on. */
+  readonly rejectsEmpty?: true
+  /** A second, different value is an error, because the command would ignore the target that the first one names. */
+  readonly rejectsSecond?: true
   /** One line for `-h`. */
   readonly help: string
   /** Placeholder for the value in `-h`: `-node=NAME`. */
   readonly placeholder?: string
 }
+
+/** For a flag that narrows a command to one target. */
+export const selectsOne = { rejectsEmpty: true, rejectsSecond: true } as const
 
 /** Flag values in order, by canonical name, and the positional arguments. */
 export interface ParsedFlags {
@@ -53,12 +60,7 @@ export function parseFlags(specs: readonly FlagSpec[], argv: readonly string[], 
           hint: `write -${name}=${spec.placeholder ?? 'VALUE'}`,
         })
     }
-    values.set(
-      spec.name,
-      spec.repeatable === true
-        ? [...(values.get(spec.name) ?? []), validateValue(spec, text)]
-        : [validateValue(spec, text)],
-    )
+    values.set(spec.name, withValue(spec, values.get(spec.name) ?? [], validateValue(spec, text)))
   }
   return { values, positional }
 }
@@ -68,7 +70,20 @@ export const flagValue = (flags: ParsedFlags, name: string): string | undefined 
 
 export const flagIsSet = (flags: ParsedFlags, name: string): boolean => flagValue(flags, name) === 'true'
 
+function withValue(spec: FlagSpec, previous: readonly string[], value: string): string[] {
+  if (spec.repeatable === true) return [...previous, value]
+  if (spec.rejectsSecond === true && previous.some(one => one !== '' && one !== value))
+    throw new MusterError('USAGE', `-${spec.name} is given twice, with different values`, {
+      hint: 'run the command once for each value',
+    })
+  return [value]
+}
+
 function validateValue(spec: FlagSpec, text: string): string {
+  if (spec.rejectsEmpty === true && text === '')
+    throw new MusterError('USAGE', `-${spec.name} is empty`, {
+      hint: `write -${spec.name}=${spec.placeholder ?? 'VALUE'} (a shell variable may be unset), or leave the flag out to get its default`,
+    })
   if (spec.type === 'bool') {
     const value = parseBool(text)
     if (value !== undefined) return String(value)

@@ -2,7 +2,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { flagValue } from '../../../lib/process/flags.js'
 import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
-import { agentFlags, stringFlag } from '../flags.js'
+import { agentFlags, selectorFlag } from '../flags.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
 import { describeBinding } from '../../../model/acl/node-binding.js'
@@ -40,7 +40,7 @@ export const command: CliCommand = {
     ['muster acl explain operator read', 'for a resource that has no names'],
   ],
   flags: [
-    stringFlag('accessor', 'ID', 'check the token with this accessor ID or ID prefix'),
+    selectorFlag('accessor', 'ID', 'check the token with this accessor ID or ID prefix'),
     formatFlag,
     ...agentFlags,
   ],

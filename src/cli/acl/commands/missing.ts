@@ -3,7 +3,7 @@ import { flagValue } from '../../../lib/process/flags.js'
 import { printable } from '../../../lib/text/printable.js'
 import { resolveId } from '../api.js'
 import { runWithErrorPrefix } from '../command-errors.js'
-import { agentFlags, stringFlag } from '../flags.js'
+import { agentFlags, selectorFlag } from '../flags.js'
 import { formatGoTime } from '../format-fields.js'
 import { ApiClient } from '../../api/client.js'
 import type { CliCommand } from '../../command.js'
@@ -40,7 +40,11 @@ export const command: CliCommand = {
       'create a policy from the missing permissions of one token',
     ],
   ],
-  flags: [stringFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'), formatFlag, ...agentFlags],
+  flags: [
+    selectorFlag('accessor', 'ID', 'only the token with this accessor ID or ID prefix'),
+    formatFlag,
+    ...agentFlags,
+  ],
   rejectsArguments: true,
   run: async (flags, io) =>
     runWithErrorPrefix(io, 'Error listing denials', async () => {

@@ -13,8 +13,14 @@ export const command: CliCommand = {
     ['muster operator raft remove-peer -address=10.0.0.3:8300', 'by Raft address'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the server' },
-    { name: 'address', type: 'string', placeholder: 'IP:PORT', help: 'Raft address of the server' },
+    { name: 'id', type: 'string', rejectsSecond: true, placeholder: 'ID', help: 'node ID of the server' },
+    {
+      name: 'address',
+      type: 'string',
+      rejectsSecond: true,
+      placeholder: 'IP:PORT',
+      help: 'Raft address of the server',
+    },
     ...clientFlags,
     ...serverFlags,
   ],

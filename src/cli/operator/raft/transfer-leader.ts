@@ -1,4 +1,4 @@
-import { flagValue } from '../../../lib/process/flags.js'
+import { flagValue, selectsOne } from '../../../lib/process/flags.js'
 import { ApiClient, unexpected } from '../../api/client.js'
 import { clientFlags, serverFlags } from '../../api/client-settings.js'
 import type { CliCommand } from '../../command.js'
@@ -12,7 +12,7 @@ export const command: CliCommand = {
     ['muster operator raft transfer-leader -id=9e39f184-5cc1-4d2b-9a1e-0b7f7c2d7a11', 'to a specific server'],
   ],
   flags: [
-    { name: 'id', type: 'string', placeholder: 'ID', help: 'node ID of the new leader' },
+    { name: 'id', type: 'string', ...selectsOne, placeholder: 'ID', help: 'node ID of the new leader' },
     ...clientFlags,
     ...serverFlags,
   ],
