@@ -192,3 +192,30 @@ t.test('a second value for a flag that selects one target is a usage error', asy
     'join-token create -service=a -service=b',
   ])
 })
+
+t.test('a flag that the command would ignore, with another result, is a usage error', async t => {
+  await assertRejected(t, [
+    ['services register -name=other web.json', '-name cannot be combined with files'],
+    ['services register -port=81 web.json', '-port cannot be combined with files'],
+    ['kv put -modify-index=42 color red', 'Cannot specify -modify-index without -cas'],
+    ['kv put -session=a color red', 'Cannot specify -session without -acquire or -release'],
+    ['acl token read -self -id=a', 'Cannot specify both -self and -id'],
+  ])
+  await assertAccepted(t, [
+    ...['services register -name=web web.json', 'services register -tag= web.json'],
+    ...['kv put -cas=false -modify-index=42 color red', 'kv put -session= color red'],
+  ])
+})
+
+t.test("services deregister -node does not deregister the agent's own service with the same ID", async t => {
+  const stub = await startApiStub(t, {
+    'GET /v1/agent/services': { body: { web: {} } },
+    'GET /v1/catalog/nodes': { body: [] },
+    'PUT /v1/agent/service/deregister/web': {},
+  })
+  await commandLine(['services', 'deregister', '-id=web', '-node=n2'], { port: stub.port })
+  t.strictSame(
+    stub.requests.filter(request => request.startsWith('PUT')),
+    ['PUT /v1/agent/service/deregister/web?node=n2'],
+  )
+})

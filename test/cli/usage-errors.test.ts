@@ -43,7 +43,7 @@ t.test('the CLI rejects unexpected arguments, or ignores them with a note where 
     err: 'note: muster members takes no arguments and ignores true\n',
   })
   const file = path.resolve('conf.example/web3.json')
-  t.match(await commandLine(['services', 'register', '-name=other', file], { port }), {
+  t.match(await commandLine(['services', 'register', '-name=web3', file], { port }), {
     code: 0,
     out: 'web3',
     err: 'note: muster services register ignores -name when files are given\n',

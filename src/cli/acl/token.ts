@@ -101,6 +101,7 @@ export const commands = {
       flagIsSet(flags, 'self') ? 'Error reading token' : `Error reading token ${JSON.stringify(flagText(flags, 'id'))}`,
     validate: flags => {
       if (!flagIsSet(flags, 'self')) requireSelector(token.selectors, flags)
+      else if (flagText(flags, 'id') !== '') throw aclCommandError('Cannot specify both -self and -id')
     },
     run: async context => {
       const { client, flags, io } = context

@@ -69,6 +69,10 @@ function validateUsage(flags: ParsedFlags, key: string): string | undefined {
   if (modes.length > 1) return `Cannot specify both -${modes[0]} and -${modes[1]}`
   for (const name of ['flags', 'modify-index'])
     if (!/^\d+$/.test(flagValue(flags, name) ?? '0')) return `-${name} must be a whole number`
+  const hasOnly = (name: string, ...modeFlags: readonly string[]): boolean =>
+    (flagValue(flags, name) ?? '') !== '' && !modeFlags.some(mode => flags.values.has(mode))
+  if (hasOnly('modify-index', 'cas')) return 'Cannot specify -modify-index without -cas'
+  if (hasOnly('session', 'acquire', 'release')) return 'Cannot specify -session without -acquire or -release'
   const locks = flagIsSet(flags, 'acquire') || flagIsSet(flags, 'release')
   return locks && (flagValue(flags, 'session') ?? '') === ''
     ? 'Missing -session (required with -acquire and -release)'

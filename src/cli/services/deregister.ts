@@ -98,10 +98,11 @@ export const command: CliCommand = {
     const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
     let code = 0
     for (const one of ids) {
+      const [node, isOnAgent] = [flagValue(flags, 'node'), Object.hasOwn(services, one)]
       const done =
-        flagValue(flags, 'node') === undefined && Object.hasOwn(services, one)
+        node === undefined && isOnAgent
           ? await deregister(client, io, one, undefined)
-          : await deregisterOnOwner(client, io, one, flagValue(flags, 'node'))
+          : await deregisterOnOwner(client, io, one, node, isOnAgent)
       if (!done) code = 1
     }
     return code
@@ -109,10 +110,10 @@ export const command: CliCommand = {
 }
 
 /** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
-async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined): Promise<true> {
+async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined, note = ''): Promise<true> {
   const { headers } = await client.put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`, { node })
   io.out(`Deregistered service: ${id}\n`)
-  if (node !== undefined) io.err(`  it belonged to node ${node}\n`)
+  io.err(note)
   const warning = headers['x-muster-warning']
   if (warning !== undefined) io.err(`  warning: ${String(warning)}\n`)
   return true
@@ -127,14 +128,15 @@ async function deregisterOnOwner(
   io: Io,
   id: string,
   nodeName: string | undefined,
+  isOnAgent: boolean,
 ): Promise<boolean> {
   const { owners: all, hidden } = await serviceOwners(client, id)
   const owners = nodeName === undefined ? all : all.filter(({ node }) => sameName(node, nodeName))
   const [owner] = owners
   if (owner === undefined) {
     if (hidden !== undefined) io.err(`Warning: found no service "${id}", but ${hidden}\n`)
-    // Deregistering twice succeeds, as in Consul.
-    await deregister(client, io, id, undefined)
+    // Deregistering twice succeeds, as in Consul. Without the node, the agent would deregister its own service.
+    await deregister(client, io, id, isOnAgent ? nodeName : undefined)
     const absence = nodeName === undefined ? 'no node has a service' : `node ${nodeName} has no service`
     if (hidden === undefined) io.err(`  note: ${absence} "${id}"\n`)
     return true
@@ -145,7 +147,7 @@ async function deregisterOnOwner(
     )
     return false
   }
-  if (owner.agent === 'live') return deregister(client, io, id, owner.node)
+  if (owner.agent === 'live') return deregister(client, io, id, owner.node, `  it belonged to node ${owner.node}\n`)
   if (owner.agent === 'failed') {
     io.err(
       `Error: service "${id}" belongs to node ${owner.node}, whose agent does not answer\n  "muster force-leave ${owner.node}" removes the node with all its services; they come back with its agent\n`,

@@ -1,10 +1,11 @@
-import { expandEnvFlag } from '../../config/index.js'
+import { expandEnvFlag, type ServiceDefinition } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags, serverFlags, tenancyFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { pairs } from '../input/pairs.js'
+import type { Io } from '../output/io.js'
 import { servicesInFiles, toApi } from './service-files.js'
 
 export const command: CliCommand = {
@@ -38,10 +39,7 @@ export const command: CliCommand = {
     const name = flagValue(flags, 'name') ?? ''
     if (name === '' && flags.positional.length === 0)
       throw new MusterError('USAGE', 'Service registration requires at least one argument or flags.')
-    if (name !== '' && flags.positional.length > 0)
-      io.err('note: muster services register ignores -name when files are given\n')
-    const bodies =
-      flags.positional.length > 0 ? (await servicesInFiles(flags, io)).map(toApi) : [fromFlags(name, flags)]
+    const bodies = flags.positional.length > 0 ? await fromFiles(flags, io) : [fromFlags(name, flags)]
     const client = await ApiClient.connect(flags, io)
     for (const body of bodies) {
       await client.put('/v1/agent/service/register', {}, body)
@@ -49,6 +47,23 @@ export const command: CliCommand = {
     }
     return 0
   },
+}
+
+/** @throws MusterError USAGE if a flag describes another service than the files do */
+async function fromFiles(flags: ParsedFlags, io: Io): Promise<readonly { readonly Name: string }[]> {
+  const services = await servicesInFiles(flags, io)
+  for (const flag of ['name', 'id', 'address', 'port', 'tag', 'meta', 'tagged-address']) {
+    const values = (flags.values.get(flag) ?? []).filter(value => value !== '')
+    if (values.length === 0) continue
+    const isSame = (service: ServiceDefinition): boolean =>
+      (flag === 'name' || flag === 'id' || flag === 'address' || flag === 'port') && String(service[flag]) === values[0]
+    if (!services.every(isSame))
+      throw new MusterError('USAGE', `-${flag} cannot be combined with files`, {
+        hint: 'define the service either in a file or with flags',
+      })
+    io.err(`note: muster services register ignores -${flag} when files are given\n`)
+  }
+  return services.map(toApi)
 }
 
 function fromFlags(name: string, flags: ParsedFlags): { Name: string } & Record<string, unknown> {
