@@ -6,6 +6,7 @@ import { checkArgumentEncoding } from './input/argument-encoding.js'
 import { strayArguments } from './input/stray-arguments.js'
 import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
+import { rootAdvice } from './config/permission.js'
 import { errorLines } from './output/error-lines.js'
 import { allCommands, commandHelp, groupHelp, overview } from './output/help.js'
 import type { Io } from './output/io.js'
@@ -59,6 +60,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     // System errors are not bugs, so print them without a stack trace.
     if (!(error instanceof MusterError) && !/^E[A-Z0-9]+$/.test(errorCode(error) ?? '')) throw error
     io.err(errorLines('Error', error))
+    if (errorCode(error) === 'EACCES') io.err(`  ${rootAdvice}\n`)
     if (error instanceof MusterError && error.code === 'USAGE')
       io.err(`  usage: muster ${command.usage}   (see muster ${entry.name} -h)\n`)
     return 1

@@ -1,8 +1,10 @@
-// @requires root
+// @requires root own-network
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { program } from '../support/agent-process.js'
 import { musterProcess } from '../support/muster.js'
+import { run } from '../support/run.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 
 const nobody = 65534
@@ -36,4 +38,51 @@ void t.test("the commands validate and doctor report files that the agent's syst
     { code: 0 },
     "the user's group may read",
   )
+})
+
+void t.test('without permission, commands advise running as root, and never wider permissions', async t => {
+  const directory = temporaryDirectory(t)
+  const at = (name: string) => path.join(directory, name)
+  fs.chmodSync(directory, 0o755)
+  fs.mkdirSync(at('closed'), 0o750)
+  fs.mkdirSync(at('open'), 0o755)
+  for (const name of ['closed/a.json', 'open/a.json', 'secret']) fs.writeFileSync(at(name), '{}', { mode: 0o600 })
+  const write = (name: string, settings: object) => {
+    fs.writeFileSync(at(name), JSON.stringify(settings), { mode: 0o644 })
+  }
+  write('tls.json', { cert_file: at('secret'), key_file: at('secret') })
+  write('port.json', { ports: { dns: 53 } })
+  write('template.json', { template: { source: at('secret'), destination: at('out') } })
+  write('reference.json', { node_meta: { a: `\${file:${at('secret')}}` } })
+  // The other user may not be able to enter the checkout.
+  fs.cpSync(path.dirname(program), at('dist'), { recursive: true })
+  const asNobody = (line: string) =>
+    run(
+      'setpriv',
+      [
+        ...[`--reuid=${nobody}`, `--regid=${nobody}`, '--clear-groups', 'env', '-i', `HOME=${directory}`],
+        ...[process.execPath, at('dist/muster.js'), ...line.split(' ')],
+      ],
+      { cwd: directory },
+    )
+
+  for (const line of [
+    ...['closed', 'closed/a.json', 'open', 'tls.json', 'template.json'].map(name => `validate ${name}`),
+    ...['validate -config-expand-env reference.json', 'check closed', 'check-config closed', 'services register open'],
+  ]) {
+    const { out, err } = await asNobody(line)
+    t.match(out + err, /run this command as root/i, line)
+    t.notMatch(out + err, /readable for|chmod/, line)
+  }
+  for (const [name, topic] of [
+    ['closed', 'configuration'],
+    ['closed/a.json', 'configuration'],
+    ['open', 'configuration'],
+    ['tls.json', 'certificates'],
+    ['port.json', 'ports'],
+  ] as const) {
+    const { out } = await asNobody(`doctor -http-addr=127.0.0.1:1 ${name}`)
+    t.match(out, new RegExp(`^warning  ${topic}: .*\\n +run this command as root`, 'm'), name)
+    t.notMatch(out, /^bad +(configuration|certificates|ports)/m, name)
+  }
 })

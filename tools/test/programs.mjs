@@ -45,6 +45,7 @@ export const packages = {
   'openssl': 'openssl',
   'pgrep': 'procps',
   'prlimit': 'util-linux',
+  'setpriv': 'util-linux',
   'prometheus': 'prometheus',
   'promtool': 'prometheus',
   'python3': 'python3',

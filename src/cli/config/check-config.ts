@@ -14,6 +14,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { table } from '../output/table.js'
 import { count } from '../../lib/text/count.js'
 import { expansionOf } from './expansion.js'
+import { withRootAdvice } from './permission.js'
 
 export const command: CliCommand = {
   usage: 'check-config [options] PATH...',
@@ -33,7 +34,8 @@ export const command: CliCommand = {
   run(flags, io) {
     const paths = flags.positional
     if (paths.length === 0) throw new MusterError('USAGE', 'Must specify at least one config file or directory')
-    const { keys, others, files } = classifyKeys(paths, expansionOf(flags, io))
+    const { keys, others: diagnostics, files } = classifyKeys(paths, expansionOf(flags, io))
+    const others = diagnostics.map(withRootAdvice)
     if (wantsJson(flags)) {
       const rows = keys.map(({ key, status, notes, at }) => ({
         Key: key,

@@ -19,6 +19,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { workingDirectory, type Io } from '../output/io.js'
 import { statusLayout, table } from '../output/table.js'
 import { expansionOf } from './expansion.js'
+import { withRootAdvice } from './permission.js'
 
 const concurrency = 32
 /** A status's index is its exit code. */
@@ -66,7 +67,13 @@ export const command: CliCommand = {
       allowScripts: true,
     })
     if (diagnostics.length > 0)
-      io.err(report('text', { diagnostics, files: files.map(file => file.path), sourceOf: tryReadFile }))
+      io.err(
+        report('text', {
+          diagnostics: diagnostics.map(withRootAdvice),
+          files: files.map(file => file.path),
+          sourceOf: tryReadFile,
+        }),
+      )
     if (settings === undefined || diagnostics.some(({ severity }) => severity === 'error')) return 2
     const proxies = checkProxies(settings, io.env, secrets, message => {
       io.err(`Warning: ${message}\n`)

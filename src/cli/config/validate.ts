@@ -18,6 +18,7 @@ import type { Io } from '../output/io.js'
 import { unreadableByAgent, userFlag } from './agent-user.js'
 import { expansionOf } from './expansion.js'
 import { mergeDiagnostics } from './merge-diagnostics.js'
+import { withRootAdvice } from './permission.js'
 import { printable } from '../../lib/text/printable.js'
 import { count } from '../../lib/text/count.js'
 import { readAtMost } from '../../lib/data/read-at-most.js'
@@ -84,7 +85,7 @@ export const command: CliCommand = {
         return { own, diagnostics: [...validation.diagnostics, ...denied, ...(await compileAll(validation.templates))] }
       }),
     )
-    const diagnostics = mergeDiagnostics(validated)
+    const diagnostics = mergeDiagnostics(validated).map(withRootAdvice)
     const files = [...new Set(configurations.flatMap(({ validation }) => validation.files))]
     const valid =
       diagnostics.every(({ severity }) => severity !== 'error')

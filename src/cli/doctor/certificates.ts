@@ -2,6 +2,7 @@ import { X509Certificate } from 'node:crypto'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { TlsFiles } from '../../lib/net/certificates/tls-settings.js'
 import { expiriesOf, readTlsFiles, expiryWarning } from '../../lib/tls/index.js'
+import { isPermissionDenied, rootAdvice } from '../config/permission.js'
 import type { DoctorResult, DoctorContext } from './types.js'
 
 const day = 86_400_000
@@ -34,7 +35,7 @@ function examineCas({ caFile, caPath }: CaFiles): readonly DoctorResult[] {
       remedy,
     }))
   } catch (error) {
-    return [{ topic, state: 'warning', message: errorMessage(error) }]
+    return [notChecked(error) ?? { topic, state: 'warning', message: errorMessage(error) }]
   }
 }
 
@@ -50,6 +51,19 @@ function examineCertificate(files: TlsFiles): DoctorResult {
     return { topic, state: days < 0 ? 'bad' : 'warning', message, remedy }
   } catch (error) {
     const remedy = error instanceof MusterError ? error.hint : undefined
-    return { topic, state: 'bad', message: errorMessage(error), ...(remedy !== undefined && { remedy }) }
+    return (
+      notChecked(error) ?? {
+        topic,
+        state: 'bad',
+        message: errorMessage(error),
+        ...(remedy !== undefined && { remedy }),
+      }
+    )
   }
+}
+
+/** A file that this user may not read is no problem of the agent. */
+function notChecked(error: unknown): DoctorResult | undefined {
+  const message = errorMessage(error)
+  return isPermissionDenied(message) ? { topic, state: 'warning', message, remedy: rootAdvice } : undefined
 }

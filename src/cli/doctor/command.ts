@@ -51,11 +51,11 @@ export const command: CliCommand = {
     const client = await ApiClient.connect(flags, io)
     const paths =
       flags.positional.length > 0 ? flags.positional : fs.existsSync(packaged.configDir) ? [packaged.configDir] : []
-    const { settings, findings: inFiles } = examineConfiguration(
-      paths.map(one => path.resolve(io.cwd, one)),
-      expansionOf(flags, io),
-      flagValue(flags, userFlag.name),
-    )
+    const { settings, findings: inFiles } = examineConfiguration({
+      paths: paths.map(one => path.resolve(io.cwd, one)),
+      ...expansionOf(flags, io),
+      user: flagValue(flags, userFlag.name),
+    })
     const agent = await probeAgent(client)
     const findings = [...inFiles, ...(agent.finding === undefined ? [] : [agent.finding])]
     const context = { client, isReachable: agent.isReachable }

@@ -1,7 +1,7 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer } from 'node:net'
-import { errorMessage } from '../../lib/errors.js'
+import { errorCode, errorMessage } from '../../lib/errors.js'
 import { listenErrorHint } from '../../lib/net/listen-hint.js'
 import { listenTcp, withIpv4Fallback } from '../../lib/net/listen.js'
 import type { Settings } from '../../config/index.js'
@@ -22,7 +22,15 @@ export async function examinePorts({ settings, isReachable }: DoctorContext): Pr
   for (const { key, addressKeys, hosts, number, isUdp } of portsOf(settings))
     for (const host of hosts) {
       const error = await tryListening(host, number, isUdp === true)
-      if (error !== undefined)
+      // The agent may have the privilege for a low port that this user lacks.
+      if (errorCode(error) === 'EACCES' && (process.geteuid?.() ?? 0) !== 0)
+        findings.push({
+          topic: 'ports',
+          state: 'warning',
+          message: `this user cannot check ${key}: ${errorMessage(error)}`,
+          remedy: `run this command as root; an agent without privileges needs a higher ${key}`,
+        })
+      else if (error !== undefined)
         findings.push({
           topic: 'ports',
           state: 'bad',

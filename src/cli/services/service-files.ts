@@ -3,6 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import { ConfigSource, diagnosticLine, type ServiceDefinition } from '../../config/index.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
 import { expansionOf } from '../config/expansion.js'
+import { withRootAdvice } from '../config/permission.js'
 import type { Io } from '../output/io.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
 
@@ -22,7 +23,8 @@ export function servicesInFiles(flags: ParsedFlags, io: Io): Promise<readonly Se
   const { declared, diagnostics } = source.load()
   // Allow scripts here: the agent decides whether they may run.
   const errors = diagnostics.filter(({ severity, code }) => severity === 'error' && code !== 'scripts-disabled')
-  if (errors.length > 0) return Promise.reject(new MusterError('CLI_FILES', errors.map(diagnosticLine).join('\n')))
+  if (errors.length > 0)
+    return Promise.reject(new MusterError('CLI_FILES', errors.map(withRootAdvice).map(diagnosticLine).join('\n')))
   if (declared.services.size === 0) {
     return Promise.reject(
       new MusterError('CLI_FILES', `no service is declared in ${paths.join(', ')}`, {
