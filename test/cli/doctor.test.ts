@@ -2,10 +2,12 @@ import fs from 'node:fs'
 import net from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { startAgent } from '../support/agent-process.js'
+import { startAgent, writeConf } from '../support/agent-process.js'
+import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
 import { muster } from '../support/muster.js'
 import { run } from '../support/run.js'
+import { temporaryDirectory } from '../support/temporary-directory.js'
 
 interface Finding {
   readonly Topic: string
@@ -73,4 +75,60 @@ t.test('muster doctor lists each problem that prevents an agent from starting, w
     /^bad {6}certificates: .*\/nowhere\/cert\.pem/m,
   ])
     t.match(out, line)
+})
+
+async function findingsOf(port: number, ...args: readonly string[]): Promise<(topic: string) => readonly string[]> {
+  const findings = JSON.parse(
+    (await commandLine(['doctor', '-format=json', ...args], { port })).out,
+  ) as readonly Finding[]
+  return topic => findings.filter(({ Topic }) => Topic === topic).map(({ State, Found }) => `${State}: ${Found}`)
+}
+
+t.test('muster doctor learns the directories of an agent that was started elsewhere with relative paths', async t => {
+  // Without the agent's flags, the script check is an error.
+  const conf = { 'web.json': { service: { name: 'web', check: { args: ['true'], interval: '1h' } } } }
+  const flags = ['-data-dir=state', '-enable-local-script-checks', '-auto-reload-config=false']
+  const agent = await startAgent(t, { conf, flags, shortPaths: true })
+  for (const args of [[], [agent.conf]]) {
+    const of = await findingsOf(agent.http, ...args)
+    t.strictSame(of('configuration'), [`good: 1 file in ${agent.conf}`])
+    t.match(of('disk'), [`are free for ${path.join(agent.directory, 'state')}`])
+  }
+
+  for (const line of ['tls ca create', 'tls cert create -server'])
+    await commandLine(line.split(' '), { cwd: agent.directory })
+  const pair = { cert_file: 'dc1-server-consul-0.pem', key_file: 'dc1-server-consul-0-key.pem' }
+  writeConf(path.join(agent.conf, 'tls.json'), pair)
+  t.match((await findingsOf(agent.http))('certificates'), [`good: ${path.join(agent.directory, pair.cert_file)}`])
+
+  writeConf(path.join(agent.conf, 'tls.json'), '{')
+  t.match((await findingsOf(agent.http))('configuration'), [/^bad: 1 error .* in 2 files/])
+
+  const other = t.testdir({ 'agent.json': '{}' })
+  t.strictSame((await findingsOf(agent.http, other))('configuration'), [`good: 1 file in ${other}`])
+})
+
+const reporting = (directory: string) => ({
+  'GET /v1/agent/ready': {},
+  'GET /v1/agent/self': {
+    body: { Config: { WorkingDirectory: directory, ConfigPaths: ['.'] }, DebugConfig: { DataDir: '', DNSAddrs: [] } },
+  },
+})
+
+t.test("muster doctor ignores an agent's directories if this machine lacks them, as for a container", async t => {
+  const { port } = await startApiStub(t, reporting('/only/in/the/container'))
+  t.notMatch((await findingsOf(port))('configuration').join(), 'container')
+})
+
+t.test('muster doctor does not run an etcd program from files that only the agent has named', async t => {
+  const directory = temporaryDirectory(t)
+  const [program, mark] = [path.join(directory, '.etcd'), path.join(directory, '.has-run')]
+  fs.writeFileSync(program, `#!/bin/sh\ntouch ${mark}\n`, { mode: 0o755 })
+  const server = { server: true, bootstrap_expect: 3, bind_addr: '127.0.0.1', store: { etcd: { program } } }
+  writeConf(path.join(directory, 'agent.json'), server)
+  const { port } = await startApiStub(t, reporting(directory))
+  t.match((await findingsOf(port))('configuration'), [`1 file in ${directory}`])
+  t.notOk(fs.existsSync(mark))
+  await findingsOf(port, directory)
+  t.ok(fs.existsSync(mark), 'it runs if the user names the directory')
 })

@@ -1,7 +1,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
 import { expandEnvFlag } from '../../config/index.js'
-import { flagValue } from '../../lib/process/flags.js'
+import { canonicalPath } from '../../lib/fs/paths.js'
+import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { packaged, userFlag } from '../config/agent-user.js'
 import { expansionOf } from '../config/expansion.js'
 import { ApiClient } from '../api/client.js'
@@ -15,6 +17,7 @@ import { examineClock, examineDisk, examineFileLimits } from './machine.js'
 import { examineDns } from './dns.js'
 import { examinePorts } from './ports.js'
 import { examineProblems } from './problems.js'
+import { agentDirectories } from './running-agent.js'
 import type { Examination, DoctorResult } from './types.js'
 import { examineTemplateUnits } from './units.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
@@ -35,35 +38,20 @@ const examinations: readonly Examination[] = [
 export const command: CliCommand = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Reads the files in /etc/muster unless you specify other paths.',
+    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Unless you specify paths, it reads the files of the agent that runs on this machine, or else those in /etc/muster.',
   exits: [
     [0, 'no problems found, except possibly warnings'],
     [1, 'a problem was found'],
   ],
   examples: [
     ['muster doctor', 'on the affected machine'],
-    ['muster doctor ./conf', 'for an agent that was started manually'],
+    ['muster doctor ./conf', 'for an agent that is not running, and has its files in ./conf'],
   ],
   interspersed: true,
   flags: [formatFlag, expandEnvFlag, userFlag, ...clientFlags],
   async run(flags, io) {
     const asJson = wantsJson(flags)
-    const client = await ApiClient.connect(flags, io)
-    const paths =
-      flags.positional.length > 0 ? flags.positional : fs.existsSync(packaged.configDir) ? [packaged.configDir] : []
-    const { settings, findings: inFiles } = examineConfiguration({
-      paths: paths.map(one => path.resolve(io.cwd, one)),
-      ...expansionOf(flags, io),
-      user: flagValue(flags, userFlag.name),
-    })
-    const agent = await probeAgent(client)
-    const findings = [...inFiles, ...(agent.finding === undefined ? [] : [agent.finding])]
-    const context = { client, isReachable: agent.isReachable }
-    findings.push(...(await examineAgent(context)), ...(await examineProblems(context)))
-    const reported = new Set(findings.map(({ message }) => message))
-    if (settings !== undefined)
-      for (const examine of examinations)
-        findings.push(...(await examine({ ...context, settings })).filter(({ message }) => !reported.has(message)))
+    const findings = await examine(await ApiClient.connect(flags, io), flags, io)
     if (asJson)
       printJson(
         io,
@@ -79,6 +67,33 @@ export const command: CliCommand = {
     return findings.some(({ state }) => state === 'bad') ? 1 : 0
   },
 }
+
+async function examine(client: ApiClient, flags: ParsedFlags, io: Io): Promise<readonly DoctorResult[]> {
+  const { isReachable, finding } = await probeAgent(client)
+  const directories = isReachable ? await agentDirectories(client) : undefined
+  const given = flags.positional.map(one => path.resolve(io.cwd, one))
+  const known = given.length > 0 ? given : [packaged.configDir].filter(one => fs.existsSync(one))
+  const paths = given.length > 0 ? given : (directories?.config ?? known)
+  const { settings, findings: inFiles } = await examineConfiguration({
+    paths,
+    ...expansionOf(flags, io),
+    user: flagValue(flags, userFlag.name),
+    agent: directories !== undefined && areSame(paths, directories.config) ? { client, directories } : undefined,
+  })
+  const context = { client, isReachable }
+  const findings = [...inFiles, ...(finding === undefined ? [] : [finding])]
+  findings.push(...(await examineAgent(context)), ...(await examineProblems(context)))
+  if (settings === undefined) return findings
+  // Any user's process may have responded as the agent, and must not make root run the etcd program of its files.
+  const allowed = examinations.filter(one => one !== examineEtcd || areSame(paths, known))
+  for (const examination of allowed)
+    for (const result of await examination({ ...context, settings }))
+      if (!findings.some(({ message }) => message === result.message)) findings.push(result)
+  return findings
+}
+
+const areSame = (a: readonly string[], b: readonly string[]): boolean =>
+  isDeepStrictEqual(a.map(canonicalPath), b.map(canonicalPath))
 
 const marks: Readonly<Record<DoctorResult['state'], readonly [word: string, style: Style]>> = {
   good: ['ok', 'green'],

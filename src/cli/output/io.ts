@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream'
 import { renderText } from './style.js'
+import { workingDirectory } from '../../lib/fs/paths.js'
 import { platform } from '../../lib/platform/index.js'
 
 /**
@@ -48,15 +49,6 @@ export function processIo(): Io {
       listenOnce(interrupted)
       return interrupted.signal
     },
-  }
-}
-
-/** Node.js caches the result, so deleting the directory later does not affect how paths resolve. */
-export function workingDirectory(): string {
-  try {
-    return process.cwd()
-  } catch {
-    return '.'
   }
 }
 

@@ -19,3 +19,15 @@ export function isInside(directory: string, file: string, syntax = path): boolea
   // No relative path leads to another drive.
   return relative.split(syntax.sep)[0] !== '..' && !syntax.isAbsolute(relative)
 }
+
+/**
+ * Returns '.' if the directory has been deleted. Node.js caches the result, so deleting the directory later does not
+ * affect how paths resolve.
+ */
+export function workingDirectory(): string {
+  try {
+    return process.cwd()
+  } catch {
+    return '.'
+  }
+}

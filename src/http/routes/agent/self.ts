@@ -12,6 +12,7 @@ import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
 import { isSingleServer } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
+import { workingDirectory } from '../../../lib/fs/paths.js'
 import { warningHeader } from '../../middleware/registration-warnings.js'
 import { buildDate, consulVersions, nodeMetaOf } from '../../../consul-version.js'
 import { version } from '../../../version.js'
@@ -30,7 +31,7 @@ export const agentSelfRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show the agent and its settings',
       details:
-        '`Config.HasClusterPort` is false if the agent does not listen on `Member.Port`, for example because another agent holds that port.',
+        '`Config.ConfigPaths` lists the configuration files and directories. A relative path, there or in `DebugConfig`, starts at `Config.WorkingDirectory`. `Config.HasClusterPort` is false if the agent does not listen on `Member.Port`, for example because another agent holds that port.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: cachedSelf(deps),
@@ -137,6 +138,8 @@ async function self({ settings, agent, membership, coordinates, clock, clusterPo
       // In nanoseconds. Patroni reads this for the shortest TTL that it may request.
       SessionTTLMin: Math.round(now.sessionTtlMin * nanoseconds),
       NeedsRestart: restartsJson(agent.lastReload.needsRestart),
+      ConfigPaths: agent.configPaths,
+      WorkingDirectory: workingDirectory(),
       HasClusterPort: clusterPort !== 0,
     },
     DebugConfig: agent.expansion.secrets.maskAll(debugConfigJson(now, agent.nodeId)),
