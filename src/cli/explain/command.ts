@@ -43,7 +43,7 @@ export const command: CliCommand = {
     const changes = await recentChanges(client, facts.service, facts.verdict.Datacenter)
     const explanation = withLastChanges(explain(facts), changes)
     if (json) printJson(io, explanation)
-    else io.out(text(summary(facts), explanation, Date.now()))
+    else io.out(text(summary(facts), explanation, Date.now(), io.width))
     if (explanation.InDNS === null) return 1
     return explanation.InDNS ? 0 : 2
   },
@@ -51,14 +51,14 @@ export const command: CliCommand = {
 
 const lines = (all: readonly string[]): string => all.map(line => `${printable(line)}\n`).join('')
 
-function text(verdict: string, explanation: DnsExplanation, now: number): string {
+function text(verdict: string, explanation: DnsExplanation, now: number, width: number | undefined): string {
   const { Instances, Notes, LastChange } = explanation
   const head = lines([
     verdict,
     ...Notes.map(note => `Note: ${note}`),
     ...changeText(LastChange, now).map(text => `Last change: ${text}`),
   ])
-  return [head, ...Instances.map(one => instanceText(one, explanation, now))].join('\n')
+  return [head, ...Instances.map(one => instanceText(one, explanation, now, width))].join('\n')
 }
 
 function changeText(change: ChangeRow | undefined, now: number): readonly string[] {
@@ -75,7 +75,12 @@ function nameText(name: DnsName): string {
   return name.InAddressAnswers ? Name : `${Name} (SRV only: a better priority is healthy)`
 }
 
-function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExplanation, now: number): string {
+function instanceText(
+  instance: InstanceExplanation,
+  { DNSToken = '' }: DnsExplanation,
+  now: number,
+  width: number | undefined,
+): string {
   const { ID, Node, Address, Port, Origin, OriginUnknown, Synced, SyncProblem = '', Maintenance, ACL } = instance
   const result = ({ Status, StatusSince, Output }: TagCheckRow): string =>
     `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(Output)}`}`
@@ -96,6 +101,9 @@ function instanceText(instance: InstanceExplanation, { DNSToken = '' }: DnsExpla
   const where = `${ID} on ${Node || 'this node'}${address === '' ? '' : ` at ${address}`}`
   return (
     lines([`${where} ${instance.InDNS === null ? 'may be' : instance.InDNS ? 'is' : 'is not'} in DNS`])
-    + table(sections.flatMap(([label, values]) => values.map((value, i) => [i === 0 ? `  ${label}:` : '', value])))
+    + table(
+      sections.flatMap(([label, values]) => values.map((value, i) => [i === 0 ? `  ${label}:` : '', value])),
+      { width },
+    )
   )
 }

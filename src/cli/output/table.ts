@@ -7,8 +7,6 @@ import { wrap } from './wrap.js'
 export interface TableLayout {
   /** Terminal width in columns, to which cells are wrapped. If undefined, as for a file or pipe, a row is one line. */
   readonly width?: number | undefined
-  /** Shortens a cell that does not fit with an ellipsis, instead of wrapping it. */
-  readonly truncates?: boolean
   /** Returns the style of a cell. Undefined disables colors. */
   readonly style?: ((row: number, column: number, text: string) => Style | undefined) | undefined
 }
@@ -18,19 +16,16 @@ const minWidth = 8
 /** The last column often holds a sentence, so it shrinks below this width only if no other column can. */
 const preferredLastWidth = 24
 const gap = '  '
-const ellipsis = '…'
 
 /**
  * Formats left-aligned columns separated by two spaces, with a newline after each row. Control characters are escaped
  * so that a cell cannot forge a row.
  */
-export function table(rows: readonly (readonly string[])[], { width, truncates, style }: TableLayout = {}): string {
+export function table(rows: readonly (readonly string[])[], { width, style }: TableLayout = {}): string {
   const cells = rows.map(row => row.map(printable))
   const widths = fitted(naturalWidths(cells), width)
   const formatRow = (row: readonly string[], y: number): string => {
-    const columns = row.map((cell, x) =>
-      truncates === true ? [truncate(cell, widths[x] ?? 0)] : wrap(cell, widths[x] ?? 0),
-    )
+    const columns = row.map((cell, x) => wrap(cell, widths[x] ?? 0))
     const formatLine = (index: number): string => {
       const parts = columns.map((lines, x) => {
         const text = lines[index] ?? ''
@@ -78,19 +73,17 @@ function fitted(natural: readonly number[], width: number | undefined): readonly
   return widths
 }
 
-const truncate = (text: string, max: number): string => (text.length <= max ? text : text.slice(0, max - 1) + ellipsis)
-
 const statusStyles: ReadonlyMap<string, Style> = new Map([
   ['passing', 'green'],
   ['warning', 'yellow'],
+  ['maintenance', 'yellow'],
   ['critical', 'red'],
   ['denied', 'red'],
 ])
 
-/** Returns the layout for a table with a header row: one line for each row, and a colored status column. */
+/** Returns the layout for a table with a header row: it fits the terminal, and colors the status column. */
 export const statusLayout = ({ width, color }: Pick<Io, 'width' | 'color'>, statusColumn: number): TableLayout => ({
   width,
-  truncates: true,
   ...(color && {
     style: (row, column, text) => (row > 0 && column === statusColumn ? statusStyles.get(text) : undefined),
   }),

@@ -49,7 +49,7 @@ export const command: CliCommand = {
       const checks = found.toSorted(worstFirst)
       const now = Date.now()
       if (json) printJson(io, checks)
-      else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now)).join('\n'))
+      else if (flagIsSet(flags, 'detailed')) io.out(checks.map(check => detailed(check, now, io.width)).join('\n'))
       else if (checks.length > 0) io.out(table(standard(checks, now), statusLayout(io, statusColumn)))
     }
     const { body: listed, hidden } = await getList<readonly CheckRow[]>(client, `/v1/health/state/${state}`, {
@@ -101,15 +101,18 @@ const sortKey = ({ Node, ServiceID, CheckID }: CheckRow): string => [Node, Servi
 
 const worstFirst = (a: CheckRow, b: CheckRow): number => rank(a) - rank(b) || (sortKey(a) < sortKey(b) ? -1 : 1)
 
-function detailed(check: CheckRow, now: number): string {
+function detailed(check: CheckRow, now: number, width: number | undefined): string {
   const lines = checkText(check).trimEnd().split('\n')
   const since = check.StatusSince === undefined ? '-' : `${check.StatusSince} (${age(check.StatusSince, now)} ago)`
-  return table([
-    ['Node:', check.Node],
-    ['Service:', check.ServiceID || '-'],
-    ['Check:', `${check.Name} (${check.CheckID})`],
-    ['Status:', check.Status],
-    ['Since:', since],
-    ...lines.map((line, i) => [i === 0 ? 'Output:' : '', line]),
-  ])
+  return table(
+    [
+      ['Node:', check.Node],
+      ['Service:', check.ServiceID || '-'],
+      ['Check:', `${check.Name} (${check.CheckID})`],
+      ['Status:', check.Status],
+      ['Since:', since],
+      ...lines.map((line, i) => [i === 0 ? 'Output:' : '', line]),
+    ],
+    { width },
+  )
 }

@@ -6,7 +6,7 @@ import { statusLayout, table } from '../../../src/cli/output/table.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { commandLine } from '../../support/command-line.js'
 
-t.test('a table of statuses is truncated to the terminal width, and is not truncated without a terminal', async t => {
+t.test('a table of statuses is wrapped to the terminal width, and is not wrapped without a terminal', async t => {
   const layout = (width?: number) => statusLayout({ width, color: false }, 0)
   const rows = [
     ['ID', 'Tags', 'Reason'],
@@ -14,7 +14,10 @@ t.test('a table of statuses is truncated to the terminal width, and is not trunc
     ['db', '-', '-'],
   ]
   t.equal(table(rows, layout()), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(60)}\ndb   -      -\n`)
-  t.equal(table(rows, layout(40)), `ID   Tags   Reason\nweb  a,b,c  ${'x'.repeat(27)}…\ndb   -      -\n`)
+  t.equal(
+    table(rows, layout(40)),
+    `ID   Tags   Reason\nweb  a,b,c  ${['x'.repeat(28), 'x'.repeat(28), 'xxxx'].join(`\n${' '.repeat(12)}`)}\ndb   -      -\n`,
+  )
   const wide = [
     ['ID', 'Tags', 'Reason'],
     ['i'.repeat(30), 't'.repeat(200), 'r'.repeat(200)],
@@ -28,14 +31,14 @@ t.test('a table of statuses is truncated to the terminal width, and is not trunc
       `${width} columns`,
     )
   }
-  t.match(table(wide, layout(80)), /^i{25}… {2}t{25}… {2}r{23}…$/m, 'the widest column shrinks')
-  t.equal(table(wide, layout(1000)), table(wide), 'a table that fits is not truncated')
-  t.match(table(wide, layout(5)), /^i{7}… {2}t{7}… {2}r{7}…$/m, 'columns have a minimum width')
+  t.match(table(wide, layout(80)), /^i{26} {2}t{26} {2}r{24}$/m, 'the widest column shrinks')
+  t.equal(table(wide, layout(1000)), table(wide), 'a table that fits is not wrapped')
+  t.match(table(wide, layout(5)), /^i{8} {2}t{8} {2}r{8}$/m, 'columns have a minimum width')
   t.equal(table([]), '')
   t.equal(table([['a\u001b[2J', 'b\nc']]), 'a\\u001b[2J  b\\nc\n')
 })
 
-t.test('any other CLI table wraps its cells to the terminal width, at spaces where it can', async t => {
+t.test('a table wraps its cells to the terminal width, at spaces where it can', async t => {
   const rows = [
     ['ID', 'Message'],
     ['  0123456789', 'the check of web is critical: connection refused'],
@@ -151,5 +154,9 @@ t.test("services list takes a service's status and reason from maintenance, else
     ],
   ]
   for (const [what, checks, Status, Reason] of cases)
-    t.strictSame(serviceStatusOf('web', checks), { Status, Reason }, what)
+    t.strictSame(
+      serviceStatusOf('web', checks),
+      { Status, Reason, ...(what.startsWith('maintenance') && { Maintenance: true }) },
+      what,
+    )
 })
