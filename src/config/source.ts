@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { errorCode } from '../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
@@ -375,10 +376,10 @@ const originsOf =
   key =>
     merged?.origin(key)
 
-function kindOf(path: string): 'file' | 'folder' | 'nothing' {
+function kindOf(path: string): 'file' | 'folder' | 'nothing' | 'denied' {
   try {
     return fs.statSync(path).isDirectory() ? 'folder' : 'file'
-  } catch {
-    return 'nothing'
+  } catch (error) {
+    return errorCode(error) === 'EACCES' ? 'denied' : 'nothing'
   }
 }

@@ -51,6 +51,7 @@ void t.test('without permission, commands advise running as root, and never wide
     fs.writeFileSync(at(name), JSON.stringify(settings), { mode: 0o644 })
   }
   write('tls.json', { cert_file: at('secret'), key_file: at('secret') })
+  write('closed-tls.json', { cert_file: at('closed/a.json'), key_file: at('closed/a.json') })
   write('port.json', { ports: { dns: 53 } })
   write('template.json', { template: { source: at('secret'), destination: at('out') } })
   write('reference.json', { node_meta: { a: `\${file:${at('secret')}}` } })
@@ -67,8 +68,11 @@ void t.test('without permission, commands advise running as root, and never wide
     )
 
   for (const line of [
-    ...['closed', 'closed/a.json', 'open', 'tls.json', 'template.json'].map(name => `validate ${name}`),
+    ...['closed', 'closed/a.json', 'open', 'tls.json', 'closed-tls.json', 'template.json'].map(
+      name => `validate ${name}`,
+    ),
     ...['validate -config-expand-env reference.json', 'check closed', 'check-config closed', 'services register open'],
+    ...['plan closed port.json', 'plan port.json closed'],
   ]) {
     const { out, err } = await asNobody(line)
     t.match(out + err, /run this command as root/i, line)

@@ -2,6 +2,7 @@ import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { changeLines, changeSummary, type ChangeReport } from './changes.js'
+import { withRootAdvice } from './permission.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -90,7 +91,7 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
     import('./expansion.js'),
   ])
   const { plan, load } = comparePaths(oldPath, newPath, expansionOf(flags, io))
-  return configPlanJson(plan, load)
+  return configPlanJson({ ...plan, diagnostics: plan.diagnostics.map(withRootAdvice) }, load)
 }
 
 const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>

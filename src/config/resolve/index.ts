@@ -32,7 +32,7 @@ export interface Environment {
   readonly dev: boolean
   /** Undefined if the network interfaces must not be queried. */
   readonly interfaces: (() => readonly InterfaceAddress[]) | undefined
-  readonly kindOf: (path: string) => 'file' | 'folder' | 'nothing'
+  readonly kindOf: (path: string) => 'file' | 'folder' | 'nothing' | 'denied'
   /** Only some of the files are given, so others may supply what is missing. */
   readonly partial?: boolean
   /** Returns the agent's previous role from a data directory. If omitted, it is unknown. */
