@@ -14,6 +14,7 @@ const decisions = {
   /** Without the word, the command would act on or report about something else than the user named. */
   error: [
     ...['agent', 'ready', 'stop', 'leave', 'checks', 'maint: -enable', 'monitor', 'changes', 'debug', 'explain: web'],
+    ...['plan', 'plan: old new'],
     ...['catalog nodes', 'catalog services', 'event: -name=deploy payload', 'init', 'keygen', 'keyring: -install=a'],
     ...['kv get: a', 'kv put: a b', 'kv delete: a', 'kv export: a', 'kv import: []', 'kv sync: . a'],
     ...['template', 'template reload', 'template stop', 'remove: n1', 'force-leave: n1', 'rtt: n1 n2'],
@@ -31,7 +32,9 @@ const decisions = {
   ],
   /** The command changes nothing, and its output has everything that the word could have selected. */
   note: [
-    ...['info', 'version', 'members', 'services list', 'catalog datacenters', 'template status', 'plan', 'reload'],
+    ...['info', 'version', 'members', 'services list', 'catalog datacenters', 'template status'],
+    // It rejects a path that the agent does not read; test/e2e/edits.test.ts has that case.
+    'reload',
     ...['operator raft list-peers', 'operator autopilot get-config', 'operator autopilot state'],
     ...['token', 'policy', 'role', 'auth-method', 'binding-rule', 'templated-policy'].map(noun => `acl ${noun} list`),
   ],

@@ -39,6 +39,8 @@ void t.test('reload shows what the watcher has applied, as far as the token may 
   t.match(JSON.parse((await run(root, 'reload', '-format=json')).out), {
     AlreadyApplied: [{ At: String, Changes: [{ Op: 'add', ID: 'web3' }], Settings: ['node_meta'] }],
   })
+  t.match(await run(root, 'reload', path.join(agent.conf, 'web3.json')), { code: 0, err: /^note: .* ignores/ })
+  t.match(await run(root, 'reload', 'next'), { code: 1, out: /^$/, err: /does not read "next"; it reloads .*conf\n/ })
   const hidden = await run(operator, 'reload')
   t.strictSame([hidden.out.includes('node_meta'), hidden.out.includes('web3')], [true, false])
 })

@@ -22,6 +22,8 @@ export const command: CliCommand = {
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
+    if (flags.positional.length > 0)
+      await (await import('./reload-arguments.js')).assertAgentPaths(client, flags.positional, io.cwd)
     const response = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
     const { status, body } = response
     // Consul agents return an empty body.
