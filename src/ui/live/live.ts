@@ -1,5 +1,5 @@
 import { signal, type Signal } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { urlOf, withQuery } from '../api.js'
 import { credentials, token } from '../session.js'
 import { bodyAfter, EventReader, type ResponseEvent } from './events.js'
@@ -50,7 +50,7 @@ let scheduled: ReturnType<typeof setTimeout> | undefined
  * is open only while the page is visible. An undefined path requests nothing.
  */
 export function useLive<Data>(path: string | undefined): Live<Data> {
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (path === undefined) return
     const entry = entryOf(path)
     entry.users++
@@ -63,20 +63,18 @@ export function useLive<Data>(path: string | undefined): Live<Data> {
   return path === undefined ? loading : (entryOf(path).response.value as Live<Data>)
 }
 
-/** An entry has no user between a render and its effect, so only the least recently rendered ones may be evicted. */
 function entryOf(path: string): WatchedRequest {
-  const entry = watched.get(path) ?? {
-    path,
-    response: signal<Live<unknown>>(loading),
-    users: 0,
-    body: '',
-    index: undefined,
-  }
-  watched.delete(path)
+  const known = watched.get(path)
+  if (known !== undefined) return known
+  const entry = { path, response: signal<Live<unknown>>(loading), users: 0, body: '', index: undefined }
   watched.set(path, entry)
-  const unused = [...watched.values()].filter(({ users }) => users === 0)
-  for (const old of unused.slice(0, -maxCached)) watched.delete(old.path)
   return entry
+}
+
+/** Must run in a task of its own: during a render, an entry that a component has read has no user yet. */
+function evictUnused(): void {
+  const unused = [...watched.values()].filter(({ users }) => users === 0)
+  for (const { path } of unused.slice(0, -maxCached)) watched.delete(path)
 }
 
 /** Syncs the connection with the requests in use after `delay` milliseconds, unless a sync is already due sooner. */
@@ -85,6 +83,7 @@ function update(delay: number): void {
   else if (scheduled !== undefined) return
   scheduled = setTimeout(() => {
     scheduled = undefined
+    evictUnused()
     const active = [...watched.values()].filter(({ users }) => users > 0)
     if (document.hidden || active.length === 0) disconnect()
     else if (
