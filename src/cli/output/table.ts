@@ -11,66 +11,69 @@ export interface TableLayout {
   readonly style?: ((row: number, column: number, text: string) => Style | undefined) | undefined
 }
 
-/** No column shrinks below this width, even if the table is then wider than the terminal. */
-const minWidth = 8
-/** The last column often holds a sentence, so it shrinks below this width only if no other column can. */
-const preferredLastWidth = 24
+/** A column of sentences is not wrapped to less than this width. */
+const minTextWidth = 24
 const gap = '  '
+const continuation = '    '
 
 /**
  * Formats left-aligned columns separated by two spaces, with a newline after each row. Control characters are escaped
- * so that a cell cannot forge a row.
+ * so that a cell cannot forge a row. In a terminal, cells wrap between words, and the columns that still do not fit
+ * follow on an indented line.
  */
-export function table(rows: readonly (readonly string[])[], { width, style }: TableLayout = {}): string {
+export function table(rows: readonly (readonly string[])[], { width = Infinity, style }: TableLayout = {}): string {
   const cells = rows.map(row => row.map(printable))
-  const widths = fitted(naturalWidths(cells), width)
+  const widths = fitted(cells, width)
   const formatRow = (row: readonly string[], y: number): string => {
-    const columns = row.map((cell, x) => wrap(cell, widths[x] ?? 0))
+    const columns = row.slice(0, widths.length).map((cell, x) => wrap(cell, widths[x] ?? 0))
     const formatLine = (index: number): string => {
       const parts = columns.map((lines, x) => {
         const text = lines[index] ?? ''
         const cellStyle = style?.(y, x, row[x] ?? '')
-        const padding = x === row.length - 1 ? '' : ' '.repeat((widths[x] ?? 0) - text.length)
+        const padding = x === columns.length - 1 ? '' : ' '.repeat((widths[x] ?? 0) - text.length)
         return (cellStyle === undefined || text === '' ? text : styled(cellStyle, text)) + padding
       })
       return `${parts.join(gap)}\n`
     }
     const height = Math.max(1, ...columns.map(lines => lines.length))
-    return Array.from({ length: height }, (_, index) => formatLine(index)).join('')
+    const rest = row.slice(widths.length)
+    const below = rest.every(cell => ['', '-'].includes(cell))
+      ? []
+      : wrap(rest.join(gap), Math.max(1, width - continuation.length))
+    return [
+      ...Array.from({ length: height }, (_, index) => formatLine(index)),
+      ...below.map(line => `${continuation}${line}\n`),
+    ].join('')
   }
   return cells.map(formatRow).join('')
 }
 
-function naturalWidths(cells: readonly (readonly string[])[]): readonly number[] {
-  const widths: number[] = []
+function columnMaxima(cells: readonly (readonly string[])[], measure: (cell: string) => number): readonly number[] {
+  const maxima: number[] = []
   for (const row of cells)
-    row.forEach((cell, i) => {
-      widths[i] = Math.max(widths[i] ?? 0, cell.length)
+    row.forEach((cell, x) => {
+      maxima[x] = Math.max(maxima[x] ?? 0, measure(cell))
     })
-  return widths
+  return maxima
 }
 
-/** Shrinks the last column first, then the widest. */
-function fitted(natural: readonly number[], width: number | undefined): readonly number[] {
-  const widths = [...natural]
-  const last = widths.length - 1
-  if (width === undefined || last < 0) return widths
-  let excess = widths.reduce((sum, one) => sum + one, 0) + gap.length * last - width
-  const shrink = (column: number, min: number): void => {
-    const by = Math.max(0, Math.min(excess, (widths[column] ?? 0) - min))
-    widths[column] = (widths[column] ?? 0) - by
-    excess -= by
-  }
-  shrink(last, preferredLastWidth)
-  while (excess > 0) {
-    const others = widths.slice(0, last)
-    const [widest = 0, next = 0] = others.toSorted((a, b) => b - a)
-    if (widest <= minWidth) break
-    // Shrink to the width of the next widest column, or by one if they are equal.
-    shrink(others.indexOf(widest), Math.max(minWidth, Math.min(widest - 1, next)))
-  }
-  shrink(last, minWidth)
-  return widths
+/** Returns the widths of the columns that fit side by side. Spare room goes to the leftmost ones. */
+function fitted(cells: readonly (readonly string[])[], width: number): readonly number[] {
+  const natural = columnMaxima(cells, cell => cell.length)
+  const total = (widths: readonly number[]): number => widths.reduce((sum, one) => sum + one + gap.length, -gap.length)
+  if (total(natural) <= width) return natural
+  // An address or an ID stays whole. Only a word that needs more than half of the terminal is broken.
+  const minima = columnMaxima(cells, cell => {
+    const longestWord = cell.split(' ').reduce((max, word) => Math.max(max, word.length), 0)
+    return Math.min(Math.ceil(width / 2), Math.max(longestWord, Math.min(cell.length, minTextWidth)))
+  })
+  const shown = minima.filter((_, x) => x === 0 || total(minima.slice(0, x + 1)) <= width)
+  let spare = width - total(shown)
+  return shown.map((minimum, x) => {
+    const extra = Math.min(spare, (natural[x] ?? 0) - minimum)
+    spare -= extra
+    return minimum + extra
+  })
 }
 
 const statusStyles: ReadonlyMap<string, Style> = new Map([

@@ -22,7 +22,7 @@ t.test('a table of statuses is wrapped to the terminal width, and is not wrapped
     ['ID', 'Tags', 'Reason'],
     ['i'.repeat(30), 't'.repeat(200), 'r'.repeat(200)],
   ]
-  for (const width of [30, 60, 80, 100, 300, 1000]) {
+  for (const width of [5, 30, 60, 80, 100, 300, 1000]) {
     t.ok(
       table(wide, layout(width))
         .trimEnd()
@@ -31,9 +31,7 @@ t.test('a table of statuses is wrapped to the terminal width, and is not wrapped
       `${width} columns`,
     )
   }
-  t.match(table(wide, layout(80)), /^i{26} {2}t{26} {2}r{24}$/m, 'the widest column shrinks')
   t.equal(table(wide, layout(1000)), table(wide), 'a table that fits is not wrapped')
-  t.match(table(wide, layout(5)), /^i{8} {2}t{8} {2}r{8}$/m, 'columns have a minimum width')
   t.equal(table([]), '')
   t.equal(table([['a\u001b[2J', 'b\nc']]), 'a\\u001b[2J  b\\nc\n')
 })
@@ -45,14 +43,35 @@ t.test('a table wraps its cells to the terminal width, at spaces where it can', 
     ['db', '-'],
   ]
   t.strictSame(table(rows, { width: 34 }).split('\n'), [
-    'ID        Message',
-    '  012345  the check of web is',
-    '6789      critical: connection',
-    '          refused',
-    'db        -',
+    'ID            Message',
+    '  0123456789  the check of web is',
+    '              critical: connection',
+    '              refused',
+    'db            -',
     '',
   ])
   t.equal(table(rows, { width: 62 }), table(rows), 'a table that fits is unchanged')
+})
+
+t.test('a table that is too wide breaks no word, and continues on an indented line', async t => {
+  const rows = [
+    ['ID', 'Address', 'Status', 'Origin', 'Reason'],
+    ['payments-api', '10.0.12.34:8080', 'maintenance', 'conf/payments-api.json5:1', 'maintenance: new disk'],
+    ['db', '10.0.0.1', 'passing', '-', '-'],
+  ]
+  t.strictSame(
+    table(rows, { width: 60 })
+      .split('\n')
+      .map(line => line.trimEnd()),
+    [
+      'ID            Address          Status',
+      '    Origin  Reason',
+      'payments-api  10.0.12.34:8080  maintenance',
+      '    conf/payments-api.json5:1  maintenance: new disk',
+      'db            10.0.0.1         passing',
+      '',
+    ],
+  )
 })
 
 t.test('commands wrap their tables in a terminal, and print one line for each row to a pipe', async t => {
