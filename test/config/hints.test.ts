@@ -220,7 +220,7 @@ const described: readonly (readonly [string | Build, unknown, RegExp])[] = [
   ['nodes.*.address', 'db:5432', /as the port of the node's service$/],
   ['check.notes', 'it has an interval, but no kind', /^set one of /],
   [() => ({ watches: [{ ...handler, args: ['true'] }] }), undefined, /^remove "http_handler_config"/],
-  ['service', { name: 'web', port: 80, prot: 80 }, /^"port" is already set/],
+  ['service', { name: 'web', port: 80, prot: 80 }, /"port"\? If you have written both, remove this key/],
   ['acl_tokn', 'a', /is deprecated; use acl.tokens.default$/],
   ['check.header.Authorization', 'hunter2hunter2', /write \["\*+"\], with the hidden part filled in/],
 ]

@@ -42,6 +42,8 @@ const suspicious: readonly (readonly [string, unknown, string, unknown])[] = [
   ['check.args', ['test -d /'], 'command line', ['test', '-d', '/']],
   ['check.args', ['/bin/check --quick'], 'command line', ['/bin/check', '--quick']],
   ['check.args', ['$HOME/check', '1'], 'a variable', ['/home/me/check', '1']],
+  ['watches.*.args', '/bin/systemctl reload web', 'command line', ['/bin/systemctl', 'reload', 'web']],
+  ['watches.*.args', '/opt/check.sh 8080', 'command line', ['/opt/check.sh', '8080']],
   ['watches.*.args', 'systemctl reload web', 'command line', ['systemctl', 'reload', 'web']],
   ['retry_join.*', 'exec=~/servers dc1', 'starts with "~"', 'exec=/home/me/servers dc1'],
   ['addresses.http', '127.0.0.1 unix://~/http.sock', 'starts with "~"', '127.0.0.1 unix:///home/me/http.sock'],

@@ -78,11 +78,14 @@ export const command: CliCommand = {
 function rightForm(flags: ParsedFlags): string {
   const [word = ''] = flags.positional
   if (word === 'enable' || word === 'disable') return `write -${word}, with a dash`
+  // The word may be the rest of an unquoted reason, so it must not be proposed as a service.
+  if (flags.values.has('reason') || flags.values.has('service'))
+    return 'quote a reason that contains spaces, as in -reason="kernel update", and select one service with -service=ID'
   const others = [...flags.values]
-    .filter(([name]) => !['enable', 'disable', 'service'].includes(name))
+    .filter(([name]) => !['enable', 'disable'].includes(name))
     .map(([name, [value = '']]) => `-${name}=${name === 'token' ? 'TOKEN' : shellWord(value)}`)
   const words = [flagIsSet(flags, 'disable') ? '-disable' : '-enable', ...others, `-service=${shellWord(word || 'ID')}`]
-  return `select one service with -service, and quote a reason that contains spaces:\n    muster maint ${words.join(' ')}`
+  return `select one service with -service:\n    muster maint ${words.join(' ')}`
 }
 
 interface MaintenanceEntry {

@@ -46,7 +46,7 @@ export function unreadableByAgent(
     code: 'unreadable',
     at: { file, line: 1, column: 1 },
     message: `the agent's user "${checked?.name}" cannot read ${file}`,
-    hint: `make it and its directories readable, for example with "chmod g+r FILE", and "chgrp ${checked?.gid} FILE" if it has another group`,
+    hint: `make it and its directories readable, for example with "chmod g+rX FILE", and "chgrp ${checked?.gid} FILE" if it has another group`,
   }))
 }
 

@@ -63,7 +63,7 @@ const file: readonly FormRule[] = [
 const program: readonly FormRule[] = [
   {
     // A path may have spaces, as in `C:\Program Files\check.exe`, but no option or second path follows one.
-    pattern: /^[^/\\\s]+\s[^/\\]*$|\s(?:--?\w|\/|https?:)/,
+    pattern: /^[^/\\\s]+\s[^/\\]*$|\s(?:--?\w|\/|https?:)|^\S*(?:\/s?bin\/[^/\s]+|\.(?:sh|py|pl|rb|js))\s[^/]*$/,
     problem: 'looks like a command line, but is used as the name of a program',
     hint: 'write a list in which the program and each argument are separate strings',
     isFinal: true,

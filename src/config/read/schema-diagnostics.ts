@@ -185,7 +185,8 @@ function spellingHint(key: string, node: KeyNode | undefined, parent: Fields): s
       known.map(([name]) => name),
     )
   if (near === undefined) return undefined
-  if (Object.hasOwn(parent, near)) return `${quote(near)} is already set; remove this key`
+  // For a container, the other key may be a default that the user has not written.
+  if (Object.hasOwn(parent, near)) return `${didYouMean(near)} If you have written both, remove this key`
   const deprecated = node?.keys?.[near]?.deprecated
   return deprecated === undefined ? didYouMean(near) : `${quote(near)} is deprecated; ${deprecated}`
 }
