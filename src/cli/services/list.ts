@@ -1,3 +1,4 @@
+import { grouped } from '../../lib/data/grouped.js'
 import { flagValue } from '../../lib/process/flags.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { checkText, isMaintenance, type CheckRow } from './check-lines.js'
@@ -51,11 +52,13 @@ export const command: CliCommand = {
       readNodeAddress(client),
     ])
     const denied = new Map(denials.flatMap(denial => serviceIdOf(denial, checks).map(id => [id, denial] as const)))
+    const checksByService = grouped(Object.values(checks), ({ ServiceID }) => ServiceID)
+    const checksOf = (id: string) => [id, ''].flatMap(owner => checksByService.get(owner) ?? [])
     const rows = Object.values(services)
       .sort((a, b) => (a.ID < b.ID ? -1 : 1))
       .map(service => ({
         ...service,
-        ...(deniedStatus(denied.get(service.ID)) ?? serviceStatusOf(service.ID, Object.values(checks))),
+        ...(deniedStatus(denied.get(service.ID)) ?? serviceStatusOf(service.ID, checksOf(service.ID))),
       }))
     if (rows.length === 0) reportEmpty(io, hidden, !json && 'No services are registered with this agent.')
     if (json) printJson(io, rows)
