@@ -12,8 +12,8 @@ const optionalPath = /^\/v1\/(?:agent\/sync$|declared\/|internal\/)/
 
 /**
  * Whether a response could be mistaken for a result although nothing in it shows that an agent sent it. Every release
- * of muster sends an `X-Consul-` header. Consul omits it for unknown paths, and older versions also for writes. Other
- * error statuses than 404 are not in doubt: they fail the command anyway, and may come from a proxy.
+ * of muster sends an `X-Consul-` header. Consul omits it for unknown paths, and older versions also for writes. Errors
+ * other than an unknown path or method are not in doubt: they fail the command anyway, and may come from a proxy.
  */
 export const isInDoubt = (path: string, response: IncomingMessage): boolean =>
   !hasAgentHeader(response) && !isError(response) && !(response.statusCode === 404 && optionalPath.test(path))
@@ -21,7 +21,8 @@ export const isInDoubt = (path: string, response: IncomingMessage): boolean =>
 const hasAgentHeader = ({ headers }: IncomingMessage): boolean =>
   Object.keys(headers).some(name => name.startsWith('x-consul-'))
 
-const isError = ({ statusCode = 0 }: IncomingMessage): boolean => statusCode >= 400 && statusCode !== 404
+const isError = ({ statusCode = 0 }: IncomingMessage): boolean =>
+  statusCode >= 400 && ![404, 405, 501].includes(statusCode)
 
 /**
  * Requests the leader's address, which every agent provides without a token. Returns false if that request fails, since
