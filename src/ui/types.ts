@@ -161,6 +161,7 @@ export interface OverrideJson {
   readonly Kind: string
   readonly ID: string
   readonly ServiceID: string
+  readonly Service: string
   readonly Origin: string
   readonly Action: string
   readonly Since: string

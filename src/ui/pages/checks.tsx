@@ -75,7 +75,7 @@ function CheckDetails({
         <StatusMark status={Status} />
         <strong>{isAgentCheck ? words.ofNode : Name}</strong>
         <span class="faint">
-          {Type} {Interval !== '' && words.every(Interval)}
+          {Type} {!['', '0s'].includes(Interval) && words.every(Interval)}
         </span>
         {StatusSince !== undefined && (
           <span class="since">

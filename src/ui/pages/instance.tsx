@@ -55,7 +55,9 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
   const selectedCheck = queryParam('check')
   return (
     <>
-      {agentService.state === 'ready' && <Overrides node={Node.Node} serviceId={Service.ID} />}
+      {agentService.state === 'ready' && (
+        <Overrides node={Node.Node} isShown={({ ServiceID }) => ServiceID === Service.ID} />
+      )}
       <dl class="facts">
         {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}
         {!isRemoteDatacenter && (

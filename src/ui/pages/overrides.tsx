@@ -4,13 +4,19 @@ import { clockText } from '../components/time.js'
 import { texts } from '../texts.js'
 import type { OverrideJson } from '../types.js'
 
-const maxListed = 10
+const maxListed = 3
 
-/** A notice for each entry that differs from its file: those of this agent, or those of one instance on any node. */
-export function Overrides({ node = '', serviceId }: { readonly node?: string; readonly serviceId?: string }) {
+interface OverridesProps {
+  /** By default, the agent that serves the page. */
+  readonly node?: string
+  readonly isShown?: (override: OverrideJson) => boolean
+}
+
+/** A notice for each service or check of a node that differs from its file. */
+export function Overrides({ node = '', isShown = () => true }: OverridesProps) {
   const live = useLive<readonly OverrideJson[]>(withQuery('/v1/agent/overrides', { node }))
   const all = live.state === 'ready' ? live.data : []
-  const overrides = all.filter(({ ServiceID }) => serviceId === undefined || ServiceID === serviceId)
+  const overrides = all.filter(isShown)
   return (
     <>
       {overrides.slice(0, maxListed).map(({ Kind, ID, Origin, Action, Since }) => (

@@ -69,5 +69,10 @@ export async function overriddenService(t: Test, browser: Browser): Promise<void
   }
   await agent.api('/v1/agent/reload', { method: 'PUT' })
   await notice.waitFor({ state: 'detached' })
+  await agent.api('/v1/agent/service/deregister/web3', { method: 'PUT' })
+  await page
+    .getByRole('alert')
+    .filter({ hasText: /web3 is overridden.*deregistered it/ })
+    .waitFor()
   t.strictSame(errors, [])
 }
