@@ -25,6 +25,7 @@ const sources: Readonly<Record<string, string>> = {
   'Services without instances that a server remembers for those metrics': 'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Changes of automatic reloads that `reload` shows': 'agent/sources/files/recent-reloads maxRetainedChanges',
+  'Overridden entries that are a problem each': 'app/problems/config-problems maxOverrides',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',

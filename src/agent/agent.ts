@@ -299,6 +299,7 @@ export class Agent implements AgentApi {
     ])
     this.#components.aliases.close()
     this.#components.firstFailures.close()
+    this.#components.overrides.close()
     await this.#deps.persistence.close().finally(this.#closed.resolve)
   }
 

@@ -84,15 +84,21 @@ export class Registrations {
     }
   }
 
-  /** Registers or updates a service of a declarative source. */
-  declareService(source: SourceKind, { definition, origin }: DeclaredService): void {
+  /**
+   * Registers or updates a service of a declarative source.
+   * @param isRestored the source has declared it before, so taking it back from the API needs no warning
+   */
+  declareService(source: SourceKind, { definition, origin }: DeclaredService, isRestored = false): void {
     const { local, log, persistence } = this.#deps
     if (local.services().get(definition.id)?.origin.source === apiKind) {
       const owned = local.registered(definition.id)?.checks ?? []
-      log.warn(`a ${source.name} declares a service that was registered over the API: the ${source.name} wins`, {
-        service: definition.id,
-        at: source.describe(origin),
-      })
+      log[isRestored ? 'debug' : 'warn'](
+        `a ${source.name} declares a service that was registered over the API: the ${source.name} wins`,
+        {
+          service: definition.id,
+          at: source.describe(origin),
+        },
+      )
       this.#logDeleteFailure(persistence.deleteService(definition.id))
       for (const check of owned) {
         this.#takenOver.add(check.id)
@@ -110,7 +116,7 @@ export class Registrations {
   }
 
   /** Registers a standalone check of a declarative source. Logs and returns false if its service does not exist. */
-  declareCheck(source: SourceKind, { definition, origin }: DeclaredCheck): boolean {
+  declareCheck(source: SourceKind, { definition, origin }: DeclaredCheck, isRestored = false): boolean {
     const { local, log, persistence } = this.#deps
     if (definition.serviceId !== '' && !local.services().has(definition.serviceId)) {
       log.warn('a file declares a check of a service that does not exist', {
@@ -121,10 +127,13 @@ export class Registrations {
       return false
     }
     if (local.checks().get(definition.id)?.origin.source === apiKind) {
-      log.warn(`a ${source.name} declares a check that was registered over the API: the ${source.name} wins`, {
-        check: definition.id,
-        at: source.describe(origin),
-      })
+      log[isRestored ? 'debug' : 'warn'](
+        `a ${source.name} declares a check that was registered over the API: the ${source.name} wins`,
+        {
+          check: definition.id,
+          at: source.describe(origin),
+        },
+      )
       this.#logDeleteFailure(persistence.deleteCheck(definition.id))
     }
     this.#updateRunner({ put: toList(local.putCheck(definition, { source, at: origin }, this.#restore)), gone: [] })

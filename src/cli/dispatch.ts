@@ -3,7 +3,7 @@ import { flagIsSet, parseFlags, type FlagSpec } from '../lib/process/flags.js'
 import { didYouMean } from '../lib/text/hint.js'
 import { nearest } from '../lib/text/nearest.js'
 import { checkArgumentEncoding } from './input/argument-encoding.js'
-import { strayArguments } from './input/stray-arguments.js'
+import { ignoredArgumentsNote, strayArguments } from './input/stray-arguments.js'
 import type { CliCommand, CommandEntry } from './command.js'
 import { commands } from './commands.js'
 import { rootAdvice } from './config/permission.js'
@@ -54,7 +54,7 @@ async function runCommand(entry: CommandEntry, argv: readonly string[], io: Io):
     checkArgumentEncoding(argv)
     const flags = parseFlags(command.flags, argv, command.interspersed)
     const ignored = strayArguments(command, argv, flags.positional)
-    if (ignored.length > 0) io.err(`note: muster ${entry.name} takes no arguments and ignores ${ignored.join(' ')}\n`)
+    if (ignored.length > 0) io.err(ignoredArgumentsNote(entry.name, ignored))
     return await command.run(flags, io)
   } catch (error) {
     // System errors are not bugs, so print them without a stack trace.
@@ -106,7 +106,8 @@ function reportUnknownCommand(argv: readonly string[], io: Io): number {
       )
     return 1
   }
-  io.err(`"${first}" is not a muster command.${suggestion(first, '')}\n  muster help -all lists all commands\n`)
+  const advice = first.startsWith('-') ? ' Write the command first, and its options after it.' : suggestion(first, '')
+  io.err(`"${first}" is not a muster command.${advice}\n  muster help -all lists all commands\n`)
   return 127
 }
 

@@ -56,7 +56,7 @@ function valuesOf(change: DeclaredChange, secrets: SecretValues): readonly [befo
   ]
 }
 
-/** The services and checks inside a declaration, by label. */
+/** The services, checks and other parts of a declaration, by label. */
 type Parts = ReadonlyMap<string, unknown>
 
 function nodeParts(definition: ObjectDefinition | undefined): Parts {
@@ -67,10 +67,18 @@ function nodeParts(definition: ObjectDefinition | undefined): Parts {
   ])
 }
 
-const serviceParts = ({ checks }: ServiceDefinition): Parts =>
-  new Map(checks.map(check => [`check ${check.id}`, check]))
+/** The values of these fields are long, or may be secrets. */
+const serviceParts = (service: ServiceDefinition): Parts =>
+  new Map<string, unknown>([
+    ['meta', service.meta],
+    ['weights', service.weights],
+    ['enable_tag_override', service.enableTagOverride],
+    ['socket_path', service.socketPath],
+    ['token', service.token],
+    ...service.checks.map(check => [`check ${check.id}`, check] as const),
+  ])
 
-/** Names the services and checks that change, without their values: `add service db`. */
+/** Names the parts that change, without their values: `add service db`. */
 function changedParts(before: Parts, after: Parts): readonly string[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter(part => !isDeepStrictEqual(before.get(part), after.get(part)))
@@ -87,6 +95,7 @@ function partDetails(change: DeclaredChange): readonly string[] {
 
 /** Describes what a change does to those keys and parts, for `plan` and `reload`: `priority: 1 -> 2`. */
 export function changeDetails(change: DeclaredChange, secrets: SecretValues): readonly string[] {
+  if (change.op === 'add' && change.isRestored === true) return ['restored from its unchanged file']
   const [previous, next] = valuesOf(change, secrets)
   const [before, after] = [new Map(previous), new Map(next)]
   const values = [...new Set([...before.keys(), ...after.keys()])].flatMap(key => {

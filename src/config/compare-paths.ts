@@ -1,26 +1,28 @@
 import { createHash } from 'node:crypto'
+import { basename } from 'node:path'
 import { difference } from './difference.js'
 import { keyFileFindings } from './key-file-findings.js'
 import { keySourceOf, listKeyFiles } from './key-files.js'
 import { readKeyFile } from './read-key-file.js'
 import { maskExpanded } from './read/mask-diagnostics.js'
-import { maskedRestarts, settingsDifference } from './setting-keys.js'
+import { byReload, changedSettings, maskedRestarts } from './setting-keys.js'
 import type { ConfigLoad } from './source.js'
-import type { ConfigPlan, Declared, DeclaredObject, Diagnostic } from './types.js'
+import type { ConfigPlan, Declared, DeclaredChange, DeclaredObject, Diagnostic, NeedsRestart } from './types.js'
 import { loadOnce, type ConfigLoadOptions } from './validate.js'
 
 /** The largest value that etcd accepts. A file above the configured limit is reported as an error. */
 const maxValueSize = 10 * 2 ** 20
 
-/**
- * Returns what an agent that runs on one directory or file would change if it got the other one instead. `load` is that
- * of the new one, with the secrets of both.
- */
-export function comparePaths(
-  oldPath: string,
-  newPath: string,
-  options: ConfigLoadOptions,
-): { readonly plan: ConfigPlan; readonly load: ConfigLoad } {
+export interface PathComparison {
+  readonly plan: ConfigPlan
+  /** The old and the new value of every changed setting, whether or not it needs a restart. */
+  readonly settingValues: readonly NeedsRestart[]
+  /** The new configuration, with the secrets of both. */
+  readonly load: ConfigLoad
+}
+
+/** Returns what an agent that runs on one directory or file would change if it got the other one instead. */
+export function comparePaths(oldPath: string, newPath: string, options: ConfigLoadOptions): PathComparison {
   const [before, after] = [loadOnce([oldPath], options), loadOnce([newPath], options)]
   const { secrets, settings } = after
   for (const form of before.secrets.forms) secrets.add(form)
@@ -29,17 +31,18 @@ export function comparePaths(
     ...after.diagnostics,
     ...maskExpanded(settings === undefined ? [] : keyFileFindings(after.declared, settings), secrets),
   ]
-  const { live = [], needsRestart = [] } =
-    (before.settings && settings && settingsDifference(before.settings, settings, after.settingOrigin)) ?? {}
-  // What seems to be removed may be in an invalid file, and an agent would retain it.
-  const mayRemove = !after.diagnostics.some(isError)
-  const changes = difference(withKeyContents(before), withKeyContents(after)).filter(
-    ({ op }) => mayRemove || op !== 'remove',
-  )
-  return {
-    plan: { changes, settings: live, needsRestart: maskedRestarts(needsRestart, secrets), diagnostics },
-    load: after,
-  }
+  const changed = before.settings && settings && changedSettings(before.settings, settings, after.settingOrigin)
+  const settingValues = maskedRestarts(changed ?? [], secrets)
+  const { live, needsRestart } = byReload(settingValues)
+  const changes = difference(withKeyContents(before), withKeyContents(after)).filter(withoutRetained(after))
+  return { plan: { changes, settings: live, needsRestart, diagnostics }, settingValues, load: after }
+}
+
+/** An agent retains what an emptied file declared. While a file is invalid, anything may have moved into it. */
+function withoutRetained({ diagnostics }: ConfigLoad): (change: DeclaredChange) => boolean {
+  const hasErrors = diagnostics.some(isError)
+  const emptied = diagnostics.flatMap(({ code, at }) => (code === 'empty-file' && at ? basename(at.file) : []))
+  return change => change.op !== 'remove' || !(hasErrors || emptied.includes(basename(change.before.origin.file)))
 }
 
 const isError = ({ severity }: Diagnostic): boolean => severity === 'error'

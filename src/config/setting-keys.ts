@@ -123,31 +123,29 @@ const isLateAddress = (key: string, running: Settings, desired: Settings): boole
     )
   })
 
-/** Lists the changed settings: those that apply immediately, and those that need a restart, with their positions. */
-export function settingsDifference(
+/** Lists the changed settings with their positions and values. Secret values are redacted. */
+export function changedSettings(
   running: Settings,
   desired: Settings,
   origin: (key: string) => Origin | undefined,
-): { live: string[]; needsRestart: NeedsRestart[] } {
-  const live: string[] = []
-  const needsRestart: NeedsRestart[] = []
-  if (running === desired) return { live, needsRestart }
+): readonly NeedsRestart[] {
+  if (running === desired) return []
   const before = new Map(flattenSettings(running).map(({ key, value }) => [key, value]))
-  for (const { key, value } of flattenSettings(desired)) {
-    if (isDeepStrictEqual(before.get(key), value) || isLateAddress(key, running, desired)) continue
-    if (nodeAt(key.split('.'))?.reload === 'live') live.push(key)
-    else {
-      const at = origin(key)
-      needsRestart.push({
-        key,
-        running: redactValue(key, before.get(key)),
-        written: redactValue(key, value),
-        ...(at === undefined ? {} : { at }),
-      })
-    }
-  }
-  return { live, needsRestart }
+  return flattenSettings(desired).flatMap(({ key, value }) => {
+    if (isDeepStrictEqual(before.get(key), value) || isLateAddress(key, running, desired)) return []
+    const at = origin(key)
+    return { key, running: redactValue(key, before.get(key)), written: redactValue(key, value), ...(at && { at }) }
+  })
 }
+
+/** Divides changed settings into the keys that apply immediately, and those that need a restart. */
+export function byReload(changed: readonly NeedsRestart[]): { live: string[]; needsRestart: NeedsRestart[] } {
+  const isLive = ({ key }: NeedsRestart): boolean => nodeAt(key.split('.'))?.reload === 'live'
+  return { live: changed.filter(isLive).map(({ key }) => key), needsRestart: changed.filter(one => !isLive(one)) }
+}
+
+export const settingsDifference = (...args: Parameters<typeof changedSettings>): ReturnType<typeof byReload> =>
+  byReload(changedSettings(...args))
 
 /** Masks the values that references such as `${NAME}` have yielded. */
 export function maskedRestarts(all: readonly NeedsRestart[], secrets: SecretValues): readonly NeedsRestart[] {

@@ -204,6 +204,8 @@ export type ChangeOf<Kind, Entry> =
       readonly id: string
       readonly declared: Entry
       readonly before?: Entry
+      /** The file has not changed, but the agent lacked the entry or had it from the API. */
+      readonly isRestored?: true
     }
   | { readonly kind: Kind; readonly op: 'remove'; readonly id: string; readonly before: Entry }
 

@@ -42,14 +42,20 @@ for (const [name, before, after, expected] of [
   [
     'a changed service',
     { 'a.json': { service: web } },
-    { 'a.json': { service: { ...web, port: 81, tags: ['v2'], check: { ttl: '2m' } } } },
-    ['~ service web new/a.json:1', '    port: 80 -> 81', '    tags: none -> v2', '    change check service:web'],
+    { 'a.json': { service: { ...web, port: 81, tags: ['v2'], meta: { a: 'b' }, check: { ttl: '2m' } } } },
+    [
+      '~ service web new/a.json:1',
+      '    port: 80 -> 81',
+      '    tags: none -> v2',
+      '    change meta',
+      '    change check service:web',
+    ],
   ],
   [
     'changed settings',
     { 'a.json': { log_level: 'info' } },
     { 'a.json': { log_level: 'warn', ports: { dns: 53 } } },
-    ['~ setting log_level', 'new/a.json:1:36 ports.dns needs a restart: running 8600, file 53'],
+    ['~ setting ports.dns: 8600 -> 53 (needs a restart)', '~ setting log_level: info -> warn'],
   ],
   [
     'changed watches',
@@ -77,6 +83,14 @@ t.test('an error in NEW fails the plan, which then claims no removal', async t =
   const { code, out, err } = await plan(t, { 'a.json': { service: web } }, { 'a.json': { service: { nmae: 'web' } } })
   t.strictSame([code, out], [1, ''])
   t.match(err, /^new\/a\.json:1:\d+ error unknown-key[^]*The plan is incomplete/)
+})
+
+t.test('an emptied file removes nothing, as on a running agent', async t => {
+  t.match(await plan(t, { 'a.json': { service: web } }, { 'a.json': '' }), {
+    code: 0,
+    out: /^No changes/,
+    err: 'empty-file',
+  })
 })
 
 t.test('an invalid file in OLD is a warning, since the change may fix it', async t => {

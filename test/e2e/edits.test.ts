@@ -31,7 +31,7 @@ void t.test('reload shows what the watcher has applied, as far as the token may 
       'Applied automatically at T:',
       '  + service web3  conf/web3.json:2',
       '  ~ setting node_meta',
-      'This reload found nothing new.',
+      'The files have not changed since then.',
       'Configuration reload triggered: 0 added, 0 changed, 0 removed in T',
       '',
     ],
@@ -41,8 +41,16 @@ void t.test('reload shows what the watcher has applied, as far as the token may 
   })
   t.match(await run(root, 'reload', path.join(agent.conf, 'web3.json')), { code: 0, err: /^note: .* ignores/ })
   t.match(await run(root, 'reload', 'next'), { code: 1, out: /^$/, err: /does not read "next"; it reloads .*conf\n/ })
+  t.match(await run(root, 'reload', path.join(agent.conf, 'absent.json')), { code: 1 })
   const hidden = await run(operator, 'reload')
   t.strictSame([hidden.out.includes('node_meta'), hidden.out.includes('web3')], [true, false])
+  t.match(hidden.err, 'there are more changes, which this token may not read')
+  await run(root, 'services', 'deregister', '-id=web3')
+  t.match(await run(operator, 'plan'), { code: 2, out: /^Plan: 0 added/, err: 'there are more changes' })
+  t.match(await run(root, 'reload'), {
+    out: '+ service web3  conf/web3.json:2\n    restored from its unchanged file\n',
+    err: /^$/,
+  })
 })
 
 void t.test('explain names the invalid files that concern a service, also for root without a token', async t => {

@@ -55,6 +55,7 @@ void t.test('the API and the CLI report overrides to those who may read them, un
   t.match(await get('/v1/agent/services'), { web: { Port: 80 }, shop: { Port: 81 } })
   const rejected = await put('/v1/agent/service/deregister/web')
   t.match([rejected.status, await rejected.text()], [409, /^the service "web" is declared at .*web\.json:\d: change/])
+  await until('the rejection is logged', () => /request rejected: .*deregister\/web.*status=409/.test(agent.output()))
   t.match(await run('services', 'register', path.join(agent.conf, 'web.json')), { code: 0 }, 'an equal registration')
   const { shop: read } = (await get('/v1/agent/services')) as { shop: object }
   t.equal((await put('/v1/agent/service/register', read)).status, 200, 'what a client has read')

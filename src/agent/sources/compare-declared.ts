@@ -47,7 +47,8 @@ export function compareDeclared(
       const { origin } = declared
       if (!isRead(origin.file)) return
       const known = services.get(id)?.origin
-      if (known?.source !== source || !isComplete(declared)) missing.push({ kind: 'service', op: 'add', id, declared })
+      if (known?.source !== source || !isComplete(declared))
+        missing.push({ kind: 'service', op: 'add', id, declared, isRestored: true })
       else if (known.at !== origin) moved.push({ kind: 'service', id, at: origin })
     },
     check: (declared, id) => {
@@ -56,7 +57,8 @@ export function compareDeclared(
       const known = checks.get(id)?.origin
       if (known?.source === source) {
         if (known.at !== origin) moved.push({ kind: 'check', id, at: origin })
-      } else if (remains(definition.serviceId)) missing.push({ kind: 'check', op: 'add', id, declared })
+      } else if (remains(definition.serviceId))
+        missing.push({ kind: 'check', op: 'add', id, declared, isRestored: true })
     },
   })
   return { changes, missing, moved }

@@ -80,11 +80,13 @@ export class ServiceSources {
         && this.#mayRun(source, allChecks(change.declared.definition))
       )
         local.because(causeOf(source, change), () => {
-          registrations.declareService(source, change.declared)
+          registrations.declareService(source, change.declared, change.isRestored)
         })
     for (const change of changes)
       if (change.kind === 'check' && change.op !== 'remove' && this.#mayRun(source, [change.declared.definition]))
-        local.because(causeOf(source, change), () => registrations.declareCheck(source, change.declared))
+        local.because(causeOf(source, change), () =>
+          registrations.declareCheck(source, change.declared, change.isRestored),
+        )
     const removals = changes.filter(change => change.op === 'remove' || checkIdsRemovedBy(change).length > 0)
     const checks = removals.length === 0 ? undefined : checkIdsOf(effective)
     // A service that another source has taken over stays, but without the checks of this one.

@@ -36,11 +36,15 @@ export const configProblems =
     return [...inFiles, ...waiting]
   }
 
+/** Overrides that are a problem each. One more problem counts the rest. */
+const maxOverrides = 50
+
 /** The services and checks that differ from their files. */
 export const overrideProblems =
-  (agent: AgentApi): ProblemSource =>
-  caller =>
-    visibleOverrides(agent, caller).map(({ kind, id, action, at, since }) => ({
+  (agent: Pick<AgentApi, 'overrides' | 'settings'>): ProblemSource =>
+  caller => {
+    const overrides = visibleOverrides(agent, caller)
+    const problems = overrides.slice(0, maxOverrides).map(({ kind, id, action, at, since }): Problem => ({
       code: 'config-overridden',
       subject: `${kind} ${JSON.stringify(id)}`,
       cause: `it is declared at ${fileAndLine(at)}, but is overridden: a client ${action} it through the API at ${new Date(since).toISOString()}`,
@@ -48,3 +52,12 @@ export const overrideProblems =
       since,
       at,
     }))
+    if (overrides.length <= maxOverrides) return problems
+    const rest: Problem = {
+      code: 'config-overridden',
+      subject: 'configuration',
+      cause: `${overrides.length - maxOverrides} more services and checks are overridden; /v1/agent/overrides lists them`,
+      remedy: '"muster reload" restores all of them',
+    }
+    return [...problems, rest]
+  }

@@ -34,6 +34,10 @@ export interface ChangeReport {
   readonly NeedsRestart: readonly RestartRow[]
   readonly Diagnostics: readonly DiagnosticRow[]
   readonly ExpandsEnv?: boolean
+  /** ACLs have removed changes from the report. */
+  readonly HasHiddenChanges?: boolean
+  /** The values of all changed settings. Only set for a plan of two directories. */
+  readonly SettingValues?: readonly { readonly Key: string; readonly Old: unknown; readonly New: unknown }[]
   /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
   /** The automatic reloads of the last minute, oldest first. Only set for reloads. */
@@ -50,9 +54,22 @@ export function changeLines(report: ChangeReport, color: boolean): string {
     const line = printable(`${marks[Op]} ${`${Kind} ${ID}`.padEnd(width)}  ${Origin}`)
     return [color ? styled(styles[Op], line) : line, ...Details.map(detail => `    ${printable(detail)}`)]
   })
-  for (const key of report.Settings) lines.push(`~ setting ${key}`)
-  return [...lines, ...report.NeedsRestart.map(restartLine)].map(line => `${line}\n`).join('')
+  return [...lines, ...settingLines(report)].map(line => `${line}\n`).join('')
 }
+
+function settingLines({ Settings, NeedsRestart, SettingValues }: ChangeReport): readonly string[] {
+  if (SettingValues === undefined) return [...Settings.map(key => `~ setting ${key}`), ...NeedsRestart.map(restartLine)]
+  return SettingValues.map(({ Key, Old, New }) => {
+    const values = [Old, New].map(value => formatValue(orNone(value))).join(' -> ')
+    return printable(`~ setting ${Key}: ${values}${Settings.includes(Key) ? '' : ' (needs a restart)'}`)
+  })
+}
+
+/** A warning for standard error, or ''. */
+export const hiddenChangesNote = ({ HasHiddenChanges }: ChangeReport): string =>
+  HasHiddenChanges === true
+    ? "Warning: there are more changes, which this token may not read; they are not counted. To see them, run the command as root on the agent's machine, without a token.\n"
+    : ''
 
 /** A setting has no origin if no file sets it: it is back at its default, or derived from another one. */
 function restartLine({ Key, Running, Written, Origin }: RestartRow): string {

@@ -1,7 +1,8 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
-import { changeLines, changeSummary, type ChangeReport } from './changes.js'
+import { count } from '../../lib/text/count.js'
+import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport } from './changes.js'
 import { withRootAdvice } from './permission.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
@@ -52,9 +53,10 @@ export const command: CliCommand = {
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
       io.out(changeLines(report, io.color))
+      io.err(hiddenChangesNote(report))
       for (const preview of report.Templates ?? []) io.out(previewLines(preview))
       if (hasErrors && flags.positional.length > 0) io.err('The plan is incomplete until the errors are fixed.\n')
-      else io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}\n`)
+      else io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}${settingsSummary(report)}\n`)
     }
     if (hasErrors) return 1
     if (report.Templates?.some(preview => preview.Error !== '') === true) return 1
@@ -90,12 +92,18 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
     import('../../config/index.js'),
     import('./expansion.js'),
   ])
-  const { plan, load } = comparePaths(oldPath, newPath, expansionOf(flags, io))
-  return configPlanJson({ ...plan, diagnostics: plan.diagnostics.map(withRootAdvice) }, load)
+  const { plan, settingValues, load } = comparePaths(oldPath, newPath, expansionOf(flags, io))
+  return {
+    ...configPlanJson({ ...plan, diagnostics: plan.diagnostics.map(withRootAdvice) }, load),
+    SettingValues: settingValues.map(({ key, running, written }) => ({ Key: key, Old: running, New: written })),
+  }
 }
 
-const isEmpty = ({ Changes, Settings, NeedsRestart }: ChangeReport): boolean =>
-  Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
+const settingsSummary = ({ SettingValues = [] }: ChangeReport): string =>
+  SettingValues.length === 0 ? '' : `; ${count(SettingValues.length, 'setting')} changed`
+
+const isEmpty = ({ Changes, Settings, NeedsRestart, HasHiddenChanges }: ChangeReport): boolean =>
+  HasHiddenChanges !== true && Changes.length === 0 && Settings.length === 0 && NeedsRestart.length === 0
 
 function previewLines({ Destination, Diff, Error, Warning }: TemplatePreviewRow): string {
   if (Error + Warning !== '') return `\n${Destination} would not be written: ${Error}${Warning}\n\n`

@@ -1,7 +1,7 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
-import { changeLines, changeSummary, type ChangeReport } from './changes.js'
+import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport } from './changes.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import { localTime } from '../changes/local-time.js'
@@ -18,12 +18,13 @@ export const command: CliCommand = {
     [1, 'a file was rejected, the sync of a declared service or check was denied, or the request failed'],
   ],
   examples: [['muster reload', 'show the effect of an edit, and restore services that the API has overridden']],
+  interspersed: true,
   flags: [formatFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
     const client = await ApiClient.connect(flags, io)
     if (flags.positional.length > 0)
-      await (await import('./reload-arguments.js')).assertAgentPaths(client, flags.positional, io.cwd)
+      await (await import('./reload-arguments.js')).checkReloadArguments(client, flags.positional, io)
     const response = await client.request('PUT', '/v1/agent/reload', { format: 'json' })
     const { status, body } = response
     // Consul agents return an empty body.
@@ -46,6 +47,7 @@ export const command: CliCommand = {
     }
     for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
     io.out(alreadyAppliedLines(report, io.color) + changeLines(report, io.color))
+    io.err(hiddenChangesNote(report))
     if (denials.length > 0) io.err(denialWarnings(denials))
     if (!isApplied) {
       io.err(
@@ -66,16 +68,25 @@ export const command: CliCommand = {
   },
 }
 
+/** The changes that are printed for each second of automatic reloads. */
+const maxApplied = 20
+
 /** The lines are indented, so that a script which parses the changes of this reload does not match them. */
 function alreadyAppliedLines(report: ChangeReport, color: boolean): string {
   const now = new Date()
   const sections = [...grouped(report.AlreadyApplied ?? [], ({ At }) => localTime(At, now))].map(([time, reloads]) => {
     const [Changes, Settings] = [reloads.flatMap(one => one.Changes), reloads.flatMap(one => one.Settings)]
-    const lines = changeLines({ ...report, Changes, Settings, NeedsRestart: [] }, color)
+    const shown = changeLines({ ...report, Changes: Changes.slice(0, maxApplied), Settings, NeedsRestart: [] }, color)
+    const omitted = Changes.length - maxApplied
+    const lines = omitted > 0 ? `${shown}and ${omitted} more, which -format=json lists\n` : shown
     return `Applied automatically at ${time}:\n${lines.replaceAll(/^(?=.)/gm, '  ')}`
   })
-  const isNothingNew = sections.length > 0 && report.Changes.length + report.Settings.length === 0
-  return sections.join('') + (isNothingNew && report.Outcome === 'applied' ? 'This reload found nothing new.\n' : '')
+  const isNothingNew =
+    report.Outcome === 'applied'
+    && report.HasHiddenChanges !== true
+    && report.Changes.length + report.Settings.length === 0
+  const tail = sections.length > 0 && isNothingNew ? ['The files have not changed since then.\n'] : []
+  return [...sections, ...tail].join('')
 }
 
 function parse(body: string): ChangeReport | undefined {

@@ -159,9 +159,12 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
   const isPartial = listing.isPartial || verdict.Cause === 'permission'
   const isComplete = !isPartial && listing.error === undefined
   const isAbsent = instances.length === 0 && verdict.Kind === 'service' && verdict.Cause === '' && dc === ''
+  const [overrides = [], errors = []] = dc === '' && service !== '' ? await fileNotes(client, service, instances) : []
+  const isUnknown = isAbsent && isComplete && overrides.length === 0
   const notes = [
-    ...(isAbsent && isComplete ? await similarNameNotes(client, service) : []),
-    ...(dc === '' && service !== '' ? await fileNotes(client, service, instances) : []),
+    ...(isUnknown ? await similarNameNotes(client, service) : []),
+    ...overrides,
+    ...errors,
     ...declarations,
     ...(verdict.Warnings ?? []).map(({ Cause, Remedy }) => `${Cause} (${Remedy})`),
     ...silentNotes(health),
@@ -172,7 +175,7 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
     ...(isPartial && verdict.Kind === 'service'
       ? [`to see every instance, use a token with service:read on "${service}" and node:read`]
       : []),
-    ...(isAbsent && isComplete ? [elsewhereNote] : []),
+    ...(isUnknown ? [elsewhereNote] : []),
   ]
   const longerVerdicts = await readLongerVerdicts(client, verdict, isPlainName(verdict, service) ? instances : [])
   return { verdict, service, instances, longerVerdicts, isComplete, dns, notes }
@@ -181,20 +184,19 @@ export async function collectFacts(client: ApiClient, input: string): Promise<Fa
 const elsewhereNote =
   'if another node declares it, run this command there; with ACLs, pass a token that may read it and its nodes'
 
-async function fileNotes(
+function fileNotes(
   client: ApiClient,
   service: string,
   instances: readonly InstanceFacts[],
-): Promise<readonly string[]> {
+): Promise<[overrides: readonly string[], errors: readonly string[]]> {
   const otherNodes = instances.filter(({ isRemote }) => isRemote).map(({ node }) => node)
   const origins = instances.flatMap(({ declared, isRemote }) =>
     typeof declared === 'string' || isRemote === true ? [] : (declared.Origin ?? []),
   )
-  const notes = await Promise.all([
+  return Promise.all([
     overrideNotes(client, service, otherNodes),
     errorNotes(client, service, { origins, isAbsent: instances.length === 0 }),
   ])
-  return notes.flat()
 }
 
 async function readDns(client: ApiClient, localServices: readonly ServiceRow[], health: readonly HealthServiceRow[]) {

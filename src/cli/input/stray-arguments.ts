@@ -44,6 +44,9 @@ export function strayArguments(
   return positional
 }
 
+export const ignoredArgumentsNote = (command: string, words: readonly string[]): string =>
+  `note: muster ${command} takes no arguments and ignores ${words.join(' ')}\n`
+
 function flagIn({ flags }: CliCommand, word: string): FlagSpec | undefined {
   const [, name = ''] = /^--?([^=]+)/.exec(word) ?? []
   return flags.find(flag => flag.name === name || flag.aliases?.includes(name) === true)

@@ -46,7 +46,8 @@ export class ErrorResponses {
     }
     this.#callers.recordFailure(error, { method, path: fields.path })
     const { status, message } = rejectionOf(error, consul, this.#deps.isBootstrapped)
-    if (status >= 500) this.#failureLog.warn(error.code, { ...fields, status })
+    // A program may ignore the 409, and the operator must be able to find it.
+    if (status >= 500 || error.code === 'AGENT_DECLARED') this.#failureLog.warn(error.code, { ...fields, status })
     return text(message, status, [...(status === 503 ? ['Retry-After', '1'] : []), ...hintHeaders(error.hint)])
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from '../async/clock.js'
 import type { Logger } from './types.js'
 
-type Level = 'info' | 'warn'
+type Level = 'info' | 'warn' | 'error'
 type Fields = Readonly<Record<string, unknown>>
 
 /** Lines that are written at once. The summary of a larger burst replaces the rest. */

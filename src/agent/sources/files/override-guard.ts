@@ -99,7 +99,7 @@ function reject(kind: 'service' | 'check', { definition, origin }: DeclaredServi
     `the ${kind} ${JSON.stringify(definition.id)} is declared at ${fileAndLine(origin)}: change it there`,
     {
       status: 409,
-      hint: 'this agent has reject_api_overrides; to take a service out of DNS for a while, use maintenance mode',
+      hint: 'its agent has reject_api_overrides; to take a service out of DNS for a while, use maintenance mode',
     },
   )
 }

@@ -1,6 +1,6 @@
 import { fileAndLine } from '../../../config/index.js'
 import type { Clock } from '../../../lib/async/clock.js'
-import type { Logger } from '../../../lib/telemetry/index.js'
+import { BurstLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { Override } from '../../api.js'
 import type { LocalState } from '../../local-state.js'
 import { isSameCheck, type FileEntries } from './file-entries.js'
@@ -22,12 +22,17 @@ const keyOf = ({ kind, id }: EntryId): string => `${kind} ${id}`
 /** Tracks and logs the services and checks of config files that a client has deregistered or replaced. */
 export class Overrides {
   readonly #deps: OverridesDeps
+  readonly #log: BurstLog
   readonly #current = new Map<string, Override>()
   /** The entries that the request in progress has changed. */
   #changed: EntryId[] | undefined
 
   constructor(deps: OverridesDeps) {
     this.#deps = deps
+    this.#log = new BurstLog(deps.log, deps.clock, {
+      level: 'warn',
+      summary: 'more services and checks are overridden through the API',
+    })
     deps.local.subscribe(change => this.#changed?.push(change))
   }
 
@@ -57,8 +62,12 @@ export class Overrides {
     for (const override of this.all) this.#update(override)
   }
 
+  close(): void {
+    this.#log.flush()
+  }
+
   #update(entry: EntryId): void {
-    const { clock, log } = this.#deps
+    const { clock } = this.#deps
     const { kind, id } = entry
     const found = kind === 'service' ? this.#serviceDifference(id) : this.#checkDifference(id)
     const before = this.#current.get(keyOf(entry))
@@ -69,7 +78,7 @@ export class Overrides {
     const isNew = before?.action !== found.action
     this.#current.set(keyOf(entry), { ...found, since: before === undefined || isNew ? clock.now() : before.since })
     if (isNew)
-      log.warn(`a ${kind} is overridden through the API, and differs from its file`, {
+      this.#log.log(`a ${kind} is overridden through the API, and differs from its file`, {
         [kind]: id,
         action: found.action,
         at: fileAndLine(found.at),

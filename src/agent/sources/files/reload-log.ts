@@ -1,5 +1,6 @@
 import type { Diagnostic, LoadedFile, Origin } from '../../../config/index.js'
-import type { Counter, Gauge, Logger, Metrics } from '../../../lib/telemetry/index.js'
+import type { Clock } from '../../../lib/async/clock.js'
+import { BurstLog, type Counter, type Gauge, type Logger, type Metrics } from '../../../lib/telemetry/index.js'
 import { orNone } from '../../../lib/text/or-none.js'
 import type { ReloadReport } from '../../api.js'
 import { diagnosticIdentity, pendingRestartIdentity } from './first-seen.js'
@@ -17,6 +18,8 @@ export interface LoadTotals {
  */
 export class ReloadLog {
   readonly #log: Logger
+  /** Separate, so that many warnings never hide an error. */
+  readonly #bursts: Readonly<Record<Diagnostic['severity'] | 'resolved', BurstLog>>
   readonly #failures: Counter
   readonly #olderConfig: Gauge
   /** Diagnostics of the last load, by {@link diagnosticIdentity}. */
@@ -24,8 +27,13 @@ export class ReloadLog {
   /** Settings that needed a restart (with their new values) and files with pending removals, as of the last load. */
   #pending: ReadonlySet<string> = new Set()
 
-  constructor(log: Logger, metrics: Metrics) {
+  constructor(log: Logger, metrics: Metrics, clock: Clock) {
     this.#log = log
+    this.#bursts = {
+      error: new BurstLog(log, clock, { level: 'error', summary: 'more configuration errors' }),
+      warning: new BurstLog(log, clock, { level: 'warn', summary: 'more configuration warnings' }),
+      resolved: new BurstLog(log, clock, { level: 'info', summary: 'more configuration errors or warnings resolved' }),
+    }
     this.#failures = metrics.counter('reload.failures', 'reloads that could not apply all of the configuration')
     this.#olderConfig = metrics.gauge(
       'reload.older_config',
@@ -66,6 +74,10 @@ export class ReloadLog {
       })
   }
 
+  close(): void {
+    for (const burst of Object.values(this.#bursts)) burst.flush()
+  }
+
   #logDiagnostics({ diagnostics, cause }: ReloadReport, { files }: LoadTotals): void {
     const before = this.#known
     this.#known = new Map(diagnostics.map(diagnostic => [diagnosticIdentity(diagnostic), diagnostic]))
@@ -76,7 +88,7 @@ export class ReloadLog {
     const present = new Set(files.map(({ path }) => path))
     for (const file of filesWithErrors(before.values())) {
       if (!broken.has(file))
-        this.#log.info(
+        this.#bursts.resolved.log(
           present.has(file) ? 'configuration error resolved' : 'configuration error resolved: the file was removed',
           {
             file,
@@ -85,7 +97,7 @@ export class ReloadLog {
     }
     for (const [key, { severity, code, at, message }] of before) {
       if (severity === 'warning' && !this.#known.has(key))
-        this.#log.info('configuration warning resolved', { at: formatOrigin(at), code, found: message })
+        this.#bursts.resolved.log('configuration warning resolved', { at: formatOrigin(at), code, found: message })
     }
   }
 
@@ -118,8 +130,7 @@ export class ReloadLog {
       ...(hint === undefined ? {} : { hint }),
       ...(other === undefined ? {} : { other: formatOrigin(other) }),
     }
-    if (severity === 'error') this.#log.error('configuration error', fields)
-    else this.#log.warn('configuration warning', fields)
+    this.#bursts[severity].log(`configuration ${severity}`, fields)
   }
 }
 

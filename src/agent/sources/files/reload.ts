@@ -109,7 +109,7 @@ export class Reloader {
 
   constructor(deps: ReloaderDependencies) {
     this.#deps = deps
-    this.#log = new ReloadLog(deps.log, deps.metrics)
+    this.#log = new ReloadLog(deps.log, deps.metrics, deps.clock)
     this.#fileLog = new FileLog(deps.log, deps.clock)
     this.#recent = new RecentReloads(deps.clock)
     this.#load = deps.initial.load
@@ -202,6 +202,7 @@ export class Reloader {
     this.#waiting = undefined
     await this.#working
     this.#fileLog.close()
+    this.#log.close()
   }
 
   #next(): void {
@@ -228,7 +229,9 @@ export class Reloader {
     const update = this.#settingsUpdate(load)
     const restoresAll =
       paths === undefined || (update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides)
-    const changes = this.#update(load.declared, file => restoresAll || paths.has(file))
+    // The entries of a deleted file remain for a few seconds. They must not replace what a client has registered.
+    const waiting = new Set(load.waiting.map(({ path }) => path))
+    const changes = this.#update(load.declared, file => restoresAll || (paths.has(file) && !waiting.has(file)))
     this.#load = load
     this.#schedulePendingRemovals(load)
     if (update.settings !== this.#settings) {

@@ -130,7 +130,7 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'Show what a reload would change',
       details:
-        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. The lower-case fields are deprecated duplicates of the capitalized ones.',
+        '`ExpandsEnv` is true if the agent runs with `-config-expand-env`. `Templates` lists the new and changed templates, each with the `Diff` of its file. `HasHiddenChanges` is true if there are changes that the token may not read. The lower-case fields are deprecated duplicates of the capitalized ones.',
       requires: agentRead(deps),
       filtersBy: 'nothing',
       handler: request => plan(deps, request),
@@ -183,9 +183,10 @@ async function plan(
   const inCatalog = catalog.loaded
     ? await declarations?.plan({ declared: planned.declared, settings: planned.nextSettings }, caller)
     : undefined
+  const changes = [...planned.changes.filter(({ kind }) => kind !== 'key' || inCatalog === undefined), ...edited]
   const report = new ConfigFilter(caller, agent).plan({
     ...planned,
-    changes: [...planned.changes.filter(({ kind }) => kind !== 'key' || inCatalog === undefined), ...edited],
+    changes,
     diagnostics: [
       ...planned.diagnostics,
       ...maskExpanded([...diagnostics, ...(inCatalog?.diagnostics ?? [])], secrets),
@@ -194,6 +195,7 @@ async function plan(
   const reveal = revealTo(caller)
   return json({
     ...withLegacyFields(planJson(report, agent.expansion, inCatalog?.changes)),
+    ...(report.changes.length < changes.length && { HasHiddenChanges: true }),
     Templates: secrets.maskAll(previews.map(one => templatePreviewJson(one, reveal))),
   })
 }
@@ -221,7 +223,17 @@ async function reload({ agent, declarations }: RouteDeps, { query, caller }: Api
   const AlreadyApplied = agent.automaticReloads
     .map(one => automaticReloadJson({ ...one, changes: filter.changes(one.changes) }, agent.expansion.secrets))
     .filter(({ Changes, Settings }) => Changes.length + Settings.length > 0)
-  return json({ ...withLegacyFields(reloadJson(report, agent.expansion)), AlreadyApplied }, status)
+  const hasHidden = [unfiltered, ...agent.automaticReloads].some(
+    ({ changes }) => filter.changes(changes).length < changes.length,
+  )
+  return json(
+    {
+      ...withLegacyFields(reloadJson(report, agent.expansion)),
+      AlreadyApplied,
+      ...(hasHidden && { HasHiddenChanges: true }),
+    },
+    status,
+  )
 }
 
 /** `?keep`, a muster extension, persists the token unless the settings forbid it. */

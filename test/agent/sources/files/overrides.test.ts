@@ -183,6 +183,15 @@ t.test('an override outlasts edits of other files, and ends with an edit of its 
   t.notOk(agent.checks().has('alive'), 'the check that the edit removed is gone')
 })
 
+t.test("a client's registration outlasts the deletion of the file that declared its service", async t => {
+  const dirs = agentDirs(t, files)
+  const { agent } = await startWatching(t, dirs)
+  await register({ ...sameWeb, Port: 81 })(agent)
+  dirs.write('web.json', undefined)
+  await until('the deletion has taken effect', () => !agent.declared.services.has('web'))
+  t.strictSame([state(agent).web.port, agent.checks().has('alive'), overridden(agent)], [81, true, []])
+})
+
 t.test('turning on reject_api_overrides restores the entries of all files, also after a restart', async t => {
   const dirs = agentDirs(t, files)
   const { agent, stop } = await startWatching(t, dirs)

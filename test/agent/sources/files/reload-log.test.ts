@@ -2,6 +2,7 @@ import t from 'tap'
 import type { ReloadReport } from '../../../../src/agent/api.js'
 import { ReloadLog } from '../../../../src/agent/sources/files/reload-log.js'
 import type { Diagnostic } from '../../../../src/config/index.js'
+import { FakeClock } from '../../../support/fake-clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { RecordingMetrics } from '../../../support/recording-metrics.js'
 
@@ -20,7 +21,7 @@ function open(): {
   ) => readonly string[]
 } {
   const log = new RecordingLog()
-  const reloads = new ReloadLog(log, new RecordingMetrics())
+  const reloads = new ReloadLog(log, new RecordingMetrics(), new FakeClock())
   return {
     record(cause, diagnostics, files = ['a', 'b']) {
       const before = log.lines.length
@@ -87,10 +88,17 @@ t.test('the reload log omits empty lists, and shows a setting whose value is emp
   const log = new RecordingLog()
   const needsRestart = [{ key: 'log_file', running: 'x.log', written: '' }]
   const empty = { changes: [], settings: [], removalsWait: [], files: [], diagnostics: [] }
-  new ReloadLog(log, new RecordingMetrics()).record(
+  new ReloadLog(log, new RecordingMetrics(), new FakeClock()).record(
     { number: 1, cause: 'api', outcome: 'applied', at: 0, took: 0, needsRestart, ...empty },
     { services: 0, checks: 0, files: [] },
   )
   t.hasStrict(log.lines[0]?.fields, { running: 'x.log', written: 'none' })
   t.notOk(Object.hasOwn(log.lines[1]?.fields ?? {}, 'settings'))
+})
+
+t.test('many warnings are summarized, and do not hide an error', async t => {
+  const warnings = Array.from({ length: 200 }, (_, at) => finding('warning', `w${at}`, 1, 'odd'))
+  const lines = open().record('file', [...warnings, finding('error', 'a', 1, 'wrong')])
+  const shown = lines.filter(line => !line.startsWith('debug'))
+  t.strictSame([shown.length, shown.at(-1)], [51, 'error configuration error a:1:1'])
 })

@@ -173,7 +173,6 @@ t.test('a reload restores configured services and checks that an API client remo
     'a check is overridden through the API, and differs from its file',
     'a service is overridden through the API, and differs from its file',
     'a check is overridden through the API, and differs from its file',
-    'a file declares a service that was registered over the API: the file wins',
   ])
 })
 
