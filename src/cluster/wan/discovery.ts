@@ -131,7 +131,10 @@ export class WanDiscovery {
     const sender = readSender(body)
     resolveWanCaller(caller)
       .then(resolved => {
-        if (isTrusted(resolved)) this.applyFirstHandInfo(sender)
+        const known = this.#deps.known.get(sender.id)
+        // The sender's leave may have overtaken this ping, so only a response shows that it is back.
+        const mayBeLate = known?.status === 'left' && wanAddress(known.info) === wanAddress(sender)
+        if (isTrusted(resolved) && !mayBeLate) this.applyFirstHandInfo(sender)
         else this.#scheduleVerification(sender)
       })
       .catch((error: unknown) => {

@@ -100,6 +100,8 @@ export class Pings {
         { self: self() },
         { timeout: fixedTimings.wanPingTimeoutMs, signal: this.#closed.signal, token: aclToken() },
       )
+      // The server's leave has overtaken its response.
+      if (server.status === 'left' && server.since >= startedAt) return
       const now = clock.monotonic()
       const { self: responder, coordinate } = readPong(response)
       onFirstHandInfo(responder)

@@ -5,6 +5,7 @@ import t, { type Test } from 'tap'
 import { seconds } from '../../../src/lib/time/duration.js'
 import { initializeAcls } from '../../../src/acl/store/index.js'
 import { register, type ServiceQuery } from '../../../src/catalog/index.js'
+import { FakeClock } from '../../support/fake-clock.js'
 import { until } from '../../support/until.js'
 import {
   alive,
@@ -179,8 +180,14 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
     await east.start('e1', { reconnectTimeout: seconds(60) }),
     await east.start('e2', { reconnectTimeout: seconds(60) }),
   ]
-  const [w1, w2, w3] = [await west.start('w1'), await west.start('w2'), await west.start('w3')]
+  // w2 has no running timers, so its leave cannot overtake a list of servers that it has sent.
+  const [w1, w2, w3] = [
+    await west.start('w1'),
+    await west.start('w2', { clock: new FakeClock() }),
+    await west.start('w3'),
+  ]
   await w1.wan.join([e1.address])
+  await w2.wan.join([e1.address, e2.address])
   for (const server of [e1, e2])
     await waitForMembers(server, ...alive('e1.east', 'e2.east', 'w1.west', 'w2.west', 'w3.west'))
   await until('all are persisted', () => e1.catalog.wanServers.all().length === 3)
@@ -202,6 +209,19 @@ void t.test('a WAN server that leaves or is force-left is removed from the membe
   await until('the record of w3 is deleted', () => e1.catalog.wanServers.all().length === 1)
   await until('e2 no longer lists w3', () => !memberStatuses(e2).some(line => line.startsWith('w3')))
   t.ok(memberStatuses(e2).includes('w1.west alive'))
+})
+
+void t.test('a ping that arrives after the leave of its sender does not make that server a member again', async t => {
+  const [east, west] = datacenters(t, 'east', 'west') as [TestDatacenter, TestDatacenter]
+  const [e1, w1] = [await east.start('e1'), await west.start('w1', { clock: new FakeClock() })]
+  await w1.wan.join([e1.address])
+  const self = w1.info()
+  await w1.leave()
+  await e1.client.call(e1.address, 'wan/ping', { self })
+  t.strictSame(memberStatuses(e1), ['e1.east alive', 'w1.west left'])
+  await west.start('w1', { id: self.id, port: self.ports.wan })
+  await e1.client.call(e1.address, 'wan/ping', { self })
+  await waitForMembers(e1, ...alive('e1.east', 'w1.west'))
 })
 
 void t.test('the catalog record of a live WAN server is written again if it expires', async t => {
