@@ -80,8 +80,7 @@ t.test('member statuses track agents that stop, crash, pause, leave and rejoin',
             ),
         )
       }
-      // An agent can learn the first leader's address before it has that server's name.
-      t.match(first.output, /the leader has changed: node=(s\d|"") old="" new=127\.\S+:8300 reason=/)
+      t.match(first.output, /the leader has changed: node=s\d old="" new=127\.\S+:8300 reason=/)
       third.write('leave.json', { leave_on_terminate: true, performance: { leave_drain_time: '0s' } })
       await third.start()
       await cluster.waitForMembers({ s1: 'alive', s2: 'alive', s3: 'alive', c1: 'alive', c2: 'alive' }, [first])

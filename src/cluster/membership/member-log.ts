@@ -23,9 +23,10 @@ export interface MemberChange {
   readonly reason: string
 }
 
-/** A leader change, by Raft address ('' for none). `node` names the new leader, or else the old one. */
+/** A leader change, by Raft address ('' for none). */
 export interface LeaderChange {
-  readonly node: string
+  /** The name of the new leader, or else of the old one. It is absent if no member has that address. */
+  readonly node?: string
   readonly old: string
   readonly new: string
   readonly reason: string
@@ -33,6 +34,8 @@ export interface LeaderChange {
 
 /** Leader poll interval in milliseconds. */
 const pollIntervalMs = 1000
+/** An agent can learn a leader's address before that server is in its member list. The line waits this long for it. */
+const nameWaitMs = 15_000
 /**
  * Debounce time for member changes, in milliseconds. It grows with the cluster because each poll compares the full
  * member lists.
@@ -87,16 +90,17 @@ function reasonOf(old: MemberChange['old'], now: MemberChange['new']): string {
 /** Describes a leader change, or returns undefined if there is none. `members` is used to look up the name. */
 export function leaderChange(old: string, now: string, members: readonly Member[]): LeaderChange | undefined {
   if (old === now) return undefined
-  const nameOf = (raft: string): string =>
-    members.find(({ address, tags }) => tags.role === 'consul' && hostPort(address, Number(tags.port)) === raft)?.name
-    ?? ''
+  const raft = now === '' ? old : now
+  const server = members.find(
+    ({ address, tags }) => tags.role === 'consul' && hostPort(address, Number(tags.port)) === raft,
+  )
   const reason =
     now === ''
       ? 'no leader is known: an election is in progress, or too few servers are reachable'
       : old === ''
         ? 'it was elected'
         : 'another server was elected'
-  return { node: nameOf(now === '' ? old : now), old, new: now, reason }
+  return { ...(server && { node: server.name }), old, new: now, reason }
 }
 
 interface ChangeLogDeps {
@@ -115,6 +119,7 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, sig
   let members = membership.members()
   let leader = membership.leader()
   let wasSample = false
+  let namelessSince: number | undefined
   while (!signal.aborted) {
     const topic = catalog.members.topics.all()
     const at = topic.index
@@ -125,9 +130,16 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, sig
     wasSample = isSample
     // An agent that has left knows no leader, which is not worth a warning.
     if (nextMembers.find(({ id }) => id === self)?.status === 'left') return
-    logLeaderChange(leaderChange(leader, nextLeader, nextMembers), log)
+    // A leader that has just been removed is only in the previous list.
+    const change = leaderChange(leader, nextLeader, nextLeader === '' ? members : nextMembers)
+    const isNameless = change !== undefined && change.node === undefined && nextLeader !== ''
+    namelessSince = isNameless ? (namelessSince ?? clock.monotonic()) : undefined
+    if (namelessSince === undefined || clock.monotonic() - namelessSince >= nameWaitMs) {
+      logLeaderChange(change, log)
+      leader = nextLeader
+      namelessSince = undefined
+    }
     members = nextMembers
-    leader = nextLeader
     if (catalog.loaded) await catalog.wait(topic, at, pollIntervalMs, signal)
     // Also pause, because waits return immediately on a closed catalog.
     await pause(clock, catalog.loaded ? debounceDelay(members.length) : pollIntervalMs, signal)

@@ -58,8 +58,44 @@ void t.test("a leader change is logged with the leader's node name and a reason"
     reason: 'another server was elected',
   })
   t.matchStrict(leaderChange('192.0.2.2:8300', '', members), { node: 's2', new: '', reason: /^no leader is known/ })
-  t.matchStrict(leaderChange('', '192.0.2.9:8300', members), { node: '' })
+  t.strictSame(leaderChange('', '192.0.2.9:8300', members), {
+    old: '',
+    new: '192.0.2.9:8300',
+    reason: 'it was elected',
+  })
   t.end()
+})
+
+void t.test("the line of a leader change waits a limited time for the leader's name", async t => {
+  const clock = new FakeClock()
+  const store = openMemoryStore({ clock })
+  const catalog = await Catalog.open({ store, clock })
+  const log = new RecordingLog()
+  let members: readonly Member[] = []
+  let leader = ''
+  const membership = { members: () => members, leader: () => leader }
+  const running = logMembers({ self: 'id-me', catalog, clock, log, membership })
+  t.teardown(async () => {
+    running.close()
+    catalog.close()
+    await store.close()
+  })
+  const loggedWithin = async (ms: number) => {
+    await clock.advance(ms)
+    return log.lines
+      .splice(0)
+      .flatMap(({ message, fields }) => (/leader/.test(message) ? [[fields.node, fields.new]] : []))
+  }
+  leader = '192.0.2.1:8300'
+  t.strictSame(await loggedWithin(10_000), [])
+  members = [server('s1', '192.0.2.1')]
+  t.strictSame(await loggedWithin(2500), [['s1', leader]])
+  members = []
+  leader = ''
+  t.strictSame(await loggedWithin(2500), [['s1', '']], 'a leader that has been removed is named')
+  leader = '192.0.2.2:8300'
+  t.strictSame(await loggedWithin(14_000), [])
+  t.strictSame(await loggedWithin(60_000), [[undefined, leader]])
 })
 
 void t.test('each member status change is logged on one line, and a burst of such lines is capped', async t => {
