@@ -85,6 +85,29 @@ t.test('an empty log has a gap only on a server that has run before', async t =>
   }
 })
 
+t.test('a read returns the entries of its period, and each gap that overlaps it', async t => {
+  const clock = new FakeClock()
+  const start = clock.now()
+  const { changeLog, read } = startChangeLog({ clock })
+  const at = (seconds: number): string => new Date(start + seconds * 1000).toISOString()
+  changeLog.append(entry(clock, 'at 10', { Time: at(10) }))
+  changeLog.append(entry(clock, '20 to 40', { Kind: 'gap', Action: 'gap', Since: at(20), Time: at(40) }))
+  changeLog.append(entry(clock, 'at 50', { Time: at(50) }))
+  await clock.advance(60_000)
+  for (const [since, until, expected] of [
+    [0, 9, []],
+    [10, 10, ['at 10']],
+    [0, 20, ['at 10', '20 to 40']],
+    [25, 30, ['20 to 40']],
+    [40, 50, ['20 to 40', 'at 50']],
+    [41, 49, []],
+  ] as const) {
+    const { entries } = await read({ since: start + since * 1000, until: start + until * 1000 })
+    t.strictSame(names(entries), expected, `from ${since} s to ${until} s`)
+  }
+  await changeLog.close()
+})
+
 t.test('the files stay within max_bytes, and a reader learns that earlier changes were deleted', async t => {
   const { start, files } = onDisk(t)
   const { changeLog, entries, read } = start({ maxBytes: 1_000_000 })

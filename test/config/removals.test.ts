@@ -80,6 +80,17 @@ t.test('other files prolong the wait for up to 30 seconds, but not one that chan
   t.end()
 })
 
+t.test('a file that is deleted and copied again prolongs the wait, even if it had changed before', t => {
+  const conf = watchedConf(t, { 'a.json': services('a'), 'b.json': services('b') })
+  conf.change({ 'b.json': services('b', 'c') })
+  conf.change({ 'a.json': undefined, 'b.json': undefined })
+  conf.wait(2000)
+  conf.change({ 'b.json': services('b', 'd') })
+  t.match(ids(conf.wait(2999)), /^a b/)
+  t.equal(ids(conf.wait(1)), 'b d')
+  t.end()
+})
+
 t.test('a deleted file that returns invalid or empty has its last good content', t => {
   for (const content of ['{', '']) {
     const conf = watchedConf(t, { 'a.json': services('a') })

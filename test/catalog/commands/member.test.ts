@@ -81,6 +81,13 @@ void t.test("an agent gets a member's ID only if it replaces that one, and never
   t.equal(await outcomeOf(catalog, arrive({ ...server, server: false })), 'CLUSTER_ID_TAKEN')
 })
 
+void t.test("a second agent on a member's machine does not get its ID, even under the same name", async t => {
+  const { catalog, arrive } = await setup(t)
+  await catalog.execute(arrive(web))
+  const second = { ...web, ports: { ...web.ports, lan: web.ports.lan + 1 } }
+  t.equal(await outcomeOf(catalog, arrive(second)), 'CLUSTER_ID_IN_USE')
+})
+
 void t.test("a sync does not rename or readdress a member's node", async t => {
   const { catalog, arrive } = await setup(t)
   await catalog.execute(arrive(web))
