@@ -22,6 +22,8 @@ export async function dispatch(argv: readonly string[], io: Io): Promise<number>
     return 127
   }
   if (['-v', '-version', '--version'].includes(first)) return dispatch(['version', ...argv.slice(1)], io)
+  // Scripts read the list of commands from `muster help`.
+  if (first === 'help' && io.width === undefined) return help([...argv.slice(1), '-all'], io)
   if (isHelp(first)) return help(argv.slice(1), io)
   const entry = find(argv)
   if (entry !== undefined) return runCommand(entry, argv.slice(entry.name.split(' ').length), io)

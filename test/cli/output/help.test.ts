@@ -53,7 +53,10 @@ t.test('muster -h shows the commands of daily use and one line for each group', 
   t.strictSame(listed.toSorted(), [...daily.split(' '), ...new Set(groups)].sort())
   t.match(out, 'muster help -all')
   t.equal((await commandLine([], { width: 80 })).err, out)
-  t.equal((await commandLine(['--help', '--all'])).out, (await commandLine(['help', '-all'])).out)
+  const all = (await commandLine(['help', '-all'])).out
+  t.equal((await commandLine(['--help', '--all'])).out, all)
+  t.equal((await commandLine(['help'])).out, all, 'a script that reads "muster help" finds every command')
+  t.equal((await commandLine(['help'], { width: 80 })).out, out)
 })
 
 t.test('all help fits the terminal without losing a word, and is not wrapped for a pipe', async t => {
