@@ -115,7 +115,7 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   'text': recorded,
   'nginx': testedBy('test/ui/nginx.long.test.ts'),
   'powershell': testedBy('test/packaging/powershell.long.test.ts'),
-  'ts': testedBy('test/client/readme.long.test.ts'),
+  'ts': testedBy('test/client/readme.test.ts'),
   // Only diagrams may omit the language.
   '': ({ text }) => (/[─▶]/.test(text) ? [] : ['it needs a language']),
 }

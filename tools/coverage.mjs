@@ -2,7 +2,8 @@
 // Runs tests with V8 coverage and reports which lines of src/ they executed, including in agents that they started.
 // There is no threshold, and `npm test` does not collect coverage. Prints a table, writes coverage/index.html and exits
 // with the exit code of the tests.
-//   npm run coverage                             all tests
+//   npm run coverage                             the tests of `npm test`
+//   npm run coverage -- test                     all but the long tests
 //   npm run coverage -- test/dns/names.test.ts   only these files
 import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'

@@ -3,10 +3,7 @@
 //   types.ts               TypeScript types of a configuration file, after aliases are resolved
 //   keys.ts                every key with its kind, default, aliases, and whether a reload applies it
 //   node tools/generate.mjs   also writes schemas/check.schema.json for editors; a test fails if it is out of date
-import Ajv from 'ajv/dist/2020.js'
-import standalone from 'ajv/dist/standalone/index.js'
 import { build } from 'esbuild'
-import { compile } from 'json-schema-to-typescript'
 import { createHash } from 'node:crypto'
 import fs from 'node:fs'
 import path from 'node:path'
@@ -25,7 +22,7 @@ const validatorNames = namesBy(name => `validate${name[0].toUpperCase()}${name.s
 
 /**
  * Derives src/generated from the schemas: validators, types and key tables. Does nothing when this file, the schemas and
- * the keys of the check kinds are unchanged.
+ * the keys of the check kinds are unchanged, and then does not load the compilers, which takes half a second.
  */
 export async function generate() {
   const checks = await checkSchemaText()
@@ -127,6 +124,8 @@ function withoutAliases(schema) {
 }
 
 async function validators(schemas) {
+  const { default: Ajv } = await import('ajv/dist/2020.js')
+  const { default: standalone } = await import('ajv/dist/standalone/index.js')
   const ajv = new Ajv({
     allErrors: true,
     strict: true,
@@ -196,6 +195,7 @@ ${Object.values(validatorNames)
 }
 
 async function types(schemas) {
+  const { compile } = await import('json-schema-to-typescript')
   const [main, ...others] = Object.keys(validatorNames)
   // Drop the siblings of each $ref. With a description next to it, each use would become a separate type.
   const inlined = name => {

@@ -54,7 +54,7 @@ const notes = unreleased(changelog)
 check()
 
 const steps = [
-  ...(options.includes('--tested') ? [] : ['run npm run lint and npm test']),
+  ...(options.includes('--tested') ? [] : ['run npm run lint, npm test and npm run test:extended']),
   `write ${version} (now ${present}) to ${versionedFiles.slice(0, -1).join(', ')}`,
   `put ${notes.split('\n').filter(line => line.startsWith('- ')).length} entries of CHANGELOG.md under ${version} (${today})`,
   `make what people install, and its checksums, in ${folder}/ (npm run package)`,
@@ -69,6 +69,7 @@ if (dryRun) {
       run('npm', ['run', 'lint'])
       // A release must not skip tests.
       run('npm', ['test'], { env: { CI: 'true' } })
+      run('npm', ['run', 'test:extended'], { env: { CI: 'true' } })
     }
     writeVersion()
     run('npm', ['run', 'package', '--', ...nodes.map(node => `--node=${node}`)], { env: { SOURCE_DATE_EPOCH: epoch } })

@@ -1,6 +1,4 @@
-import fs from 'node:fs'
 import path from 'node:path'
-import { run } from '../support/run.js'
 
 /** Every release, oldest first, with the data format that it writes. */
 export const releases = [
@@ -22,19 +20,3 @@ export const isAtLeast = ({ version }: Release, first: Release['version']): bool
 
 /** The data directories and the snapshot that a release wrote, and their expected contents. */
 export const fixtureOf = (release: Release): string => path.resolve('test/fixtures/formats', nameOf(release))
-
-/** Builds a release from the git history, once, and resolves with the path of its program. */
-export async function buildRelease({ commit }: Release): Promise<string> {
-  const directory = path.resolve('node_modules/.cache/releases', commit)
-  const program = path.join(directory, 'dist/muster.js')
-  if (fs.existsSync(program)) return program
-  fs.mkdirSync(directory, { recursive: true })
-  // The release gets its own dependencies. It finds the build tools, which take longest to install, in this checkout.
-  const install = 'npm ci --omit=dev --prefer-offline --no-audit'
-  const script = `git archive "$1" | tar -x -C "$2" && cd "$2" && ${install} && npm run build`
-  const { code, err } = await run('bash', ['-o', 'pipefail', '-c', script, '-', commit, directory], {
-    timeout: 600_000,
-  })
-  if (code !== 0) throw new Error(`cannot build release ${commit} (is the clone shallow?): ${err}`)
-  return program
-}

@@ -1,4 +1,3 @@
-// @requires git-history npm tar
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import t, { type Test } from 'tap'
@@ -7,7 +6,8 @@ import { loopbackAddress } from '../support/loopback-address.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { ReleaseAgent } from './agent.js'
-import { buildRelease, isAtLeast, nameOf, type Release } from './releases.js'
+import { buildRelease } from './build-release.js'
+import { isAtLeast, nameOf, type Release } from './releases.js'
 import { aclSettings, managementToken, readAgent, readCatalog } from './sample-data.js'
 import { seedAgent, seedCatalog, seedDeclared, seedNamedPorts, untilContains } from './sample-data.js'
 

@@ -1,5 +1,6 @@
 import t from 'tap'
-import { buildRelease, releases } from '../compat/releases.js'
+import { buildRelease } from '../compat/build-release.js'
+import { releases } from '../compat/releases.js'
 import { checkRounds } from './check-rounds.js'
 import { rollingUpgrade } from './faults.js'
 

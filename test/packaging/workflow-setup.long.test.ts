@@ -4,7 +4,7 @@ import { createRunner, runJob } from './github-runner.js'
 import { addImages } from './runner-images.js'
 
 for (const [workflow, job, program] of [
-  ['ci.yml', 'gate', 'chromium'],
+  ['ci.yml', 'extended', 'chromium'],
   ['long.yml', 'long', 'kube-apiserver'],
 ] as const)
   t.test(`the workflow ${workflow} installs what its tests need on a clean machine`, async t => {

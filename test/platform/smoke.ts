@@ -3,7 +3,9 @@ import { execFileSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import fs from 'node:fs'
 import type { Test } from 'tap'
+import { errorCode } from '../../src/lib/errors.js'
 import { until } from '../support/until.js'
+import { startWebServer } from '../support/web-server.js'
 import { Machine, type System } from './machine.js'
 
 const commandLine = (words: readonly string[]): string => words.map(word => `"${word}"`).join(' ')
@@ -77,6 +79,21 @@ export async function smokeTests(t: Test, system: System): Promise<void> {
     t.match(await agent.cli('snapshot', 'save', machine.path('a backup.snap')), { code: 0 })
     t.match(await agent.cli('stop'), { code: 0, out: 'The agent has stopped' })
     t.equal(await agent.exited, 0)
+  })
+
+  await t.test('an instance is in DNS for as long as its HTTP check passes', async t => {
+    const web = await startWebServer(t)
+    const machine = new Machine(t, system)
+    const check = { http: `http://127.0.0.1:${web.port}/`, interval: '1s' }
+    machine.write('conf/web3.json', { service: { name: 'web', port: web.port, check } })
+    const agent = await machine.startAgent()
+    t.strictSame(await until('web is in DNS', () => agent.ports('web')), [web.port])
+    web.status = 503
+    t.equal(await agent.status('service:web', /503/), 'critical')
+    const isNotFound = (error: unknown): boolean => errorCode(error) === 'ENOTFOUND'
+    await until('web has left DNS', () => agent.ports('web').then(() => false, isNotFound))
+    web.status = 200
+    t.strictSame(await until('web is back in DNS', () => agent.ports('web')), [web.port])
   })
 
   await t.test('checks, watches and templates run programs and shell commands', async t => {

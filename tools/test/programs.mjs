@@ -33,6 +33,7 @@ export const packages = {
   'etcd': 'etcd-server',
   'etcdctl': 'etcd-client',
   'fish': 'fish',
+  'flock': 'util-linux',
   'git': 'git',
   'gzip': 'gzip',
   'haproxy': 'haproxy',
@@ -121,7 +122,7 @@ export function remedies(missing) {
   if (missing.includes('root') || missing.includes('own-network'))
     lines.push(
       'To run the tests that need root (a container also needs CAP_NET_ADMIN and CAP_SYS_ADMIN):',
-      '  sudo env "PATH=$PATH" npm test',
+      '  put sudo env "PATH=$PATH" before the command',
     )
   return lines
 }

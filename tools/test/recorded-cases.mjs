@@ -3,9 +3,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { split } from './tasks.mjs'
 
-const folder = 'test/conformance/cases'
-
-/** The areas that `npm test` also replays on an external etcd. They use most of the store's operations. */
+/** The areas that are also replayed on an external etcd. They use most of the store's operations. */
 const etcdAreas = ['kv', 'txn']
 
 /** How many cases one process replays, one after the other. */
@@ -14,12 +12,11 @@ const casesPerProcess = 5
 /** The agent picks a check's first run at random within its interval, and a case expects the status before that run. */
 const agent = 'node --random-seed=1 dist/muster.js'
 
-/** With `long`, every area is replayed on both stores. */
-export function replayTasks({ long }) {
-  const files = fs.readdirSync(folder).sort()
-  const areaOf = file => file.split(/[-.]/)[0]
+/** With `long`, every area is replayed on both stores. The quick suite's sample is replayed only on LMDB. */
+export function replayTasks(files, { long, isQuickSuite }) {
+  const areaOf = file => (isQuickSuite ? 'sample' : path.basename(file).split(/[-.]/)[0])
   return [...new Set(files.map(areaOf))].flatMap(area => {
-    const cases = files.filter(file => areaOf(file) === area).map(file => path.join(folder, file))
+    const cases = files.filter(file => areaOf(file) === area)
     return split(cases, casesPerProcess).flatMap((part, index) => {
       const name = `recorded cases: ${area}${index > 0 ? ` ${index + 1}` : ''}`
       const onEtcd = long || etcdAreas.includes(area) ? [taskOf(`${name} on etcd`, part, true)] : []
@@ -34,6 +31,8 @@ function taskOf(name, cases, onEtcd) {
   const flags = ['--jobs', '1', '--commands', 'build/test/support/command-line.js', ...(onEtcd ? ['--etcd'] : [])]
   return {
     names: [name],
+    cases,
+    programs: ['test/support/command-line.ts'],
     args: ['test/conformance/run.mjs', '--agent', agent, ...flags, ...cases],
     env: { NODE_EXTRA_CA_CERTS: '' },
     timeout: 600,

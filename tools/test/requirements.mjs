@@ -10,6 +10,7 @@ const modules = new Map()
 
 /**
  * `requires`: the programs of programs.mjs that it starts by a literal name, and the names in `// @requires NAME...` lines.
+ * `programs`: the files that it starts with `builtProgram`, which must be bundled too.
  * `unit`: the test requires at most a platform and starts no process, so it runs from the sources alone.
  */
 export function requirementsOf(file) {
@@ -17,7 +18,8 @@ export function requirementsOf(file) {
   for (const name of reached) for (const imported of readModule(name).imports) reached.add(imported)
   const all = [...reached].map(readModule)
   const requires = [...new Set(all.flatMap(module => module.requires))]
-  return { requires, unit: requires.every(name => name in platforms) && !all.some(module => module.spawns) }
+  const unit = requires.every(name => name in platforms) && !all.some(module => module.spawns)
+  return { requires, programs: all.flatMap(module => module.programs), unit }
 }
 
 function readModule(file) {
@@ -31,6 +33,7 @@ function readModule(file) {
         ...[...text.matchAll(programCall)].map(match => match[1]).filter(name => Object.hasOwn(packages, name)),
         ...[...text.matchAll(/^\/\/ @requires (.+)$/gm)].flatMap(match => match[1].split(' ')),
       ],
+      programs: [...text.matchAll(/\bbuiltProgram\(\s*'([^']+)'/g)].map(match => `${match[1]}.ts`),
       spawns: specifiers.includes('node:child_process'),
       imports: specifiers
         .filter(specifier => specifier.startsWith('.'))

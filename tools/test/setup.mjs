@@ -1,20 +1,18 @@
 #!/usr/bin/env node
 // Installs the missing programs of the system tests, as root on Debian or Ubuntu.
-//   npm run test:setup              for `npm test`
+//   npm run test:setup              for `npm run test:extended`
 //   npm run test:setup -- --long    for the long tests as well, some of whose programs need micromamba
-//   npm run test:setup -- FILE...   only for these test files
+//   npm run test:setup -- PATH...   only for these test files and folders
 import fs from 'node:fs'
 import path from 'node:path'
 import { environmentsOf, isAvailable, packagesOf, remedies, run, windowsNode } from './programs.mjs'
 import { requirementsOf } from './requirements.mjs'
+import { findTests, isLong } from './suites.mjs'
 
 const long = process.argv.includes('--long')
 const named = process.argv.slice(2).filter(arg => arg !== '--long')
-const all = fs
-  .readdirSync('test', { recursive: true })
-  .filter(name => name.endsWith('.test.ts') && (long || !name.endsWith('.long.test.ts')))
-  .map(name => path.join('test', name))
-const missing = (named.length > 0 ? named : all)
+const all = findTests('test').filter(file => long || !isLong(file))
+const missing = (named.length > 0 ? named.flatMap(findTests) : all)
   .flatMap(file => requirementsOf(file).requires)
   .filter(name => !isAvailable(name))
 const wanted = packagesOf(missing)

@@ -2,17 +2,16 @@
 import fs from 'node:fs'
 import { isAvailable } from './programs.mjs'
 import { requirementsOf } from './requirements.mjs'
+import { isLong } from './suites.mjs'
 
 /** A file that runs for this many seconds is slow: durations.json lists it, and it gets its own process. */
 export const slowSeconds = 15
 
 /** How many other files share a process. Loading Node.js, tap and muster takes longer than most of them. */
-const filesPerProcess = { unit: 16, system: 4 }
+const filesPerProcess = { unit: 32, system: 4 }
 
 /** Matches top-level code that uses the root test for more than `t.test`, such as `t.jobs = 4` or `start(t)`. */
 const usesRootTest = /^(?!import|\/|\s)(?!(?:void )?t\.test\().*\bt[.,)]/m
-
-export const isLong = file => file.endsWith('.long.test.ts')
 
 export function fileTasks(files, durations) {
   const isAlone = file =>
@@ -25,6 +24,20 @@ export function fileTasks(files, durations) {
     ...split(system, filesPerProcess.system),
     ...split(unit, filesPerProcess.unit),
   ].map(taskOf)
+}
+
+/** Deals the tasks to `count` shards that take about equally long, and returns those of one, the slowest first. */
+export function shardOf(tasks, durations, { index, count }) {
+  const estimate = name => (isLong(name) ? 300 : 3)
+  const secondsOf = ({ names, flat }) =>
+    names.reduce((sum, name) => sum + (durations[name] ?? (flat ? slowSeconds / 2 : estimate(name))), 0)
+  const shards = Array.from({ length: count }, () => ({ seconds: 0, tasks: [] }))
+  for (const task of tasks.toSorted((a, b) => secondsOf(b) - secondsOf(a))) {
+    const shortest = shards.reduce((a, b) => (b.seconds < a.seconds ? b : a))
+    shortest.seconds += secondsOf(task)
+    shortest.tasks.push(task)
+  }
+  return shards[index].tasks
 }
 
 /** Splits a list into the fewest parts of at most `max` items, of about equal length. */
@@ -40,8 +53,8 @@ function taskOf(names) {
     names,
     // tap derives the path of `t.testdir()` from the arguments, so they must differ between processes.
     args: ['--enable-source-maps', 'tools/test/run-files.mjs', names[0]],
-    env: { TEST_FILES: JSON.stringify(names), ...(!downloads && { NODE_EXTRA_CA_CERTS: '' }) },
-    timeout: Math.max(isLong(names[0]) ? 1800 : 600, Number(process.env.HISTORY_SECONDS ?? 0) + 180),
+    env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
+    timeout: Math.max(isLong(names[0]) ? 1800 : 900, Number(process.env.HISTORY_SECONDS ?? 0) + 180),
     unit: names.every(name => requirementsOf(name).unit),
     ownNetwork: needsOwnNetwork(names[0]),
   }

@@ -84,7 +84,7 @@ void t.test("the line of a leader change waits a limited time for the leader's n
     await clock.advance(ms)
     return log.lines
       .splice(0)
-      .flatMap(({ message, fields }) => (/leader/.test(message) ? [[fields.node, fields.new]] : []))
+      .flatMap(({ message, fields }) => (message.includes('leader') ? [[fields.node, fields.new]] : []))
   }
   leader = '192.0.2.1:8300'
   t.strictSame(await loggedWithin(10_000), [])

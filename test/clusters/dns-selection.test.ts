@@ -1,5 +1,6 @@
 import t from 'tap'
-import { buildRelease, releases } from '../compat/releases.js'
+import { buildRelease } from '../compat/build-release.js'
+import { releases } from '../compat/releases.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
 import { digAt } from '../support/dig.js'

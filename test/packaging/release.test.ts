@@ -106,7 +106,14 @@ t.test("the release script's --dry-run prints the steps and changes nothing", as
   const { directory, git, release, text } = await repository(t)
   const { code, out } = await release('0.2.0', '--dry-run')
   t.equal(code, 0)
-  for (const step of ['npm test', '0.2.0 (now 0.1.0)', '2 entries', 'npm run package', 'tag it v0.2.0'])
+  for (const step of [
+    'npm test',
+    'test:extended',
+    '0.2.0 (now 0.1.0)',
+    '2 entries',
+    'npm run package',
+    'tag it v0.2.0',
+  ])
     t.ok(out.includes(step), step)
   t.equal(await git('status', '--porcelain'), '')
   t.equal(await git('tag', '--list'), '')

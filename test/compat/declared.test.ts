@@ -4,7 +4,8 @@ import { transferLeader } from '../clusters/transfer-leader.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
-import { buildRelease, releases } from './releases.js'
+import { buildRelease } from './build-release.js'
+import { releases } from './releases.js'
 
 t.test('a cluster with a server of 0.2.0 loses no declared or written data, whichever server leads', async t => {
   const cluster = newCluster(t)

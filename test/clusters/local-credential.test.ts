@@ -1,8 +1,9 @@
-// @requires git git-history npm root
+// @requires root
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { buildRelease, releases } from '../compat/releases.js'
+import { buildRelease } from '../compat/build-release.js'
+import { releases } from '../compat/releases.js'
 import { program } from '../support/agent-process.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
 import { newCluster } from '../support/cluster.js'
