@@ -59,11 +59,10 @@ void t.test('an HTTP check turns critical when its service fails, and passes aga
 
 void t.test('closing the check runner stops running checks without reporting their results', async t => {
   const { runner, last, reports } = live()
-  runner.start(definition({ type: 'script', args: ['true'], ...timed }, { id: 'quick' }))
+  runner.start(definition({ type: 'script', args: [process.execPath, '-e', ''], ...timed }, { id: 'quick' }))
+  const args = [process.execPath, '-e', 'setTimeout(() => {}, 600_000)']
   for (let i = 0; i < 10; i++) {
-    runner.start(
-      definition({ type: 'script', args: ['sleep', '600'], interval: 1000, timeout: 600_000 }, { id: `slow${i}` }),
-    )
+    runner.start(definition({ type: 'script', args, interval: 1000, timeout: 600_000 }, { id: `slow${i}` }))
   }
   await until('the quick check has run', () => last.has('quick'))
   await runner.close()

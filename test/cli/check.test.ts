@@ -56,7 +56,7 @@ t.test('muster check runs script checks, and reports a script that times out as 
     ...more,
   })
   const file = fileOf(t, {
-    checks: [script('warns', 'echo low; exit 1'), script('hangs', 'sleep 60', { timeout: '100ms' })],
+    checks: [script('warns', 'echo low; exit 1'), script('hangs', 'kill -STOP $$', { timeout: '100ms' })],
   })
   t.match(await musterProcess(['check', file]), {
     code: 2,
