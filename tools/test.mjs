@@ -10,6 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { bundleProgram, bundleTests } from './bundle.mjs'
 import { generate } from './generate.mjs'
 import { inspectNode } from './package/node.mjs'
+import { buildIfChanged } from './test/if-changed.mjs'
 import { readOptions } from './test/options.mjs'
 import { isAvailable, platforms, remedies, run, windowsNode } from './test/programs.mjs'
 import { replayTasks } from './test/recorded-cases.mjs'
@@ -33,6 +34,11 @@ if (options.long) {
 }
 if (options['update-surface']) process.env.UPDATE_SURFACE = '1'
 
+const programPaths = {
+  sources: ['src', 'schemas', 'tools', 'package.json', 'tsconfig.json', 'node_modules/.package-lock.json'],
+  outputs: ['dist/muster.js', 'dist/chunks', 'dist/ui'],
+  stampFile: 'node_modules/.cache/muster/dist-stamp',
+}
 const durationsFile = 'tools/test/durations.json'
 const durations = JSON.parse(fs.readFileSync(durationsFile, 'utf8'))
 const results = []
@@ -98,7 +104,10 @@ async function buildFor(tasks) {
     ...tasks.flatMap(task => task.programs ?? []),
     ...files.flatMap(file => requirementsOf(file).programs),
   ]
-  await Promise.all([tasks.some(({ unit }) => !unit) && bundleProgram(), bundleTests([...files, ...programs])])
+  await Promise.all([
+    tasks.some(({ unit }) => !unit) && buildIfChanged(programPaths, bundleProgram),
+    bundleTests([...files, ...programs]),
+  ])
 }
 
 /** Runs tasks in order, at most `jobs` at a time. */
