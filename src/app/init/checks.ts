@@ -1,5 +1,6 @@
 // Decides whether an agent and its files allow `muster init`. Each check throws an error with status 409.
 
+import { isIP } from 'node:net'
 import {
   diagnosticLine,
   fileAndLine,
@@ -51,9 +52,10 @@ export function validSettings({ settings, diagnostics }: ConfigLoad): Settings {
   const error = diagnostics.find(({ severity }) => severity === 'error')
   if (error === undefined && settings !== undefined) return settings
   if (error?.code === 'many-addresses' || error?.code === 'no-address') {
-    const found = /one of (.*)/.exec(error.hint ?? '')?.[1]
+    // Only the hint lists the addresses, in quotes.
+    const found = (error.hint ?? '').split('"').filter(word => isIP(word) !== 0)
     throw cannotInit(
-      `this machine has ${found === undefined ? 'no private address' : `several private addresses: ${found}`}`,
+      `this machine has ${error.code === 'no-address' ? 'no private address' : `several private addresses: ${found.join(', ')}`}`,
       'specify the one that the other machines reach: muster init -bind=ADDRESS',
     )
   }
