@@ -20,7 +20,10 @@ const { findTests, heavyUnitTests, isRecordedCase, isUnitTest, quickSystemTests 
   quickSystemTests: readonly string[]
 }
 const { readOptions } = (await importTool('tools/test/options.mjs')) as { readOptions: (args: string[]) => Options }
-const { leftOut } = (await importTool('tools/test/summary.mjs')) as { leftOut: (options: Options) => string }
+const { leftOut, summarize } = (await importTool('tools/test/summary.mjs')) as {
+  leftOut: (options: Options) => string
+  summarize: (run: object) => { readonly text: string; readonly passed: boolean }
+}
 const { requirementsOf } = (await importTool('tools/test/requirements.mjs')) as {
   requirementsOf: (file: string) => { readonly requires: readonly string[]; readonly programs: readonly string[] }
 }
@@ -111,5 +114,15 @@ t.test('shards have each task once, the slowest first, and take about equally lo
     ['a', 'e', 'xy'],
     ['b', 'c', 'd'],
   ])
+  t.end()
+})
+
+t.test('the summary names each failed file with its first error', t => {
+  const failed = { name: 'a.test.ts', passed: 0, failed: 2, skips: [], errors: ['one > is equal\n  diff', 'two'] }
+  const results = [failed, { name: 'b.test.ts', passed: 1, failed: 0, skips: [], errors: [] }]
+  t.strictSame(summarize({ results, tests: ['a.test.ts', 'b.test.ts'], advice: [] }), {
+    text: 'failed:\n  a.test.ts: one > is equal\n\nTests of 2 files:\n1 passed, 2 failed',
+    passed: false,
+  })
   t.end()
 })

@@ -22,7 +22,10 @@ export function summarize({ results, tests, advice, skipsFail }) {
   const allSkips = results.flatMap(({ name, skips }) => skips.map(reason => `  ${name}: ${reason}`))
   const foreign = allSkips.filter(line => line.includes(otherPlatform))
   const skips = allSkips.filter(line => !foreign.includes(line))
-  const failures = results.filter(({ errors }) => errors.length > 0).map(({ name }) => `  ${name}`)
+  // A CI service may show only the end of a long log, so each failed file has the start of its first error.
+  const failures = results.flatMap(({ name, errors: [first] }) =>
+    first === undefined ? [] : `  ${name}: ${first.split('\n')[0].slice(0, 300)}`,
+  )
   const total = countOf => results.reduce((sum, result) => sum + countOf(result), 0)
   const passed = total(result => result.passed)
   // A file that fails outside of its tests counts as one failed test.
