@@ -74,5 +74,9 @@ export async function overriddenService(t: Test, browser: Browser): Promise<void
     .getByRole('alert')
     .filter({ hasText: /web3 is overridden.*deregistered it/ })
     .waitFor()
-  t.strictSame(errors, [])
+  // The page may still be requesting the restored definition when the service is deregistered.
+  t.strictSame(
+    errors.filter(error => !/status of 404.*\/v1\/agent\/service\/web3/.test(error)),
+    [],
+  )
 }
