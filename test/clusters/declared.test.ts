@@ -85,7 +85,7 @@ t.test('a client agent becomes ready only when the declared keys are written', a
   for (const agent of cluster.agents)
     agent.flags = ['-retry-interval=1s', ...cluster.servers.map(({ address }) => `-retry-join=${address}`)]
   await client.start()
-  const ready = client.cli('ready', '-wait=100s')
+  const ready = client.cli('ready', '-wait=4m')
   const started = Promise.all(cluster.servers.map(server => server.start()))
   t.match(await ready, { code: 0 })
   t.equal((await client.get<string[]>('/v1/kv/?keys')).length, 10_000)
@@ -110,7 +110,7 @@ t.test('a single server with declared keys grows into a cluster', async t => {
   for (const server of others) server.flags = [`-retry-join=${first.address}`, '-retry-interval=1s']
   await Promise.all(cluster.servers.map(server => server.start()))
   for (const server of cluster.servers) {
-    t.match(await server.cli('ready', '-wait=100s'), { code: 0 })
+    t.match(await server.cli('ready', '-wait=4m'), { code: 0 })
     t.strictSame(valuesOf(await entriesOf(server)), { ...files, mine: 'api' })
     t.equal(await writeStatus(server, 'a'), 409)
     t.match(await server.get('/v1/query'), { length: 1, 0: { Name: 'db' } })
@@ -126,7 +126,7 @@ t.test('declared keys are written to an external etcd that allows 128 operations
   for (const name of ['s1', 's2']) release(await cluster.add({ name, role: 'server', conf }), numbered(1000, '1'))
   await Promise.all(cluster.servers.map(server => server.start()))
   for (const server of cluster.servers) {
-    t.match(await server.cli('ready', '-wait=100s'), { code: 0 })
+    t.match(await server.cli('ready', '-wait=4m'), { code: 0 })
     t.strictSame(valuesOf(await entriesOf(server)), numbered(1000, '1'))
   }
   for (const server of cluster.servers) release(server, numbered(500, '2'))

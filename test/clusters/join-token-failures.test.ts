@@ -23,8 +23,6 @@ import {
   waitForReason,
 } from './enrolling-cluster.js'
 
-t.setTimeout(900_000)
-
 const giveToken = (machine: ClusterAgent, token: string): void => {
   fs.writeFileSync(path.join(machine.conf, 'join.token'), token)
 }

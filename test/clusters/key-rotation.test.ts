@@ -42,8 +42,6 @@ function load(agent: ClusterAgent): () => Promise<{ readonly failures: readonly 
   }
 }
 
-t.setTimeout(600_000)
-
 t.test('a three-server cluster rotates its encryption key without a failed lookup, read or write', async t => {
   // Long Raft timeouts, so that CPU starvation does not cause elections.
   const conf = { 'encrypt.json': { encrypt: testKeys.one }, 'raft.json': { performance: { raft_multiplier: 10 } } }

@@ -6,8 +6,6 @@ import { sendRequest, type TestRequestOptions } from '../http/support/send-reque
 import { newCluster } from '../support/cluster.js'
 import { until } from '../support/until.js'
 
-t.setTimeout((leakSeconds + 240) * 1000)
-
 void t.test(`no data leaks between ACL tokens through a client agent (${leakSeconds} s)`, async t => {
   const cluster = newCluster(t)
   const conf = { 'acl.json': sharedAccess }

@@ -76,7 +76,7 @@ async function restartServers(
 }
 
 export function testRollingUpgrade(release: Release): void {
-  void t.test(`a rolling upgrade from ${nameOf(release)} retains all data`, { timeout: 900_000 }, async t => {
+  void t.test(`a rolling upgrade from ${nameOf(release)} retains all data`, async t => {
     const old = await buildRelease(release)
     const agents = await cluster(t, release)
     const [s1, s2, s3, early, late] = agents as [ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent, ReleaseAgent]

@@ -1,8 +1,6 @@
 import t from 'tap'
 import { assertLinearizable, defaultSeconds as seconds } from './linearizability.js'
 
-t.setTimeout((seconds + 150) * 1000)
-
 t.test(`KV operations on three servers stay linearizable under ${seconds} s of failures`, t =>
   assertLinearizable(t, { seconds }),
 )

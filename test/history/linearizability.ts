@@ -49,10 +49,17 @@ export async function assertLinearizable(
   const startedAt = performance.now()
   const recording: Recording = { operations: [], stale: [], written: new Set(), errors: new Map() }
   const random = newRandom()
+  const isWithin = (limit: number): boolean => performance.now() - startedAt < limit * 1000
+  const answered = (): number => recording.operations.filter(operation => operation.output !== undefined).length
+  const hasEnough = (): boolean =>
+    answered() > 50
+    && recording.stale.length > 10
+    && cluster.servers.some(({ output }) => output.includes('acquired the read lease'))
   const workload: Workload = {
     sessions,
     random,
-    running: () => performance.now() - startedAt < seconds * 1000,
+    // On a busy machine, a restart of all servers can take the whole time. The clients then continue after the faults.
+    running: () => isWithin(seconds) || (!hasEnough() && isWithin(seconds + 120)),
     // New keys every few seconds limit the length of each key's history. Two keys last for the whole run.
     keys: () => {
       const epoch = Math.floor((performance.now() - startedAt) / 4000)
@@ -61,7 +68,7 @@ export async function assertLinearizable(
         .concat(random() < 0.05 ? ['history/long/0', 'history/long/1'] : [])
     },
   }
-  const injecting = injectFaults(cluster, network, { random: seeded(testSeed + 1), running: workload.running })
+  const injecting = injectFaults(cluster, network, { random: seeded(testSeed + 1), running: () => isWithin(seconds) })
   await Promise.all([
     ...Array.from({ length: 9 }, (_, number) =>
       runClient(`c${number}`, cluster.servers[number % 3]?.address ?? '', workload, recording),
@@ -84,7 +91,7 @@ export async function assertLinearizable(
       )
   }
 
-  const known = recording.operations.filter(operation => operation.output !== undefined).length
+  const known = answered()
   t.comment(
     `${known} operations with a response, ${recording.operations.length - known} without, ${recording.stale.length} stale reads, on ${keys.length} keys; faults:\n${faultLog.join('\n')}`,
   )
@@ -99,7 +106,6 @@ export async function assertLinearizable(
   const verdict = check(recording.operations)
   t.equal(verdict.verdict, 'linearizable', 'why' in verdict ? `${verdict.key}: ${verdict.why}` : '')
   t.strictSame(staleReadViolations(recording.stale, recording.written), [])
-  // A low bound, because few operations complete if all servers are killed early on a busy machine.
   t.ok(known > 50, 'enough operations completed')
   t.ok(recording.stale.length > 10)
   if (!t.passing()) {

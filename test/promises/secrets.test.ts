@@ -8,8 +8,6 @@ import { unpackTar } from '../support/unpack-tar.js'
 import { startCommand } from '../support/running-command.js'
 import { until } from '../support/until.js'
 
-t.setTimeout(120_000)
-
 /** The prefix of every secret in this test, and of nothing else. */
 const mark = '5ec2e700'
 const secret = (position: number): string => `${mark}-0000-4000-8000-${String(position).padStart(12, '0')}`

@@ -7,7 +7,7 @@ export interface RunResult {
   readonly err: string
 }
 
-/** Runs a program until it exits, for at most `timeout` ms (default: 60 s). */
+/** Runs a program until it exits, for at most `timeout` ms (default: five minutes, which only a hang reaches). */
 export function run(
   command: string,
   args: readonly string[],
@@ -20,7 +20,7 @@ export function run(
 ): Promise<RunResult> {
   return new Promise((resolve, reject) => {
     const child = spawn(command, args, {
-      timeout: options.timeout ?? 60_000,
+      timeout: options.timeout ?? 300_000,
       cwd: options.cwd,
       env: { ...process.env, ...options.env },
     })

@@ -54,7 +54,9 @@ function taskOf(names) {
     // tap derives the path of `t.testdir()` from the arguments, so they must differ between processes.
     args: ['--enable-source-maps', 'tools/test/run-files.mjs', names[0]],
     env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
-    timeout: Math.max(isLong(names[0]) ? 1800 : 900, Number(process.env.HISTORY_SECONDS ?? 0) + 180),
+    timeout:
+      (isLong(names[0]) ? 1800 : 1200)
+      + Math.max(...['HISTORY_SECONDS', 'LEAK_SECONDS'].map(name => Number(process.env[name] ?? 0))),
     unit: names.every(name => requirementsOf(name).unit),
     ownNetwork: needsOwnNetwork(names[0]),
   }

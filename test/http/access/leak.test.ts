@@ -7,8 +7,6 @@ import { startDnsOf } from './dns-of.js'
 import { leakSeconds, checkForLeaks, type SharedAgent } from './leaks.js'
 import { commonNode, tenants, type Tenant } from './tenants.js'
 
-t.setTimeout((leakSeconds + 120) * 1000)
-
 void t.test(
   `two ACL tokens with disjoint rules never see each other's data over HTTP or DNS (${leakSeconds} s)`,
   async t => {
