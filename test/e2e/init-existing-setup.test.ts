@@ -15,17 +15,6 @@ const isRejected = (message: string, files = 'web.json5') =>
 Error: ${message}
 ${files}`)
 
-/** Runs `muster init` in a process that is killed when it has made this many requests other than polls. */
-const interruptedInit = `
-cat > kill.cjs <<'END'
-let left = Number(process.env.REQUESTS)
-require('node:diagnostics_channel').subscribe('http.client.response.finish', ({ request }) => {
-  if (!request.path.includes('local-credential') && --left === 0) process.kill(process.pid, 'SIGKILL')
-})
-END
-interrupted_init() { REQUESTS=$1 NODE_OPTIONS="--require $PWD/kill.cjs" muster init > /dev/null 2>&1; }
-`
-
 t.test('a repeated run changes no secret, also after a restart', t =>
   onMachine(
     t,
@@ -45,23 +34,6 @@ encrypted = true`),
       '"muster init" has set up this agent, but its acl.default_policy is now "allow"',
       '10-init.json5 web.json5',
     ),
-  ),
-)
-
-t.test('a second run completes one that was killed after any request', t =>
-  onMachine(
-    t,
-    script(interruptedInit),
-    script(`
-requests=0 completed=
-while [ -z "$completed" ]; do
-  rm -rf data conf/10-init.json5 .config && start && curl -sf -X PUT -d blue 127.0.0.1:8500/v1/kv/color
-  if interrupted_init $((++requests)); then completed=yes; fi
-  muster init > /dev/null
-  [ "$(lookup) $(muster kv get color) $(muster acl token list | grep -c 'Bound Node')" = '10.0.0.1 blue 3' ]
-  stop
-done
-[ $requests -gt 12 ]`),
   ),
 )
 

@@ -16,8 +16,6 @@ import {
   waitForReason,
 } from './enrolling-cluster.js'
 
-t.setTimeout(900_000)
-
 const fileOf = (agent: ClusterAgent, name: string): string => fs.readFileSync(path.join(agent.dataDir, name), 'utf8')
 const peers = async (server: ClusterAgent): Promise<number> => (await server.get<string[]>('/v1/status/peers')).length
 const usesOf = async (server: ClusterAgent): Promise<number> =>
