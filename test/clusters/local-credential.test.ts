@@ -84,6 +84,19 @@ t.test('the local credential in a cluster', async t => {
     t.match(await cli(waiting, 'reload'), { code: 0 })
   })
 
+  await t.test('a reload does not wait for a hanging server to decide on a denied service', async t => {
+    const isDenied = async (): Promise<boolean> => (await problemsOf(client)).includes('-denied"')
+    client.write('denied.json', { service: { name: 'denied', token: 'unknown' } })
+    await until('the service is denied', isDenied)
+    server.pause()
+    const logged = client.output.length
+    t.match(await cli(client, 'reload'), { code: 1, err: /the servers deny entries/ })
+    t.notMatch(client.output.slice(logged), /failed to sync/, 'the request to the server has not timed out')
+    server.resume()
+    fs.rmSync(path.join(client.conf, 'denied.json'))
+    await until('nothing is denied', async () => !(await isDenied()))
+  })
+
   await t.test('root operates a client agent whose server hangs', async t => {
     // The client agent has not resolved this token yet.
     const body = JSON.stringify({ Token: management.replace(/1$/, '9') })
