@@ -24,7 +24,7 @@ import {
 } from '../../../src/lib/tls/index.js'
 import { connect } from '../../../src/cluster/rpc/connect.js'
 import { removedKeyGraceMs } from '../../../src/cluster/rpc/peer-acceptor.js'
-import { MusterError } from '../../../src/lib/errors.js'
+import { errorCode, MusterError } from '../../../src/lib/errors.js'
 import { testCa } from '../../support/test-ca.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { testIdentity, testKeys } from '../../support/identity.js'
@@ -156,28 +156,31 @@ void t.test('an agent with a wrong or missing encryption key, or a skewed clock,
 })
 
 void t.test('the cluster port closes plaintext, silent and untrusted connections without flooding the log', async t => {
-  const { lan, log, server } = await open(t, testIdentity(), 200)
-  const port = Number(lan.split(':')[1])
-  const ended = (bytes: string): Promise<Buffer> =>
+  const [{ lan, log, server }, impatient] = [await open(t, testIdentity(), 600_000), await open(t, testIdentity(), 200)]
+  const { lan: port } = server.ports
+  const ended = (bytes: string, to = port): Promise<Buffer> =>
     new Promise((resolve, reject) => {
       const received: Buffer[] = []
-      const socket = net.connect(port, '127.0.0.1', () => socket.write(bytes))
+      const socket = net.connect(to, '127.0.0.1', () => socket.write(bytes))
       socket
         .on('data', (chunk: Buffer) => received.push(chunk))
-        .on('error', reject)
+        .on('error', error => {
+          // A port that closes the connection before it has read the bytes resets it.
+          if (errorCode(error) !== 'ECONNRESET') reject(error)
+        })
         .on('close', () => {
           resolve(Buffer.concat(received))
         })
     })
   t.equal((await ended('GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n')).length, 0, 'clear text')
-  t.equal((await ended('')).length, 0, 'silence')
-  t.equal((await ended('\x16\x03\x01')).length, 0, 'an unfinished handshake')
+  t.equal((await ended('', impatient.server.ports.lan)).length, 0, 'silence')
+  t.equal((await ended('\x16\x03\x01', impatient.server.ports.lan)).length, 0, 'an unfinished handshake')
   const stranger = testCa().sign('n1')
   const socket = tls.connect({ port, host: '127.0.0.1', ...stranger, rejectUnauthorized: false })
   socket.on('error', () => undefined)
   await once(socket, 'close')
   const reasons = (): readonly string[] => log.lines.map(({ fields }) => String(fields.reason))
-  t.ok(reasons().includes('its certificate has an unknown issuer: CN=Test CA'))
+  await until('it is logged', () => reasons().includes('its certificate has an unknown issuer: CN=Test CA'))
   const before = reasons().length
   for (let i = 0; i < 20; i++) await ended('GET / HTTP/1.1\r\n\r\n')
   t.equal(reasons().length, before, 'repeated rejections are not logged')
