@@ -9,8 +9,10 @@ import { spawnSync } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { readOptionsOrExit } from './test/options.mjs'
 
 process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
+readOptionsOrExit()
 // Not under build/, which the build empties.
 const measured = fs.mkdtempSync('.coverage-')
 process.once('exit', () => {

@@ -11,8 +11,8 @@ import { bundleProgram, bundleTests } from './bundle.mjs'
 import { generate } from './generate.mjs'
 import { inspectNode } from './package/node.mjs'
 import { buildIfChanged } from './test/if-changed.mjs'
-import { readOptions } from './test/options.mjs'
-import { isAvailable, platforms, remedies, run, windowsNode } from './test/programs.mjs'
+import { readOptionsOrExit } from './test/options.mjs'
+import { isAvailable, isKnown, platforms, remedies, run, windowsNode } from './test/programs.mjs'
 import { replayTasks } from './test/recorded-cases.mjs'
 import { emptyResult, observe } from './test/report.mjs'
 import { requirementsOf } from './test/requirements.mjs'
@@ -24,7 +24,7 @@ process.chdir(path.join(path.dirname(fileURLToPath(import.meta.url)), '..'))
 
 const options = readOptionsOrExit()
 const howToRepeat = () =>
-  `To repeat the random choices of this run: TEST_SEED=${process.env.TEST_SEED} npm run test:long -- FILE`
+  `To repeat the random choices of this run: TEST_SEED=${process.env.TEST_SEED} npm run test:long -- ${options.paths.join(' ') || 'FILE'}`
 if (options.long) {
   process.env.HISTORY_SECONDS ??= '120'
   process.env.LEAK_SECONDS ??= '60'
@@ -45,8 +45,13 @@ const results = []
 const missing = new Set()
 
 const selected = selectTasks()
+if (selected.length === 0) exitWith('this shard is empty, because there are more shards than test processes')
 const tasks = selected.flatMap(withoutUnmetRequirements)
-const [{ default: t }] = await Promise.all([import('tap'), buildFor(tasks)])
+const [{ default: t }] = await Promise.all([import('tap'), buildFor(tasks)]).catch(error => {
+  // esbuild has printed its errors.
+  if (error.errors === undefined) throw error
+  exitWith('no test has run, because the build has failed')
+})
 // Only the subprocesses have a timeout, and report.mjs prints their results instead of the TAP stream.
 t.setTimeout(0)
 t.pipe(fs.createWriteStream(os.devNull))
@@ -64,13 +69,9 @@ await Promise.all([runPool(drills, 1), runPool(besideDrills, cores + 1)])
 if (options.record) saveDurations()
 printSummary()
 
-function readOptionsOrExit() {
-  try {
-    return readOptions(process.argv.slice(2))
-  } catch ({ message, exitCode = 1 }) {
-    console[exitCode === 0 ? 'log' : 'error'](message)
-    return process.exit(exitCode)
-  }
+function exitWith(message) {
+  console.error(message)
+  process.exit(1)
 }
 
 /** The tasks of this shard, the slowest first. */
@@ -84,7 +85,10 @@ function selectTasks() {
 /** Returns the task without the tests that this machine cannot run, and records those as skipped. */
 function withoutUnmetRequirements(task) {
   const names = task.names.filter(name => {
-    const absent = (task.requires ?? requirementsOf(name).requires).filter(one => !isAvailable(one))
+    const requires = task.requires ?? requirementsOf(name).requires
+    const unknown = requires.find(one => !isKnown(one))
+    if (unknown !== undefined) exitWith(`${name} requires "${unknown}", which is not listed in tools/test/programs.mjs`)
+    const absent = requires.filter(one => !isAvailable(one))
     const platform = absent.find(requirement => requirement in platforms)
     if (platform === undefined) for (const requirement of absent) missing.add(requirement)
     const reason = platform === undefined ? `needs ${absent.join(', ')}` : `${otherPlatform}needs ${platform}`

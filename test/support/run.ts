@@ -19,11 +19,9 @@ export function run(
   } = {},
 ): Promise<RunResult> {
   return new Promise((resolve, reject) => {
-    const child = spawn(command, args, {
-      timeout: options.timeout ?? 300_000,
-      cwd: options.cwd,
-      env: { ...process.env, ...options.env },
-    })
+    const child = spawn(command, args, { cwd: options.cwd, env: { ...process.env, ...options.env } })
+    // The timer of spawn's own `timeout` keeps this process alive if the program does not exist.
+    const timer = setTimeout(() => child.kill(), options.timeout ?? 300_000).unref()
     let out = ''
     let err = ''
     child.stdout.on('data', (chunk: Buffer) => {
@@ -34,6 +32,7 @@ export function run(
     })
     child.once('error', reject)
     child.once('close', code => {
+      clearTimeout(timer)
       resolve({ code, out, err })
     })
     // The program may exit without reading its input.

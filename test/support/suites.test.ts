@@ -1,3 +1,4 @@
+import path from 'node:path'
 import t from 'tap'
 import { importTool } from '../packaging/node-builds.js'
 
@@ -19,7 +20,9 @@ const { findTests, heavyUnitTests, isRecordedCase, isUnitTest, quickSystemTests 
   heavyUnitTests: readonly string[]
   quickSystemTests: readonly string[]
 }
-const { readOptions } = (await importTool('tools/test/options.mjs')) as { readOptions: (args: string[]) => Options }
+const { readOptions } = (await importTool('tools/test/options.mjs')) as {
+  readOptions: (args: string[], env?: object) => Options
+}
 const { leftOut, summarize } = (await importTool('tools/test/summary.mjs')) as {
   leftOut: (options: Options) => string
   summarize: (run: object) => { readonly text: string; readonly passed: boolean }
@@ -98,9 +101,17 @@ t.test('arguments that would run nothing, or the wrong tests, are rejected', t =
     [['--shard=0/4'], /--shard must be like 2\/4/],
     [['--shard=5/4'], /found "5\/4"/],
     [['--shard=2'], /found "2"/],
+    [['--extended', 'test/support/suites.test.ts', 'test/ui/page.test.ts'], /suites.test.ts does not belong/],
     [['--fast'], /'--fast'[^]*Usage/],
   ] as const)
     t.throws(() => readOptions([...args]), { message }, args.join(' '))
+  t.throws(() => readOptions([], { npm_config_extended: 'true' }), { message: /write "--" before it/ })
+  t.end()
+})
+
+t.test('a path may be relative to the root, or to the directory in which npm was started', t => {
+  const [file, env] = ['test/ui/page.test.ts', { INIT_CWD: path.resolve('test/ui') }]
+  t.strictSame([readOptions(['page.test.ts'], env).tests, readOptions([file], env).tests], [[file], [file]])
   t.end()
 })
 

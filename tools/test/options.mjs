@@ -1,5 +1,6 @@
 // The command line of tools/test.mjs, and the tests that it selects.
 import fs from 'node:fs'
+import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { findTests, isLong, isUnitTest, suiteOf } from './suites.mjs'
 
@@ -13,12 +14,18 @@ Without arguments, it runs the quick suite. In a folder, it runs all but the lon
   --record          also update tools/test/durations.json
   --update-surface  let test/compat/surface.test.ts add to surface.txt`
 
+const flagNames = ['unit', 'extended', 'long', 'record', 'update-surface']
+
 /**
  * Returns the flags, `paths`, the selected `tests`, and `shard` as `{ index, count }` with an index from 0.
+ * @param env has npm's variables: the directory of the command, and the flags that npm did not pass on
  * @throws Error with a message for the user; for --help, the usage with `exitCode` 0
  */
-export function readOptions(args) {
-  const { values, positionals: paths } = parse(args)
+export function readOptions(args, env = {}) {
+  const { values, positionals } = parse(args)
+  const swallowed = [...flagNames, 'shard'].find(name => env[`npm_config_${name.replace('-', '_')}`] !== undefined)
+  if (swallowed !== undefined) throw new Error(`npm has taken --${swallowed} for itself; write "--" before it`)
+  const paths = positionals.map(name => fromRoot(name, env.INIT_CWD))
   if (values.help) throw Object.assign(new Error(usage), { exitCode: 0 })
   const [, number, count] = (/^(\d+)\/(\d+)$/.exec(values.shard) ?? []).map(Number)
   if (!(number >= 1 && number <= count))
@@ -31,17 +38,35 @@ export function readOptions(args) {
   const found = (paths.length > 0 ? paths : ['test']).flatMap(name => testsAt(name, values.long))
   const tests = [...new Set(found)].filter(isWanted)
   if (tests.length === 0) throw new Error(`no test in ${paths.join(', ')} belongs to the selected suite`)
+  const dropped = paths.find(name => fs.statSync(name).isFile() && !findTests(name).every(isWanted))
+  if (dropped !== undefined) throw new Error(`${dropped} does not belong to the selected suite; leave out the flag`)
   return { ...values, paths, tests, isQuickSuite, shard: { index: number - 1, count } }
 }
 
+/** Like {@link readOptions} for this process, which exits after an error or the usage. */
+export function readOptionsOrExit() {
+  try {
+    return readOptions(process.argv.slice(2), process.env)
+  } catch ({ message, exitCode = 1 }) {
+    console[exitCode === 0 ? 'log' : 'error'](message)
+    return process.exit(exitCode)
+  }
+}
+
 function parse(args) {
-  const flags = ['unit', 'extended', 'long', 'record', 'update-surface'].map(name => [name, { type: 'boolean' }])
+  const flags = flagNames.map(name => [name, { type: 'boolean' }])
   const options = { shard: { type: 'string', default: '1/1' }, help: { type: 'boolean', short: 'h' } }
   try {
     return parseArgs({ args, options: { ...Object.fromEntries(flags), ...options }, allowPositionals: true })
   } catch (error) {
     throw new Error(`${error.message.split('. ')[0]}\n\n${usage}`, { cause: error })
   }
+}
+
+/** npm runs a script in the root of the checkout. A path may also be relative to the directory of the command. */
+function fromRoot(name, directory = '.') {
+  const local = path.resolve(directory, name)
+  return fs.existsSync(local) ? path.relative('.', local).replaceAll(path.sep, '/') || '.' : name
 }
 
 /** A long test runs if it is named, or with `long`. */

@@ -89,10 +89,11 @@ const probes = {
 
 const probed = new Map()
 
+export const isKnown = name => name in packages || name in probes || environmentsOf([name]).length > 0
+
 /** Whether this machine meets a requirement. Throws for an unknown one. */
 export function isAvailable(name) {
-  if (!(name in packages || name in probes || environmentsOf([name]).length > 0))
-    throw new Error(`a test requires "${name}", which is not listed in tools/test/programs.mjs`)
+  if (!isKnown(name)) throw new Error(`a test requires "${name}", which is not listed in tools/test/programs.mjs`)
   if (!probed.has(name)) probed.set(name, probes[name]?.() ?? onPath(name))
   return probed.get(name)
 }

@@ -38,7 +38,8 @@ function readModule(file) {
       imports: specifiers
         .filter(specifier => specifier.startsWith('.'))
         .map(specifier => path.resolve(path.dirname(file), specifier.replace(/\.js$/, '.ts')))
-        .filter(name => name.startsWith(path.resolve('test') + path.sep)),
+        // The bundler reports a module that does not exist.
+        .filter(name => name.startsWith(path.resolve('test') + path.sep) && fs.existsSync(name)),
     })
   }
   return modules.get(file)

@@ -7,6 +7,8 @@ let onLoaded
 if (files.length > 1) t.before(() => new Promise(resolve => (onLoaded = resolve)))
 for (const file of files) {
   t.comment(`file: ${file}`)
-  await import(`../../build/${file.replace(/\.ts$/, '.js')}`)
+  await import(`../../build/${file.replace(/\.ts$/, '.js')}`).catch(error => {
+    void t.test('loading the file', () => Promise.reject(error))
+  })
 }
 onLoaded?.()
