@@ -9,10 +9,12 @@ import { temporaryDirectory } from './temporary-directory.js'
 /** Above the highest PID of Linux. */
 const deadPid = 2 ** 22 + 1
 
-t.test("a new cluster removes what this user's killed runs left behind, and nothing of another user", async t => {
+t.test('a new cluster removes what killed runs left behind, but not for another user or container', async t => {
   const [directory, previous] = [temporaryDirectory(t), os.tmpdir()]
   const [own, foreign] = [`muster-cluster-${deadPid}-own`, `muster-cluster-${deadPid}-foreign`]
-  for (const name of [own, foreign]) fs.mkdirSync(path.join(directory, name))
+  const contained = `muster-cluster-${deadPid}-contained`
+  for (const name of [own, foreign, contained]) fs.mkdirSync(path.join(directory, name))
+  fs.writeFileSync(path.join(directory, contained, 'pid-namespace'), 'pid:[1]')
   fs.chownSync(path.join(directory, foreign), 65_534, 65_534)
   process.env.TMPDIR = directory
   try {
@@ -22,6 +24,6 @@ t.test("a new cluster removes what this user's killed runs left behind, and noth
   }
   t.strictSame(
     fs.readdirSync(directory).filter(name => name.includes(`-${deadPid}-`)),
-    [foreign],
+    [contained, foreign],
   )
 })

@@ -3,6 +3,7 @@ import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
 import type { Test } from 'tap'
+import { tryReadFile } from '../../src/lib/fs/try-read-file.js'
 import { ClusterAgent, type ClusterAgentOptions } from './cluster-agent.js'
 import { loopbackHost, type AgentHost } from './agent-host.js'
 import { isRunning, killAll, processesOf } from './processes.js'
@@ -45,6 +46,7 @@ export class Cluster {
   constructor() {
     removeStale()
     this.#directory = fs.mkdtempSync(path.join(os.tmpdir(), `muster-cluster-${process.pid}-`))
+    fs.writeFileSync(path.join(this.#directory, 'pid-namespace'), pidNamespace())
   }
 
   get agents(): readonly ClusterAgent[] {
@@ -183,8 +185,12 @@ function removeStale(): void {
     if (isRunning(pid)) continue
     const directory = path.join(os.tmpdir(), name)
     if (fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.geteuid?.()) continue
+    // The PID of a run in another namespace, as in a container that shares /tmp, says nothing here.
+    if ((tryReadFile(path.join(directory, 'pid-namespace')) ?? pidNamespace()) !== pidNamespace()) continue
     killAll(processesOf([directory]))
     unmountBelow(directory)
     fs.rmSync(directory, { recursive: true, force: true })
   }
 }
+
+const pidNamespace = (): string => fs.readlinkSync('/proc/self/ns/pid')
