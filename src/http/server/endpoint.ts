@@ -42,6 +42,7 @@ import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchang
 import { RequestQuery } from '../request/query.js'
 import { callerKey } from '../limits/caller-key.js'
 import { isEssential } from '../limits/essential-requests.js'
+import { dropAgentHeaders } from '../middleware/agent-headers.js'
 import { ReadinessGate } from '../middleware/readiness.js'
 import type { RequestLimiter } from '../limits/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
@@ -106,6 +107,7 @@ export class Endpoints {
   /** Handles one request. `clusterPort` is where it arrived, if another agent forwarded it. */
   async run(request: IncomingMessage, response: ServerResponse, clusterPort: RpcPort | undefined): Promise<void> {
     const startedAt = this.#deps.clock.monotonic()
+    if (clusterPort === undefined) dropAgentHeaders(request)
     const requested = this.#parseTarget(
       request.url ?? '/',
       this.#disconnects.of(response),

@@ -7,7 +7,7 @@ import type { BatchSource, BatchedRequest, InternalRequest, RequestRoute, RpcPor
 import type { Clock } from '../../lib/async/clock.js'
 import { peerAddress } from '../../lib/net/listen.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
-import { agentHeader, type ResolvedProxyOptions } from '../middleware/forwarding.js'
+import type { ResolvedProxyOptions } from '../middleware/forwarding.js'
 import { readBody, readBodyChunks, tooLarge } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
 
@@ -44,8 +44,7 @@ export function exchangeOf(
     clusterPort,
     client: peerAddress(request.socket),
     socket: request.socket,
-    // Accept the agent header from other agents only.
-    header: name => (name === agentHeader && clusterPort === undefined ? undefined : headerOf(request, name)),
+    header: name => headerOf(request, name),
     body: limit => readBody(request, limit),
     upload: limit => readBodyChunks(request, limit),
     forward: async (upstreams, options) => {
