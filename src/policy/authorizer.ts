@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { Access, NamedResource, Resource, WholeResource } from '../model/acl/access.js'
+import type { Access, AclAuthorizer, NamedResource, Resource, WholeResource } from '../model/acl/access.js'
 import type { NodeBinding } from '../model/acl/node-binding.js'
 import { bindingDenies } from './binding.js'
 import { CompiledPolicy } from './compiled-policy.js'
@@ -22,7 +22,7 @@ export type Reason =
  * Decides what the holder of some policies may do, as if their rules were merged. It references the compiled policies
  * and copies no rules. Names are case-sensitive.
  */
-export class Authorizer {
+export class Authorizer implements AclAuthorizer {
   readonly binding: NodeBinding | undefined
   readonly #defaultPolicy: DefaultPolicy
   readonly #policies: readonly CompiledPolicy[]
@@ -76,6 +76,12 @@ export class Authorizer {
     for (const effective of this.#tableFor(resource).below(prefix))
       if (!this.#grants(resource, effective, access)) return false
     return true
+  }
+
+  allowsSpelling(name: string, spelling: string): boolean {
+    if (this.allows('service', 'write', spelling)) return true
+    const isNamed = this.#ruleFor('service', name)?.rule.match === 'exact' && this.allows('service', 'write', name)
+    return isNamed && this.#ruleFor('service', spelling)?.level !== 'deny'
   }
 
   /**

@@ -21,6 +21,7 @@ export function localCaller(node: string, tokenless: Caller | undefined): Caller
     allows: (...request) => own.allows(...request) || other?.allows(...request) === true,
     allowsSome: (...request) => own.allowsSome(...request) || other?.allowsSome(...request) === true,
     allowsAll: (...request) => own.allowsAll(...request) || other?.allowsAll(...request) === true,
+    allowsSpelling: (...request) => own.allowsSpelling(...request),
     view: (...resources) => `local ${other?.view(...resources) ?? ''}`,
   }
   return { secret: '', token: undefined, ...tokenless, authorizer, unrestricted: false, local: { tokenless: other } }

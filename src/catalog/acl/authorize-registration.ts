@@ -11,8 +11,8 @@ import { checkBoundNode, consulServiceDenial } from './bound-tokens.js'
 
 /**
  * Authorizes a catalog registration. Requires write permission on the node if it is new or changed, on the service and
- * any service that it replaces, and on each check's service or node. Also requires it on services whose names differ
- * only in case, since lookups are case-insensitive. A bound token must be bound to the node.
+ * any service that it replaces, and on each check's service or node. The permission must also cover services whose
+ * names differ only in case, since lookups are case-insensitive. A bound token must be bound to the node.
  * @throws MusterError ACL_DENIED (403), or REGISTER_INVALID for a check of an unknown service
  */
 export function authorizeRegister(caller: Caller, state: DraftReads, request: RegisterRequest): void {
@@ -29,7 +29,8 @@ export function authorizeRegister(caller: Caller, state: DraftReads, request: Re
     checkPermission(caller, 'service', 'write', name)
     const denial = consulServiceDenial(caller, state, nodeName, name)
     if (denial !== undefined) throw denial
-    for (const found of state.services.spellings(name)) checkPermission(caller, 'service', 'write', { found, by: name })
+    const found = deniedSpelling(caller, state, name)
+    if (found !== undefined) throw denied(caller, 'service', 'write', { found, by: name })
     const existing = state.services.get(nodeName, id)
     if (existing !== undefined) checkPermission(caller, 'service', 'write', { found: existing.name, by: id })
   }
@@ -50,6 +51,13 @@ export function authorizeRegister(caller: Caller, state: DraftReads, request: Re
       authorizeCheckWrite(caller, nodeName, existing.serviceName, checkId)
   }
 }
+
+/** Returns a registered spelling of a service name that keeps the caller from writing the service. */
+export const deniedSpelling = (
+  { authorizer }: Caller,
+  { services }: Pick<DraftReads, 'services'>,
+  name: string,
+): string | undefined => services.spellings(name).find(spelling => !authorizer.allowsSpelling(name, spelling))
 
 /**
  * Returns the registered names of the nodes that a node write affects: the node with this name, and the node with this

@@ -1,7 +1,7 @@
 import { denied, type AccessDenied, type AclFilter, type Subject } from '../../policy/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import type { CatalogReads } from '../api.js'
-import { nodesWritten } from '../acl/authorize-registration.js'
+import { deniedSpelling, nodesWritten } from '../acl/authorize-registration.js'
 import { consulServiceDenial, otherNodeDenial } from '../acl/bound-tokens.js'
 import { entryId } from '../entry-id.js'
 import { nodeNamed } from '../named-node.js'
@@ -17,9 +17,8 @@ export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): Access
   if (bound !== undefined) return bound
   for (const [resource, subject] of writtenBy(op, state)) {
     const name = typeof subject === 'string' ? subject : subject.found
-    // DNS does not distinguish case, so a write affects every spelling of a service name.
-    const names = resource === 'service' ? [name, ...state.services.spellings(name)] : [name]
-    const found = names.find(one => !caller.authorizer.allows(resource, 'write', one))
+    const spelling = resource === 'service' ? deniedSpelling(caller, state, name) : undefined
+    const found = caller.authorizer.allows(resource, 'write', name) ? spelling : name
     if (found !== undefined)
       return denied(caller, resource, 'write', { found, by: typeof subject === 'string' ? subject : subject.by })
   }

@@ -22,6 +22,11 @@ export interface AclAuthorizer {
   allowsSome(resource: NamedResource | 'intention', access: Access): boolean
   /** Whether the access is allowed for every name that starts with `prefix`. */
   allowsAll(resource: NamedResource | 'intention', access: Access, prefix?: string): boolean
+  /**
+   * Whether a service may be written as `name` while another `spelling` of it is registered, which DNS treats as the
+   * same service. A rule for exactly `name` covers every spelling that no rule denies.
+   */
+  allowsSpelling(name: string, spelling: string): boolean
   /** Returns a fingerprint that is equal for all tokens with the same read access to these resources. */
   view(...resources: readonly NamedResource[]): string
 }
