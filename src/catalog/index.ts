@@ -96,13 +96,8 @@ export {
 } from './acl/replication-state.js'
 export { isLive } from './acl/token-validity.js'
 export { aclNotFound, invalidAcl, permissionDenied } from './acl/names.js'
-export {
-  authorizeDeregister,
-  authorizeNodeWrite,
-  authorizeRegister,
-  nodesWritten,
-} from './acl/authorize-registration.js'
-export { checkBoundNode } from './acl/bound-tokens.js'
+export { authorizeDeregister, authorizeNodeWrite, authorizeRegister } from './acl/authorize-registration.js'
+export { checkBoundIdentity, checkBoundNode } from './acl/bound-tokens.js'
 export { guarded } from './acl/guarded.js'
 export { exactNode } from './named-node.js'
 export { decodeKv } from './kv/kv-codec.js'

@@ -12,12 +12,8 @@ export function nodeNamed({ nodes }: FindsNodes, name: string): Node | undefined
   return found !== undefined && sameName(found.node, name) ? found : undefined
 }
 
-/** Looks up a node by its full ID. */
-export function nodeWithId({ nodes }: FindsNodes, id: string): Node | undefined {
-  const found = nodes.find(id)
-  return found !== undefined && sameName(found.id, id) ? found : undefined
-}
-
 /** Looks up a node by name or full ID, so that a name such as "db1" never matches an ID prefix. */
-export const exactNode = (state: FindsNodes, nameOrId: string): Node | undefined =>
-  nodeNamed(state, nameOrId) ?? nodeWithId(state, nameOrId)
+export function exactNode({ nodes }: FindsNodes, nameOrId: string): Node | undefined {
+  const found = nodes.find(nameOrId)
+  return found !== undefined && (sameName(found.node, nameOrId) || sameName(found.id, nameOrId)) ? found : undefined
+}

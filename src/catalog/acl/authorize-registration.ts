@@ -6,8 +6,8 @@ import { MusterError } from '../../lib/errors.js'
 import type { DraftReads } from '../commands/kv/key-draft.js'
 import type { RegisterRequest } from '../commands/register.js'
 import { entryId } from '../entry-id.js'
-import { nodeNamed, nodeWithId } from '../named-node.js'
-import { checkBoundNode, consulServiceDenial } from './bound-tokens.js'
+import { nodeNamed } from '../named-node.js'
+import { checkBoundIdentity, checkBoundNode, consulServiceDenial } from './bound-tokens.js'
 
 /**
  * Authorizes a catalog registration. Requires write permission on the node if it is new or changed, on the service and
@@ -16,7 +16,7 @@ import { checkBoundNode, consulServiceDenial } from './bound-tokens.js'
  * @throws MusterError ACL_DENIED (403), or REGISTER_INVALID for a check of an unknown service
  */
 export function authorizeRegister(caller: Caller, state: DraftReads, request: RegisterRequest): void {
-  checkBoundNode(caller, request.node)
+  checkBoundIdentity(caller, state, request.node, request.id)
   const node = nodeNamed(state, request.node)
   const nodeName = node?.node ?? request.node
   if (node === undefined || changesNode(node, request))
@@ -67,7 +67,7 @@ export function nodesWritten(
   state: Pick<DraftReads, 'nodes'>,
   { node, id = '' }: { readonly node: string; readonly id?: string },
 ): readonly string[] {
-  const renamed = id === '' ? undefined : nodeWithId(state, id)
+  const renamed = state.nodes.withId(id)
   return [...new Set([nodeNamed(state, node)?.node ?? node, ...(renamed === undefined ? [] : [renamed.node])])]
 }
 

@@ -14,7 +14,7 @@ import {
   serviceKey,
   servicesRange,
 } from '../keys.js'
-import { nodeNamed, nodeWithId } from '../named-node.js'
+import { nodeNamed } from '../named-node.js'
 import { tracksSession } from '../sessions/session-checks.js'
 import type { SessionData } from '../sessions/types.js'
 import type { Check, CheckData, Node, NodeData, Service, ServiceData } from '../types.js'
@@ -57,11 +57,20 @@ export class CatalogDraft extends KeyDraft {
       this.auxiliary.delete(nodeIdKey(data.id))
       return
     }
-    // If two servers give the same ID to different nodes concurrently, both write this guard and one conflicts.
-    if (existing !== undefined) this.#freeId(existing)
-    const guard = nodeIdKey(data.id)
+    if (existing !== undefined) this.releaseNodeId(existing.id)
+    this.claimNodeId(data.id)
+  }
+
+  /** If two servers give an ID to different nodes or enrollments at the same time, one transaction conflicts. */
+  claimNodeId(id: string): void {
+    const guard = nodeIdKey(id)
     this.requireGuardUnchanged(guard)
     this.auxiliary.set(guard, { kind: 'put', key: guard, value: noValue })
+  }
+
+  releaseNodeId(id: string): void {
+    const key = nodeIdKey(id)
+    if (id !== '' && this.state.guards.get(key) !== undefined) this.auxiliary.set(key, { kind: 'delete', key })
   }
 
   /** Requires that the node still exists at commit, even if modified. */
@@ -127,7 +136,7 @@ export class CatalogDraft extends KeyDraft {
     const key = nodeKey(node.node)
     this.when.set(key, { test: 'unmodified', key, modified: node.modified })
     this.delete(key)
-    this.#freeId(node)
+    this.releaseNodeId(node.id)
     this.deleteContents(node.node)
   }
 
@@ -171,12 +180,7 @@ export class CatalogDraft extends KeyDraft {
 
   /** Looks up a node by its full ID. */
   nodeWithId(id: string): Node | undefined {
-    return nodeWithId(this.state, id)
-  }
-
-  #freeId({ id }: Node): void {
-    const key = nodeIdKey(id)
-    if (id !== '' && this.state.guards.get(key) !== undefined) this.auxiliary.set(key, { kind: 'delete', key })
+    return this.state.nodes.withId(id)
   }
 
   /** Adds the write unless the entry is unchanged. Returns whether it was added. */

@@ -10,6 +10,10 @@ export interface NamedReads<Value> {
   get(id: string): Value | undefined
   /** Case-insensitive. */
   named(name: string): Value | undefined
+  /** For a table whose names are not unique. */
+  allNamed(name: string): readonly Value[]
+  /** Equal to `all().length`, without the cost of sorting. */
+  readonly count: number
   readonly topics: {
     all(): Topic
     one(id: string): Topic
@@ -55,7 +59,13 @@ export class NamedRows<Value> implements Table<NamedReads<Value>>, NamedReads<Va
     return this.#rows.get(this.#options.keyOf(id))
   }
   named(name: string): Value | undefined {
-    return this.#byName.values(name.toLowerCase())[0]
+    return this.allNamed(name)[0]
+  }
+  allNamed(name: string): readonly Value[] {
+    return this.#byName.values(name.toLowerCase())
+  }
+  get count(): number {
+    return this.#rows.size
   }
 
   apply(change: StoreChange, touched: TouchedTopics): void {

@@ -24,6 +24,8 @@ export interface NodeReads {
   all(): readonly Node[]
   /** Looks up a node by name, full ID or unique ID prefix (at least 2 hex digits). */
   find(nameOrId: string): Node | undefined
+  /** Looks up a node by its full ID, even if another node has that ID as its name. */
+  withId(id: string): Node | undefined
   /** Returns the nodes with this address or tagged address, for PTR queries. */
   at(address: string): readonly Node[]
   /** Nodes whose name ends in a dot and this domain. */
@@ -66,6 +68,9 @@ export class NodeTable implements Table<NodeReads>, NodeReads {
   /** Looks up a node by name only. */
   named(name: string): Node | undefined {
     return this.#rows.get(nodeKey(name))
+  }
+  withId(id: string): Node | undefined {
+    return this.#byId.values(id.toLowerCase())[0]
   }
   at(address: string): readonly Node[] {
     return this.#byAddress.values(canonicalAddress(address))

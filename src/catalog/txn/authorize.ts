@@ -2,7 +2,7 @@ import { denied, type AccessDenied, type AclFilter, type Subject } from '../../p
 import type { Caller } from '../../model/acl/access.js'
 import type { CatalogReads } from '../api.js'
 import { deniedSpelling, nodesWritten } from '../acl/authorize-registration.js'
-import { consulServiceDenial, otherNodeDenial } from '../acl/bound-tokens.js'
+import { consulServiceDenial, otherIdDenial, otherNodeDenial } from '../acl/bound-tokens.js'
 import { entryId } from '../entry-id.js'
 import { nodeNamed } from '../named-node.js'
 import { isWriteOp } from './transaction.js'
@@ -28,7 +28,7 @@ export function denialOf(caller: Caller, op: TxnOp, state: CatalogReads): Access
 function bindingDenial(caller: Caller, op: Exclude<TxnOp, KvOp>, state: CatalogReads): AccessDenied | undefined {
   switch (op.kind) {
     case 'node':
-      return otherNodeDenial(caller, op.node.node)
+      return otherNodeDenial(caller, op.node.node) ?? otherIdDenial(caller, state, op.node.node, op.node.id)
     case 'service':
       return otherNodeDenial(caller, op.node) ?? consulServiceDenial(caller, state, op.node, op.service.name ?? '')
     case 'check':

@@ -32,7 +32,10 @@ export class Overlay implements DraftReads {
   readonly #locks: Layer<KvLock> = new Map()
   readonly #marks: Layer<true> = new Map()
 
-  readonly nodes: DraftReads['nodes'] = { find: nameOrId => this.#findNode(nameOrId) }
+  readonly nodes: DraftReads['nodes'] = {
+    find: nameOrId => this.#findNode(nameOrId),
+    withId: id => this.#writtenNodeWithId(id) ?? this.#unlessWritten(this.#base.nodes.withId(id)),
+  }
 
   readonly services: DraftReads['services'] = {
     spellings: name => this.#base.services.spellings(name),
@@ -117,6 +120,15 @@ export class Overlay implements DraftReads {
   get queries(): DraftReads['queries'] {
     return this.#base.queries
   }
+  get members(): DraftReads['members'] {
+    return this.#base.members
+  }
+  get enrollments(): DraftReads['enrollments'] {
+    return this.#base.enrollments
+  }
+  get tokens(): DraftReads['tokens'] {
+    return this.#base.tokens
+  }
   get mirror(): DraftReads['mirror'] {
     return this.#base.mirror
   }
@@ -169,10 +181,17 @@ export class Overlay implements DraftReads {
   #findNode(nameOrId: string): Node | undefined {
     const key = nodeKey(nameOrId)
     if (this.#nodes.has(key)) return this.#nodes.get(key)
-    for (const node of this.#nodes.values())
-      if (node !== undefined && node.id !== '' && sameName(node.id, nameOrId)) return node
     const found = this.#base.nodes.find(nameOrId)
-    return found !== undefined && this.#nodes.has(nodeKey(found.node)) ? this.#nodes.get(nodeKey(found.node)) : found
+    if (found !== undefined && sameName(found.node, nameOrId)) return found
+    return this.#writtenNodeWithId(nameOrId) ?? this.#unlessWritten(found)
+  }
+
+  #writtenNodeWithId(id: string): Node | undefined {
+    return [...this.#nodes.values()].find(node => node !== undefined && node.id !== '' && sameName(node.id, id))
+  }
+
+  #unlessWritten(stored: Node | undefined): Node | undefined {
+    return stored === undefined || this.#nodes.has(nodeKey(stored.node)) ? undefined : stored
   }
 
   *#kvBelow(prefix: string): Iterable<KvEntry> {

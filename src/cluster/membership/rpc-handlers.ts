@@ -1,5 +1,5 @@
 import { checkPermission } from '../../policy/index.js'
-import { checkBoundNode, nodesWritten, type Catalog } from '../../catalog/index.js'
+import { checkBoundIdentity, type Catalog } from '../../catalog/index.js'
 import { isSameAgent, nodeIdInUse } from '../../model/catalog/same-agent.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Logger } from '../../lib/telemetry/index.js'
@@ -68,9 +68,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     const beat = readHeartbeat(body, self().datacenter)
     const caller = await authorize()
     checkPermission(caller, 'node', 'write', beat.info.name)
-    // The ID may also belong to a node that is no member, which the heartbeat would replace.
-    if (caller.authorizer.binding !== undefined)
-      for (const node of nodesWritten(catalog, { node: beat.info.name, id: beat.info.id })) checkBoundNode(caller, node)
+    checkBoundIdentity(caller, catalog, beat.info.name, beat.info.id)
     // A renamed member replaces its previous node, so the caller needs permission on both names.
     const ttl = await heartbeats.beat(beat, replaced => {
       checkPermission(caller, 'node', 'write', replaced.name)

@@ -32,6 +32,7 @@ export const newMachine = (node: string) => ({
   nodeId: randomUUID() as string,
   datacenter: 'dc1',
   probeKey: randomUUID() as string,
+  address: '192.0.2.1',
   secrets: newSecrets(),
 })
 
@@ -54,8 +55,8 @@ export async function tryEnroll(
   }
 }
 
-export async function addMember(catalog: Catalog, { node, nodeId, probeKey }: TestMachine, server = false) {
-  const [address, ports] = ['192.0.2.1', { raft: 0, lan: 8301, wan: 0 }]
+export async function addMember(catalog: Catalog, { node, nodeId, probeKey, address }: TestMachine, server = false) {
+  const ports = { raft: 0, lan: 8301, wan: 0 }
   const info = { id: nodeId, name: node, datacenter: 'dc1', address, wanAddress: address, ports, build: '1', server }
   await run(catalog, memberAlive({ info, tags: {}, probeKey }))
 }

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Enrollment, JoinToken } from '../../../catalog/acl/enrollment-codec.js'
+import { otherHolderOfId } from '../../../catalog/acl/node-id-holders.js'
 import type { CatalogReads } from '../../../catalog/api.js'
 import { isDeclaredNode } from '../../../catalog/commands/declared/origin.js'
 import type { MemberRecord } from '../../../catalog/members/types.js'
@@ -53,8 +54,8 @@ export function assertUsable(token: JoinToken, now: number): void {
 /** @throws MusterError with status 403, which names the cause and the remedy */
 export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: EnrollingMachine, now: number): void {
   const { node, nodeId } = machine
-  const [byName, byId] = [state.enrollments.get(node), state.enrollments.named(nodeId)]
-  if (isBarredBy(byName, token) || isBarredBy(byId, token))
+  const byName = state.enrollments.get(node)
+  if (isBarredBy(byName, token))
     throw denied(
       'ENROLL_REMOVED',
       `the node ${node} was removed from the cluster, and the join token ${token.id} is older than that`,
@@ -62,11 +63,12 @@ export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: E
     )
   assertUsable(token, now)
   assertInScope(token, node)
-  const holders = [byId?.removeTime === undefined ? byId?.node : undefined, state.members.get(nodeId)?.info.name]
-  if (holders.some(holder => holder !== undefined && !sameName(holder, node)))
+  // The ID of a removed machine may be in an image, so an agent that has it enrolls with a new one.
+  const wasRemoved = state.enrollments.allNamed(nodeId).some(record => isBarredBy(record, token))
+  if (wasRemoved || otherHolderOfId(state, nodeId, node) !== undefined)
     throw denied(
       'ENROLL_ID_IN_USE',
-      `the node ID ${nodeId} belongs to another node`,
+      `the node ID ${nodeId} belongs to another node${wasRemoved ? ', which was removed' : ''}`,
       'give each machine its own node_id, or omit that setting',
     )
   assertNameIsFree(state, token, machine, byName?.removeTime === undefined ? byName : undefined)
@@ -93,6 +95,9 @@ function assertNameIsFree(
   const inUse = (reason: string, hint: string): MusterError =>
     denied('ENROLL_NAME_IN_USE', `the node name ${node} ${reason}`, `set another node_name, or ${hint}`)
   if (isDeclaredNode(state, node)) throw inUse("is declared in the servers' files", 'remove that declaration')
+  // A lookup by ID, as in DNS, finds a node with that name first.
+  if (otherHolderOfId(state, node, node) !== undefined)
+    throw denied('ENROLL_NAME_IN_USE', `the node name ${node} is the ID of another node`, 'set another node_name')
   const members = state.members.named(node)
   const others = members.filter(member => !isSameMachine(member, machine))
   const isServer = enrollment?.server === true || members.some(({ info }) => info.server)

@@ -21,7 +21,7 @@ import {
 } from './enroll-admission.js'
 import { writeJoinToken } from './join-token.js'
 import { policyWrites } from './policy.js'
-import { deleteTokensOfNode } from './remove-machine.js'
+import { deleteTokensOfNode, releaseUnusedId } from './remove-machine.js'
 import { assertFreeId, putToken } from './token-writes.js'
 
 const maxEnrollments = 100_000
@@ -70,6 +70,8 @@ export const enroll =
       deleteTokensOfNode(draft, state, { node, datacenter, isSecondary: context.isSecondary })
       const tokens = agentTokenKinds.map(kind => createToken(draft, state, kind, { request, token, context }))
       const { ephemeral } = token
+      if (existing !== undefined) releaseUnusedId(draft, existing)
+      draft.claimNodeId(nodeId)
       draft.requireUnchanged(enrollmentKey(node), existing?.modified)
       draft.put(enrollmentKey(node), encodeEnrollment({ node, nodeId, server, ephemeral, joinToken: hash, tokens }))
       writeJoinToken(draft, { ...token, used: token.used + 1 }, token)

@@ -4,7 +4,7 @@ import { encodeEnrollment, type Enrollment } from '../../../catalog/acl/enrollme
 import { declaredLocation } from '../../../catalog/acl/origins.js'
 import type { Token } from '../../../catalog/acl/types.js'
 import type { CatalogCommand, CatalogReads } from '../../../catalog/api.js'
-import { drafted } from '../../../catalog/commands/draft.js'
+import { drafted, type CatalogDraft } from '../../../catalog/commands/draft.js'
 import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
 import { enrollmentKey } from '../../../catalog/keys.js'
 import { removeToken } from './token-writes.js'
@@ -46,6 +46,11 @@ export function deleteTokensOfNode(
   return { deleted, remaining: all.filter(token => !deleted.includes(token)) }
 }
 
+/** Releases the ID that an enrollment has claimed. If a node has the ID, deleting that node releases it. */
+export function releaseUnusedId(draft: CatalogDraft, { nodeId }: Enrollment): void {
+  if (draft.nodeWithId(nodeId) === undefined) draft.releaseNodeId(nodeId)
+}
+
 /**
  * Deletes a machine's tokens, and records its removal, so that no existing join token enrolls it again.
  * @param nodeId '' if it is not a member
@@ -59,6 +64,7 @@ export const revokeMachine =
       const removeTime = state.joinTokens.all().reduce((time, { createTime }) => Math.max(time, createTime), now)
       const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
       if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
+      if (existing !== undefined) releaseUnusedId(draft, existing)
       draft.requireUnchanged(enrollmentKey(node), existing?.modified)
       draft.put(
         enrollmentKey(node),
@@ -89,6 +95,7 @@ export const forgetEnrollment =
       if (enrollment?.modified !== modified || state.members.named(node).length > 0) return false
       draft.requireUnchanged(enrollmentKey(node), modified)
       draft.delete(enrollmentKey(node))
+      releaseUnusedId(draft, enrollment)
       for (const token of enrollment.tokens.flatMap(id => state.tokens.get(id) ?? [])) removeToken(draft, token)
       return true
     })(state)

@@ -10,7 +10,7 @@ type TableSubset<Table extends keyof CatalogReads, Reads extends keyof CatalogRe
 
 /** What a draft reads: the catalog, possibly overlaid with earlier writes of the same transaction. */
 export type DraftReads = Pick<CatalogReads, 'revision'>
-  & TableSubset<'nodes', 'find'>
+  & TableSubset<'nodes', 'find' | 'withId'>
   & TableSubset<'services', 'get' | 'ofNode' | 'spellings'>
   & TableSubset<'checks', 'get' | 'ofNode' | 'ofInstance'>
   & TableSubset<'sessions', 'get' | 'ofNode' | 'ofCheck'>
@@ -19,7 +19,7 @@ export type DraftReads = Pick<CatalogReads, 'revision'>
   & TableSubset<'locks', 'get' | 'heldBy'>
   & TableSubset<'lockDelays', 'has'>
   & TableSubset<'guards', 'get'>
-  & Pick<CatalogReads, 'mirror' | 'origins' | 'digests'>
+  & Pick<CatalogReads, 'mirror' | 'origins' | 'digests' | 'members' | 'enrollments' | 'tokens'>
 
 /**
  * Maximum unchanged entries that a write has conditions on, so that a registration is complete when it is acknowledged.

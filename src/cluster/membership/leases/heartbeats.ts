@@ -185,6 +185,8 @@ export class HeartbeatProcessor {
     const record = members.get(info.id)
     return (
       record !== undefined
+      // Without the node, a name such as "db1" would select the topic of a node whose ID starts with it.
+      && nodes.withId(info.id)?.node === info.name
       && nodes.topics.one(info.name).index <= (this.#inSyncAt.get(record) ?? 0)
       && sameData(record.info, info)
       && sameData(record.tags, tags)
