@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import type { Test } from 'tap'
+import type { AgentHost } from '../support/agent-host.js'
 import type { ClusterAgent, ClusterAgentOptions } from '../support/cluster-agent.js'
 import { newCluster, type Cluster } from '../support/cluster.js'
 import { testKeys } from '../support/identity.js'
@@ -59,19 +60,25 @@ export const waitForReason = (agent: ClusterAgent, reason: RegExp): Promise<stri
   })
 
 /** Starts a single server with encryption and ACLs. */
-export async function startFirstServer(t: Test, settings: object = {}) {
+export async function startFirstServer(t: Test, settings: object = {}, host?: AgentHost) {
   const cluster = newCluster(t)
   const conf = { 'agent.json': { ...quick, ...secured, ...settings } }
-  const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf })).start()
+  const server = await (await cluster.add({ name: 's1', role: 'server', expect: 1, conf, host })).start()
   await until('the management token works', () => read(server, '/v1/acl/tokens'))
   return { cluster, server }
+}
+
+interface MachineOptions extends Pick<ClusterAgentOptions, 'command'> {
+  readonly host?: AgentHost | undefined
+  readonly token?: string
+  readonly settings?: object
 }
 
 /** Adds a machine as the package leaves it, with the service `web`. With a token, it has a `join_token_file`. */
 export async function addMachine(
   cluster: Cluster,
   name: string,
-  { token, settings, ...options }: Pick<ClusterAgentOptions, 'command'> & { token?: string; settings?: object } = {},
+  { token, settings, ...options }: MachineOptions = {},
 ): Promise<ClusterAgent> {
   const conf = { 'web.json': { service: { name: 'web', port: 80 } } }
   const agent = await cluster.add({ name, role: 'unconfigured', conf, ...options })

@@ -69,6 +69,8 @@ export const enrollmentReaperTask =
   () =>
     startEnrollmentReaper({
       catalog,
+      datacenter: settings.datacenter,
+      isSecondary: isSecondary(settings),
       reconnectTimeout: settings.cluster.reconnectTimeout,
       clock,
       log: log.child('acl'),

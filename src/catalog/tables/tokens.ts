@@ -1,7 +1,8 @@
+import { nodeOfAgentToken } from '../../model/acl/agent-token-names.js'
 import type { StoreChange } from '../../store/index.js'
 import { decodeToken } from '../acl/acl-codec.js'
 import type { Token } from '../acl/types.js'
-import { Bucket } from '../bucket.js'
+import { Bucket, Index } from '../bucket.js'
 import { aclTokenKey } from '../keys.js'
 import type { Topic, Topics, TopicFamily, TouchedTopics } from '../topics.js'
 import { RowStore } from './row-store.js'
@@ -13,6 +14,8 @@ export interface TokenReads {
   all(): readonly Token[]
   get(accessor: string): Token | undefined
   withSecret(secret: string): Token | undefined
+  /** Returns the tokens that are bound to a node of this name, or that `acl agent-tokens` created for it. */
+  ofNode(node: string): readonly Token[]
   /** Returns the tokens that have an expiration time, earliest first. */
   expiring(): readonly Token[]
   readonly topics: {
@@ -21,7 +24,7 @@ export interface TokenReads {
   }
 }
 
-/** Tokens, indexed by accessor ID, secret and expiration time. */
+/** Tokens, indexed by accessor ID, secret, node and expiration time. */
 export class TokenTable implements Table<TokenReads>, TokenReads {
   readonly prefix = 'acl-token'
   readonly reads: TokenReads = this
@@ -34,6 +37,7 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   readonly #rows = new RowStore<Token>(decodeToken, token => token.accessor)
   readonly #expiring = new Bucket<Token>()
   readonly #bySecret = new Map<string, Token>()
+  readonly #byNode = new Index<Token>()
   readonly #registry: Topics
 
   constructor(registry: Topics) {
@@ -51,6 +55,9 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
   withSecret(secret: string): Token | undefined {
     return this.#bySecret.get(secret)
   }
+  ofNode(node: string): readonly Token[] {
+    return this.#byNode.values(node.toLowerCase())
+  }
   expiring(): readonly Token[] {
     return this.#expiring.values()
   }
@@ -67,9 +74,13 @@ export class TokenTable implements Table<TokenReads>, TokenReads {
           this.#expiring.set({ key: after.key, value: after.value, order: String(expirationTime).padStart(16, '0') })
         this.#bySecret.set(after.value.secret, after.value)
       }
+      this.#byNode.replace({ before, after }, nodeOf)
       touched.add(this.#registry.tables, 'acl-tokens')
       for (const row of [before, after])
         if (row !== undefined) touched.add(this.#byAccessorTopics, row.value.accessor.toLowerCase())
     })
   }
 }
+
+const nodeOf = ({ boundNode, description }: Token): string | undefined =>
+  (boundNode ?? nodeOfAgentToken(description))?.toLowerCase()

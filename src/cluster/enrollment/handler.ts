@@ -71,7 +71,8 @@ async function grant(
   const key = currentKey()
   const context = { ca: key.servers.publicKey, isSecondary: datacenter !== primaryDatacenter, now: clock.now() }
   const cause = { reason: `enrolled with the join token ${catalog.joinTokens.named(hash)?.id ?? ''}`, address }
-  const { token, isNew } = (await catalog.execute(enroll({ ...request, hash, datacenter }, context), cause)).result
+  const command = enroll({ ...request, hash, datacenter, address }, context)
+  const { token, isNew } = (await catalog.execute(command, cause)).result
   const { node, nodeId: id } = request
   if (isNew) log.info('enrolled a machine', { node, id, server: token.server, caller: address, through: token.id })
   return { ...settings, key: token.server ? key.text : key.joinKey, servers: servers().map(lanAddress) }

@@ -19,6 +19,7 @@ import {
   register,
   type Catalog,
 } from '../../../src/catalog/index.js'
+import { nodeIdKey } from '../../../src/catalog/keys.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { declaredNodeId } from '../../../src/model/catalog/declared.js'
 import { nodeData, openCatalog, raceWith, uuid } from '../../catalog/samples.js'
@@ -36,6 +37,7 @@ import {
 } from './enrollments.js'
 import { addToken, assertRejected, now, run } from './requests.js'
 
+const dc1 = { datacenter: 'dc1', isSecondary: false }
 const fail = (catalog: Catalog, { nodeId }: TestMachine) => run(catalog, membersFailed([nodeId], hours(72)))
 const remove = (catalog: Catalog, { node, nodeId }: TestMachine, time = now) =>
   run(catalog, revokeMachine({ node, datacenter: 'dc1', isSecondary: false }, nodeId, time))
@@ -224,8 +226,9 @@ void t.test('a removed machine loses its tokens, and returns only with a newer j
   for (const older of [token, unused]) {
     t.equal(await tryEnroll(catalog, machine, older), 'ENROLL_REMOVED')
     t.equal(await tryEnroll(catalog, newMachine('N1'), older), 'ENROLL_REMOVED', 'with an emptied data directory')
-    t.equal(await tryEnroll(catalog, { ...machine, node: 'renamed' }, older), 'ENROLL_REMOVED', 'under another name')
+    t.equal(await tryEnroll(catalog, { ...machine, node: 'clone' }, older), 'ENROLL_ID_IN_USE', 'its ID, in an image')
   }
+  t.equal(await tryEnroll(catalog, newMachine('clone'), token), 'new', 'a machine of that image, with a new ID')
   await run(catalog, revokeJoinToken(token.id))
   await addJoinToken(catalog, { hash: token.hash }, now + 20_000)
   t.equal(await tryEnroll(catalog, machine, token), 'ENROLL_REMOVED', 'its own token, declared again')
@@ -317,7 +320,7 @@ void t.test('an enrollment is not forgotten if its machine is a member or has en
   const { catalog } = await openCatalog(t)
   const token = await addJoinToken(catalog, { node: 'a' })
   const [first, second] = [newMachine('a'), newMachine('a')]
-  const forget = () => forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail())
+  const forget = () => forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail(), dc1)
   await tryEnroll(catalog, first, token)
   const again = enroll({ ...second, hash: token.hash, server: false }, { ca: 'the CA', isSecondary: false, now })
   t.equal(await raceWith(catalog, forget(), again), false)
@@ -365,5 +368,66 @@ void t.test('an enrollment whose tokens are deleted is not forgotten if its mach
     { ...newMachine('a'), hash: token.hash, server: false },
     { ca: 'the CA', isSecondary: false, now },
   )
-  t.equal(await raceWith(catalog, forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail()), again), false)
+  t.equal(await raceWith(catalog, forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail(), dc1), again), false)
+})
+
+void t.test('of two machines that enroll with one node ID at the same time, one is rejected', async t => {
+  const { catalog } = await openCatalog(t)
+  const enrollAs = async (node: string) => {
+    const { hash } = await addJoinToken(catalog, { services: ['web'] })
+    return enroll({ ...newMachine(node), nodeId: uuid('a'), hash, server: false }, { ...dc1, ca: 'the CA', now })
+  }
+  t.equal(await raceWith(catalog, await enrollAs('a'), await enrollAs('b')), 'ENROLL_ID_IN_USE')
+  await run(catalog, forgetEnrollment(catalog.enrollments.get('b') ?? assert.fail(), dc1))
+  t.equal(catalog.guards.get(nodeIdKey(uuid('a'))), undefined, 'nothing remains of a forgotten enrollment')
+})
+
+void t.test("a machine enrolls neither with another node's ID, nor with that ID as its name", async t => {
+  const { catalog } = await openCatalog(t)
+  const [token, member, enrolled] = [await addJoinToken(catalog), newMachine('a'), newMachine('b')]
+  await addMember(catalog, member)
+  await tryEnroll(catalog, enrolled, token)
+  await run(catalog, register({ node: 'external', id: uuid('e'), address: '192.0.2.9' }))
+  for (const id of [member.nodeId, enrolled.nodeId, uuid('e')]) {
+    t.equal(await tryEnroll(catalog, newMachine(id.toUpperCase()), token), 'ENROLL_NAME_IN_USE')
+    t.equal(await tryEnroll(catalog, { ...newMachine('new'), nodeId: id }, token), 'ENROLL_ID_IN_USE')
+  }
+})
+
+void t.test("an ephemeral machine's name passes to a machine with its address and its join token", async t => {
+  const leave: Holder = (catalog, { nodeId }) => run(catalog, memberLeft(nodeId, hours(1)))
+  for (const stop of [fail, leave]) {
+    const { catalog } = await openCatalog(t)
+    const [token, other] = [
+      await addJoinToken(catalog, { ephemeral: true }),
+      await addJoinToken(catalog, { ephemeral: true }),
+    ]
+    const lasting = await addJoinToken(catalog)
+    const [previous, next, permanent] = [newMachine('ip-1'), newMachine('ip-1'), newMachine('db')]
+    await tryEnroll(catalog, previous, token)
+    await tryEnroll(catalog, permanent, lasting)
+    for (const machine of [previous, permanent]) await addMember(catalog, machine)
+    t.equal(await tryEnroll(catalog, next, token), 'ENROLL_NAME_IN_USE', 'while it runs')
+    for (const machine of [previous, permanent]) await stop(catalog, machine)
+    t.equal(await tryEnroll(catalog, { ...next, address: '192.0.2.2' }, token), 'ENROLL_NAME_IN_USE', 'another address')
+    t.equal(await tryEnroll(catalog, next, other), 'ENROLL_NAME_IN_USE', 'another join token')
+    t.equal(await tryEnroll(catalog, newMachine('db'), lasting), 'ENROLL_NAME_IN_USE', 'not ephemeral')
+    t.equal(await tryEnroll(catalog, next, token), 'new')
+    t.strictSame([hasTokens(catalog, previous), hasTokens(catalog, next)], [false, true])
+    const clone = { ...newMachine('ip-2'), nodeId: next.nodeId }
+    t.equal(await tryEnroll(catalog, clone, token), 'ENROLL_ID_IN_USE', 'it holds its ID before it is a member')
+    await remove(catalog, next)
+    t.equal(await tryEnroll(catalog, newMachine('ip-1'), token), 'ENROLL_REMOVED')
+  }
+})
+
+void t.test('an enrollment reads no list of all tokens or enrollments', async t => {
+  const { catalog } = await openCatalog(t)
+  const token = await addJoinToken(catalog, { ephemeral: true })
+  const calls = [t.capture(catalog.tokens, 'all', () => []), t.capture(catalog.enrollments, 'all', () => [])]
+  t.equal(await tryEnroll(catalog, newMachine('n1'), token), 'new')
+  t.strictSame(
+    calls.map(results => results().length),
+    [0, 0],
+  )
 })

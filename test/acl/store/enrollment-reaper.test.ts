@@ -9,12 +9,13 @@ import { pass } from '../../cluster/membership/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { addJoinToken, addMember, hasTokens, newMachine, tryEnroll } from './enrollments.js'
-import { run } from './requests.js'
+import { addToken, run } from './requests.js'
 
 async function open(t: Test) {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock, store: openMemoryStore({ clock }) })
-  const reaper = startEnrollmentReaper({ catalog, clock, reconnectTimeout: minutes(10), log: new RecordingLog() })
+  const settings = { datacenter: 'dc1', isSecondary: false, reconnectTimeout: hours(1) }
+  const reaper = startEnrollmentReaper({ ...settings, catalog, clock, log: new RecordingLog() })
   t.teardown(() => {
     reaper.close()
   })
@@ -39,14 +40,31 @@ void t.test('an ephemeral machine loses its tokens when its member is reaped, an
   t.ok(hasTokens(catalog, permanent))
 })
 
-void t.test('an ephemeral machine that is no member yet, as after a restore, has the reconnect timeout', async t => {
+void t.test(
+  'an ephemeral machine has ten minutes to become a member, and the reconnect timeout after a restore',
+  async t => {
+    const { catalog, clock, ephemeral } = await open(t)
+    const [recent, restored] = [newMachine('n1'), newMachine('n2')]
+    await tryEnroll(catalog, recent, ephemeral, { now: clock.now() })
+    await tryEnroll(catalog, restored, ephemeral, { now: clock.now() - hours(1) })
+    for (const [waited, expected] of [
+      [9, [true, true]],
+      [4, [false, true]],
+      [45, [false, true]],
+      [5, [false, false]],
+    ] as const) {
+      await pass(clock, minutes(waited))
+      t.strictSame([hasTokens(catalog, recent), hasTokens(catalog, restored)], expected)
+    }
+  },
+)
+
+void t.test('an ephemeral machine also loses the tokens that have replaced those of its enrollment', async t => {
   const { catalog, clock, ephemeral } = await open(t)
-  const machine = newMachine('n1')
-  await tryEnroll(catalog, machine, ephemeral)
-  await pass(clock, minutes(9))
-  t.ok(hasTokens(catalog, machine))
-  await pass(clock, minutes(4))
-  t.notOk(hasTokens(catalog, machine))
+  await tryEnroll(catalog, newMachine('n1'), ephemeral, { now: clock.now() })
+  await addToken(catalog, { binding: { node: 'n1', datacenter: 'dc1' } })
+  await pass(clock, minutes(13))
+  t.strictSame(catalog.tokens.all(), [])
 })
 
 void t.test("an ephemeral machine loses its tokens at once with its own member, but not its predecessor's", async t => {

@@ -5,6 +5,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Enrollment, JoinToken } from '../../../catalog/acl/enrollment-codec.js'
 import { otherHolderOfId } from '../../../catalog/acl/node-id-holders.js'
+import { canonicalAddress } from '../../../catalog/address.js'
 import type { CatalogReads } from '../../../catalog/api.js'
 import { isDeclaredNode } from '../../../catalog/commands/declared/origin.js'
 import type { MemberRecord } from '../../../catalog/members/types.js'
@@ -18,6 +19,8 @@ export interface EnrollingMachine {
   readonly datacenter: string
   /** Proves that it is the machine of the member with its node ID. */
   readonly probeKey: string
+  /** The IP address from which it has connected. */
+  readonly address: string
 }
 
 const newTokenHint = 'create another with "muster join-token create"'
@@ -107,13 +110,19 @@ function assertNameIsFree(
   const isOwn = members.length > 0 && others.length === 0
   const exists = members.length > 0 || nodeNamed(state, node) !== undefined
   if (enrollment === undefined && (isOwn || (!exists && tokensOfNode(state, node, datacenter).length === 0))) return
-  if (enrollment?.ephemeral === true && members.length > 0)
+  if (enrollment?.ephemeral === true && members.length > 0) {
+    // Clouds reuse addresses, and the host names that are made from them.
+    if (enrollment.joinToken === token.hash && members.every(member => hasVacated(member, machine.address))) return
     throw inUse('is enrolled already', `if that machine or its data is gone, run "muster force-leave -prune ${node}"`)
+  }
   throw inUse(
     enrollment === undefined ? 'is in use' : 'is enrolled already',
     `to replace that machine, use a token from "muster join-token create${token.server ? ' -server' : ''} -node=${node}"`,
   )
 }
+
+const hasVacated = ({ state, info }: MemberRecord, address: string): boolean =>
+  (state === 'left' || state === 'failed') && canonicalAddress(info.address) === canonicalAddress(address)
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex')
 

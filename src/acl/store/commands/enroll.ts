@@ -62,7 +62,7 @@ export const enroll =
         return { token, isNew: false }
       }
       assertAdmitted(state, token, request, context.now)
-      if (existing === undefined && state.enrollments.all().length >= maxEnrollments)
+      if (existing === undefined && state.enrollments.count >= maxEnrollments)
         throw new MusterError('ENROLL_LIMIT', `${maxEnrollments} machines are enrolled already`, {
           status: 403,
           hint: 'delete those that are gone with "muster remove"',

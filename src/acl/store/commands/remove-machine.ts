@@ -24,11 +24,11 @@ const maxTokensAtOnce = 30
 export function tokensOfNode({ tokens }: CatalogReads, node: string, datacenter: string): readonly Token[] {
   const descriptions = agentTokenKinds.map(kind => agentTokenDescription(kind, node, datacenter, 'acl agent-tokens'))
   return tokens
-    .all()
+    .ofNode(node)
     .filter(({ boundNode, boundDatacenter = datacenter, description }) =>
       boundNode === undefined
         ? descriptions.some(known => sameName(known, description))
-        : sameName(boundNode, node) && boundDatacenter === datacenter,
+        : boundDatacenter === datacenter,
     )
 }
 
@@ -88,7 +88,7 @@ const earlier = (a: Enrollment, b: Enrollment): Enrollment => ((a.removeTime ?? 
  * has enrolled again or is a member.
  */
 export const forgetEnrollment =
-  ({ node, modified }: Enrollment): CatalogCommand<boolean> =>
+  ({ node, modified }: Enrollment, where: Omit<NodeInDatacenter, 'node'>): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       const enrollment = state.enrollments.get(node)
@@ -96,6 +96,6 @@ export const forgetEnrollment =
       draft.requireUnchanged(enrollmentKey(node), modified)
       draft.delete(enrollmentKey(node))
       releaseUnusedId(draft, enrollment)
-      for (const token of enrollment.tokens.flatMap(id => state.tokens.get(id) ?? [])) removeToken(draft, token)
+      deleteTokensOfNode(draft, state, { ...where, node })
       return true
     })(state)
