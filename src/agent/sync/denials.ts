@@ -1,5 +1,6 @@
 import type { DeniedSyncEntry } from '../../catalog/index.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
+import { isEnrolledName } from '../../model/acl/join-scope.js'
 import type { LocalReads, SyncDenial } from '../api.js'
 import type { EntryOrigin } from '../sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'
@@ -27,11 +28,28 @@ export function describeDenial(denial: DeniedSyncEntry, context: DenialContext):
   // `agent-tokens` replaces the tokens of the node and of services in files, but not the default token.
   const usesAgentTokens =
     kind === 'node' || (!tokens.hasOwn(kind, id) && service?.origin.source.defaultToken !== 'default')
+  const entry = { kind, id, service: name, origin, permission }
+  if (usesAgentTokens && name !== '' && denial.joinLimit !== undefined)
+    return { ...entry, ...beyondJoinLimit(denial.joinLimit, denial.accessor ?? '', name) }
   const fix =
     usesAgentTokens || (name !== '' && permission.startsWith('node:'))
       ? renewTokens
       : ownTokenFix(denial, grantFor(name, context), origin)
-  return { kind, id, service: name, origin, permission, reason, fix }
+  return { ...entry, reason, fix }
+}
+
+/** The fix adds only the denied service, since the operator has limited the machine on purpose. */
+function beyondJoinLimit(
+  limit: readonly string[],
+  accessor: string,
+  service: string,
+): Pick<SyncDenial, 'reason' | 'fix'> {
+  const grant = isEnrolledName(service) ? `service-identity ${service}` : 'policy-name POLICY'
+  const forNewMachines = isEnrolledName(service) ? `with -service=${service} too` : 'without -service'
+  return {
+    reason: `the join token of this machine has limited it to ${limit.map(name => JSON.stringify(name)).join(', ')}`,
+    fix: `muster acl token update -id ${accessor} -append-${grant} && muster reload  # for new machines, create a join token ${forNewMachines}`,
+  }
 }
 
 /** The flag of `acl token` that grants write permission on a service, or on the node for ''. */

@@ -16,6 +16,8 @@ export interface DeniedSyncEntry {
   readonly accessor?: string
   /** The missing permission, such as `service:write on "web"`. Servers before 0.2.0 send none. */
   readonly permission?: string
+  /** The services to which its join token has limited the machine, if that is why. Servers before 0.5.0 send none. */
+  readonly joinLimit?: readonly string[]
   /** The error itself. It stays on the server. */
   readonly denied?: AccessDenied
 }
@@ -75,14 +77,24 @@ export class SyncAuthorizer {
     return status !== 'passing' || (existing !== undefined && service === undefined)
   }
 
-  #details(denied: AccessDenied, id: string): Pick<DeniedSyncEntry, 'accessor' | 'permission' | 'denied'> {
+  #details(denied: AccessDenied, id: string): Omit<DeniedSyncEntry, 'kind' | 'id' | 'reason'> {
     const { resource, access, name = '' } = denied.missing
     const disclosed = resource === 'node' ? name : disclosableName(this.#caller, resource, { found: name, by: id })
+    const joinLimit = resource === 'service' ? this.#joinLimit(name) : []
     return {
+      ...(joinLimit.length > 0 && { joinLimit }),
       accessor: this.#caller.secret === '' ? '' : denied.accessor,
       ...(disclosed !== undefined && { permission: `${resource}:${access} on ${JSON.stringify(disclosed)}` }),
       denied,
     }
+  }
+
+  /** The services that the token of an enrolled machine names, unless the denied service is among them. */
+  #joinLimit(deniedService: string): readonly string[] {
+    const token = this.#state.tokens.get(this.#caller.token?.accessor ?? '')
+    if (token?.boundNode === undefined || this.#state.enrollments.get(token.boundNode) === undefined) return []
+    const isAllowed = this.#caller.authorizer.allows('service', 'write', deniedService)
+    return isAllowed ? [] : token.serviceIdentities.map(({ service }) => service)
   }
 
   /** @param request called only if the caller is subject to ACLs */

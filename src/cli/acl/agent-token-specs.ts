@@ -31,11 +31,15 @@ export async function agentIdentity(
   return { node: Config.NodeName, datacenter: Config.Datacenter }
 }
 
-/** Returns the tokens that a node needs, after creating the policies that they link to. */
+/**
+ * Returns the tokens that a node needs, after creating the policies that they link to.
+ * @param limit the permissions of the token for its files, in place of the shared policy
+ */
 export async function prepareAgentTokens(
   client: ApiClient,
   node: string,
   datacenter: string,
+  limit?: Links,
 ): Promise<readonly AgentTokenSpec[]> {
   const nodePolicySpec = isIdentityName(node) ? undefined : nodePolicy(node, datacenter)
   await ensurePolicy(client, filesPolicy)
@@ -53,8 +57,8 @@ export async function prepareAgentTokens(
     {
       kind: 'config_file_service_registration',
       description: describe('config_file_service_registration'),
-      links: { Policies: [{ Name: filesPolicy.Name }] },
-      summary: `registers the services in its files, by the policy ${filesPolicy.Name}`,
+      links: limit ?? { Policies: [{ Name: filesPolicy.Name }] },
+      summary: `registers the services in its files, ${limit ? describeLimit(limit) : `by the policy ${filesPolicy.Name}`}`,
     },
     {
       kind: 'dns',
@@ -63,6 +67,11 @@ export async function prepareAgentTokens(
       summary: 'sees all services, nodes and prepared queries',
     },
   ]
+}
+
+function describeLimit({ ServiceIdentities }: Links): string {
+  const names = (ServiceIdentities ?? []).map(({ ServiceName }) => ServiceName)
+  return `limited as before${names.length === 0 ? '' : ` to ${names.join(', ')}`}`
 }
 
 /** The fields of a token that bind it to a node. */

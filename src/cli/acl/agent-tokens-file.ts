@@ -10,12 +10,15 @@ import {
 import { deleteObject } from './api.js'
 import { aclCommandError } from './command-errors.js'
 import type { ApiToken } from './objects.js'
+import { previousTokens, serviceLimit } from './previous-agent-tokens.js'
 
 interface AgentTokensOptions {
   /** Create new tokens and delete the previous ones. */
   readonly replace: boolean
   /** Bind the tokens that are reused. Not the default, because other machines may have copies of them. */
   readonly bind: boolean
+  /** Do not retain a limit to some services in the new tokens. */
+  readonly allServices: boolean
 }
 
 /**
@@ -27,7 +30,7 @@ interface AgentTokensOptions {
 export async function agentTokensFile(
   client: ApiClient,
   node: string,
-  { replace, bind }: AgentTokensOptions,
+  { replace, bind, allServices }: AgentTokensOptions,
 ): Promise<{ readonly file: string; readonly isBound: boolean }> {
   const datacenter = client.datacenter || (await agentIdentity(client)).datacenter
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
@@ -35,8 +38,9 @@ export async function agentTokensFile(
   const tokens: Partial<Record<AgentTokenSpec['kind'], string>> = {}
   const replaced: ApiToken[] = []
   const retained: ApiToken[] = []
-  for (const spec of await prepareAgentTokens(client, node, datacenter)) {
-    const previous = existing.filter(token => token.Description === spec.description)
+  const limit = allServices ? undefined : serviceLimit(existing, { node, datacenter })
+  for (const spec of await prepareAgentTokens(client, node, datacenter, limit)) {
+    const previous = previousTokens(existing, spec.kind, { node, datacenter })
     if (replace) replaced.push(...previous)
     const [reused, ...clones] = replace ? [] : previous
     const token = reused ? await readToken(client, reused) : await createAgentToken(client, spec, binding)

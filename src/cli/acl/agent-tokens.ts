@@ -10,6 +10,7 @@ import {
   type AgentTokenSpec,
 } from './agent-token-specs.js'
 import type { ApiToken } from './objects.js'
+import { previousTokens, serviceLimit } from './previous-agent-tokens.js'
 
 /** Output lines for each token, and whether the agent received all the tokens it needs. */
 export interface ProvisionedTokens {
@@ -19,11 +20,13 @@ export interface ProvisionedTokens {
 
 /**
  * Creates the tokens that an agent needs under a default policy of deny, sets them on the agent, and deletes those
- * that an earlier run created for it.
+ * that its enrollment or an earlier run created.
  * @param client has a management token
+ * @param allServices lifts a limit to some services, which is otherwise retained
  */
-export async function provisionAgentTokens(client: ApiClient): Promise<ProvisionedTokens> {
-  const { node, datacenter } = await agentIdentity(client)
+export async function provisionAgentTokens(client: ApiClient, allServices = false): Promise<ProvisionedTokens> {
+  const agent = await agentIdentity(client)
+  const { node, datacenter } = agent
   const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
   const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
   const lines = [`Tokens that the agent ${node} now uses itself, after a restart too:`]
@@ -31,18 +34,24 @@ export async function provisionAgentTokens(client: ApiClient): Promise<Provision
   const warnings = new Set<string>()
   const replaced: ApiToken[] = []
   const binding = { BoundNode: node, BoundDatacenter: datacenter }
-  for (const spec of await prepareAgentTokens(client, node, datacenter)) {
+  const limit = allServices ? undefined : serviceLimit(existing, agent)
+  for (const spec of await prepareAgentTokens(client, node, datacenter, limit)) {
     const token = await createAgentToken(client, spec, binding)
     if (token.BoundNode === undefined) warnings.add(unboundWarning(node))
     const { line, isSet, warning } = await provisionToken(client, spec, token)
     lines.push(line)
     isComplete &&= isSet
     if (warning !== undefined) warnings.add(warning)
-    if (isSet) replaced.push(...existing.filter(one => one.Description === spec.description), ...unmarked[spec.kind])
+    if (isSet) replaced.push(...previousTokens(existing, spec.kind, agent), ...unmarked[spec.kind])
   }
   for (const warning of warnings) lines.push(`   Warning: ${warning}`)
   for (const token of replaced) lines.push(await deleteReplaced(client, token))
-  lines.push('', `To restrict what files may register:  muster acl policy update -name ${filesPolicy.Name} -rules ...`)
+  lines.push(
+    '',
+    limit === undefined
+      ? `To restrict what files may register:  muster acl policy update -name ${filesPolicy.Name} -rules ...`
+      : 'To lift the limit on what its files may register, repeat this command with -all-services.',
+  )
   return { lines, isComplete }
 }
 

@@ -10,7 +10,7 @@ import type { CliCommand } from '../../command.js'
 export const command: CliCommand = {
   usage: 'acl agent-tokens [options]',
   description:
-    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. They are bound to the node, and cannot change any other. The shared policy config-file-services also covers services that are added later. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
+    'Creates the tokens that an agent needs when the default policy is deny: one for its node, one for the services in its config files, and one for DNS. They are bound to the node, and cannot change any other. The shared policy config-file-services also covers services that are added later, but a node that is limited to some services, as by its join token, stays limited. Without -node, the command sets them on the agent that it contacts, which persists them, and deletes its previous ones. With -node, it prints them as a configuration file for that node, so the management token never reaches its machine.',
   examples: [
     ['muster acl agent-tokens -token-file root.token', 'for the local agent'],
     ['muster acl agent-tokens -token-file root.token -node=web1 > tokens.json', 'a file to copy to web1'],
@@ -23,6 +23,7 @@ export const command: CliCommand = {
     stringFlag('node', 'NAME', 'print a configuration file with the tokens of this node; existing ones are reused'),
     boolFlag('replace', 'with -node: create new tokens and delete the previous ones'),
     boolFlag('bind', 'with -node: bind its existing tokens to it, which no other machine may use; their secrets stay'),
+    boolFlag('all-services', 'lift a limit to some services: the new token for its files gets the shared policy'),
     ...agentFlags,
   ],
   rejectsArguments: true,
@@ -32,14 +33,17 @@ export const command: CliCommand = {
       if (node === '') throw aclCommandError('-node is empty', 'pass the name that "muster members" shows')
       const bind = flagIsSet(flags, 'bind')
       if (bind && node === undefined) throw aclCommandError('-bind requires -node', 'add -node=NAME')
+      const [replace, allServices] = [flagIsSet(flags, 'replace'), flagIsSet(flags, 'all-services')]
+      if (allServices && node !== undefined && !replace)
+        throw aclCommandError('-all-services applies only to new tokens', 'add -replace')
       const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
-        const { file, isBound } = await agentTokensFile(client, node, { replace: flagIsSet(flags, 'replace'), bind })
+        const { file, isBound } = await agentTokensFile(client, node, { replace, bind, allServices })
         io.out(file)
         if (!isBound) io.err(`Warning: ${unboundWarning(node)}\n`)
         return
       }
-      const { lines, isComplete } = await provisionAgentTokens(client)
+      const { lines, isComplete } = await provisionAgentTokens(client, allServices)
       io.out(`${lines.join('\n')}\n`)
       if (!isComplete) throw aclCommandError('The agent lacks a token', 'see the output above for the reason')
     }),
