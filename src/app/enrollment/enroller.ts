@@ -19,7 +19,7 @@ import { openProbeKey } from '../cluster/probe-key.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { pendingSecrets, persistEnrollment, readEnrollment } from './enrollment-file.js'
-import { preflight } from './preflight.js'
+import { assertAddresses, preflight, settingsWith } from './preflight.js'
 
 export interface EnrollerDeps extends RoleDeps {
   readonly config: StartConfig
@@ -83,6 +83,7 @@ export class Enroller {
     this.#attempts.add(async () => {
       const { settings } = this.#deps
       const token = parseJoinString(text)
+      assertAddresses(addresses)
       if (this.#hasEnrolled) return true
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
       // A server without a catalog may have been removed, or may still be joining with its present secrets.
@@ -136,7 +137,7 @@ export class Enroller {
     targets: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>,
     previousSecrets?: AgentSecrets,
   ): Promise<void> {
-    const { settings, config, clock, random, restart } = this.#deps
+    const { settings, config, rpc, clock, random, restart } = this.#deps
     const { dataDir, nodeName: node } = settings
     const { server, ca, secret } = token
     const addresses = [...new Set([...shuffled(targets.addresses, random), ...shuffled(token.addresses, random)])]
@@ -145,7 +146,8 @@ export class Enroller {
         status: 409,
         hint: 'set retry_join, or run "muster join TOKEN ADDRESS"',
       })
-    const datacenter = await preflight(token, { config, ...this.#role, isOwnCluster: this.#hasKeyOf(token) })
+    const agent = { isOwnCluster: this.#hasKeyOf(token), isListening: rpc.server.ports.lan !== 0 }
+    const datacenter = await preflight(token, { config, ...this.#role, ...agent })
     const secrets = previousSecrets ?? pendingSecrets(dataDir, node, ca)
     const request = (): ReturnType<typeof requestEnrollment> =>
       requestEnrollment(
@@ -160,10 +162,13 @@ export class Enroller {
       this.#nodeId = id
       return request()
     })
-    removeForeignKeyring(settings, grant.key)
     // The operator's addresses may be names that outlast the servers.
     const servers = [...new Set([...grant.servers, ...(targets === this.#configured ? [] : targets.addresses)])]
-    persistEnrollment(dataDir, { ...grant, servers, node, server, secrets })
+    const enrollment = { ...grant, servers, node, server, secrets }
+    // The cluster's settings may conflict with the files. Repeating the request afterward spends no second use.
+    settingsWith(enrollment, config)
+    removeForeignKeyring(settings, grant.key)
+    persistEnrollment(dataDir, enrollment)
     this.#hasEnrolled = true
     this.#log.info(`enrolled; restarting as ${server ? 'a server' : 'a client agent'}`, {
       datacenter: grant.datacenter,

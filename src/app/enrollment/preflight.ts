@@ -1,12 +1,14 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { Catalog } from '../../catalog/index.js'
-import { assertRoleSupported, type Settings } from '../../config/index.js'
+import { assertRoleSupported, isHostPort, type Settings } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
+import { printable } from '../../lib/text/printable.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
-import type { JoinString } from '../../model/acl/join-string.js'
+import { isJoinString, type JoinString } from '../../model/acl/join-string.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
+import { unavailablePort } from '../cluster/unavailable-port.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import { readHistory } from '../lifecycle/role-file.js'
 import { assertNoDataLoss } from '../roles/single-server-data.js'
@@ -16,6 +18,8 @@ export interface PreflightDeps {
   readonly catalog: Catalog
   /** Whether the join token is for the cluster whose key this agent has. */
   readonly isOwnCluster: boolean
+  /** Whether the agent has opened its cluster ports. */
+  readonly isListening: boolean
 }
 
 /** A valid datacenter name that stands in for the one which the servers have yet to report. */
@@ -28,7 +32,8 @@ const unfit = (reason: string, hint: string): MusterError =>
  * Checks that the agent can run in the role of a join token, before a use of it is spent. Resolves with the configured
  * datacenter, or '' if there is none.
  */
-export async function preflight(token: JoinString, { config, catalog, isOwnCluster }: PreflightDeps): Promise<string> {
+export async function preflight(token: JoinString, deps: PreflightDeps): Promise<string> {
+  const { config, catalog, isOwnCluster, isListening } = deps
   const { settings } = config
   if (settings.dataDir === '') throw unfit('this agent runs with -dev', 'start it with a -data-dir instead')
   const isServerAgain = token.server && isOwnCluster
@@ -36,21 +41,40 @@ export async function preflight(token: JoinString, { config, catalog, isOwnClust
     throw unfit('this agent has the data of a server in a cluster', 'stop it, and empty its data directory')
   if (settings.engine === 'lmdb') assertNoDataLoss(catalog, settings.nodeName)
   const enrollment = provisional(token, settings)
-  const { settings: next, diagnostics } = config.preview({ enrollment })
-  const role = token.server ? 'a server' : 'a client agent'
-  if (next === undefined) {
-    const { message = '', hint = 'run "muster validate"' } = diagnostics.find(one => one.severity === 'error') ?? {}
-    throw unfit(`the configuration is not valid for ${role}: ${message}`, hint)
-  }
+  const next = settingsWith(enrollment, config)
   if (next.server !== token.server || next.engine === 'lmdb')
     throw unfit(
-      `the join token is for ${role} in an existing cluster, but the configuration of this agent contradicts that`,
+      `the join token is for ${roleOf(token)} in an existing cluster, but the configuration of this agent contradicts that`,
       'remove "server", "bootstrap" and "bootstrap_expect" from its files and flags, or use another token',
     )
   assertNoOtherCredentials(token, next, enrollment)
   assertRoleSupported(next)
   if (next.engine === 'etcd') await etcdVersion(next.etcd.program)
+  const port = await unavailablePort(settings, next, isListening)
+  if (port !== undefined) throw unfit(`the agent cannot listen on ${port.address}`, port.hint)
   return next.datacenter === anyDatacenter ? '' : next.datacenter
+}
+
+const roleOf = ({ server }: Pick<JoinString, 'server'>): string => (server ? 'a server' : 'a client agent')
+
+/** @throws MusterError ENROLL_UNFIT if the agent would not start with this enrollment */
+export function settingsWith(enrollment: AgentEnrollment, config: Pick<StartConfig, 'preview'>): Settings {
+  const { settings, diagnostics } = config.preview({ enrollment })
+  if (settings !== undefined) return settings
+  const { message = '', hint = 'run "muster validate"' } = diagnostics.find(one => one.severity === 'error') ?? {}
+  throw unfit(`the configuration is not valid for ${roleOf(enrollment)}: ${message}`, hint)
+}
+
+/** @throws MusterError ENROLL_ADDRESS unless each is `host[:port]`, since they are persisted as `retry_join` */
+export function assertAddresses(addresses: readonly string[]): void {
+  const invalid = addresses.find(address => !isHostPort(address) || isJoinString(address) || address.startsWith('-'))
+  if (invalid === undefined) return
+  // What follows `=` is an auto-join entry, which may hold secrets.
+  const quoted = printable(JSON.stringify(invalid.replace(/=.*/s, '=...').slice(0, 100)))
+  throw new MusterError('ENROLL_ADDRESS', `${quoted} is not the address of a server`, {
+    status: 400,
+    hint: 'after the join token, specify only a host with an optional port, such as 10.0.0.1 or 10.0.0.1:8301',
+  })
 }
 
 /** They would take precedence over those of the enrollment. */

@@ -1,15 +1,12 @@
 import fs from 'node:fs'
-import { isIPv6 } from 'node:net'
 import path from 'node:path'
 import type { AgentApi } from '../../agent/index.js'
 import type { Membership } from '../../cluster/index.js'
 import { machineInterfaces, type AgentHistory, type Settings } from '../../config/index.js'
 import type { HttpServerOptions } from '../../http/index.js'
 import { assertWritable } from '../../lib/fs/folder.js'
-import { hostPort } from '../../lib/net/host-port.js'
-import { isWildcard } from '../../lib/net/listen.js'
 import { initFileName, initProof, type InitPlan } from '../../model/cluster-init.js'
-import { isListenable } from '../../store/etcd/supervisor/index.js'
+import { unavailablePort } from '../cluster/unavailable-port.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { RoleDeps } from '../roles/role.js'
 import {
@@ -165,24 +162,11 @@ export class ClusterInit {
     return path.join(directory, initFileName)
   }
 
-  /** A configured server does not start without its cluster ports. */
   async #assertCanRestart(next: Settings): Promise<void> {
     const { config, rpc } = this.#deps
     assertNoPendingRestart(config.settings, next)
-    const { lanBind, wanBind } = config.settings.cluster
-    const listeners = [
-      { key: 'serf_lan', bind: next.cluster.lanBind, port: next.ports.serfLan, bound: lanBind },
-      { key: 'serf_wan', bind: next.cluster.wanBind, port: next.ports.serfWan, bound: wanBind },
-    ]
-    for (const { key, bind, port, bound } of listeners.filter(one => one.port > 0))
-      for (const address of addressesOf(bind)) {
-        const isOwn = rpc.server.ports.lan !== 0 && (address === bound || isWildcard(bound))
-        if (!isOwn && !(await isListenable(hostPort(address, port))))
-          throw cannotInit(
-            `the agent cannot listen on ${hostPort(address, port)}`,
-            `use an address of this machine, and stop the program that has the port or change ports.${key}`,
-          )
-      }
+    const port = await unavailablePort(config.settings, next, rpc.server.ports.lan !== 0)
+    if (port !== undefined) throw cannotInit(`the agent cannot listen on ${port.address}`, port.hint)
   }
 }
 
@@ -198,9 +182,3 @@ function newSnapshotDirectory(dataDir: string): string {
 
 const ownFileIn = ({ files }: StartConfig['initial']['load']): string | undefined =>
   files.find(file => path.basename(file.path) === initFileName)?.path
-
-/** A wildcard cannot be tried while the agent listens on one of its addresses. Link-local ones need an interface. */
-const addressesOf = (bind: string): readonly string[] =>
-  isWildcard(bind)
-    ? machineInterfaces().flatMap(({ address, isIdle }) => (isIPv6(address) || isIdle === true ? [] : address))
-    : [bind]

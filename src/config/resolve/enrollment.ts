@@ -2,6 +2,7 @@ import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import { sameName } from '../../lib/text/same-name.js'
 import { merge, type Merged } from '../combine/merge.js'
 import type { Settings } from '../settings.js'
+import { isHostPort } from './cluster.js'
 import type { InterfaceAddress } from './interface-address.js'
 import type { AgentHistory } from './mode.js'
 import type { SettingsReader } from './settings-reader.js'
@@ -81,7 +82,8 @@ function defaultsOf(enrollment: AgentEnrollment, reader: SettingsReader, { inter
     datacenter: enrollment.datacenter,
     primary_datacenter: enrollment.primaryDatacenter,
     domain: enrollment.domain,
-    ...(!joinsOthers && { retry_join: enrollment.servers }),
+    // 0.4.0 persisted the arguments of `muster join` without validating them.
+    ...(!joinsOthers && { retry_join: enrollment.servers.filter(isHostPort) }),
     ...(advertises === true && { advertise_addr: enrollment.address }),
     acl: {
       default_policy: enrollment.defaultPolicy,

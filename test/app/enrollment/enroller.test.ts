@@ -39,16 +39,20 @@ interface Machine {
   readonly tokenError?: string
   /** The code with which the server rejects the first request. */
   readonly rejection?: string
+  readonly granted?: Partial<typeof grant>
 }
 
 /** An enrolled client agent without a leader, and a server that records the requests to enroll. */
-async function open(t: Test, { settings, ownKey = testKeys.one, leader = '', tokenError, rejection }: Machine) {
+async function open(
+  t: Test,
+  { settings, ownKey = testKeys.one, leader = '', tokenError, rejection, granted }: Machine,
+) {
   const requests: EnrollmentRequest[] = []
   const rpc = testRpcServer({ secured: { identity: testIdentity(), handshakeMs: 60_000 } })
   rpc.handleEnrollments(async body => {
     if (requests.push(readEnrollmentRequest(body)) === 1 && rejection !== undefined)
       throw new MusterError(rejection, 'rejected', { status: 409 })
-    return grant
+    return { ...grant, ...granted }
   })
   await rpc.start()
   t.teardown(() => rpc.close())
@@ -64,6 +68,7 @@ async function open(t: Test, { settings, ownKey = testKeys.one, leader = '', tok
     nodeId,
     identities: { agent: { keyring: { keys: [readEncryptionKey(ownKey)] } } },
     tokens: secrets,
+    rpc: { server: rpc },
     problems: new Set(),
     closers: { add: (_name: string, close: () => Promise<void>) => t.teardown(close) },
     clock: systemClock,
@@ -76,7 +81,12 @@ async function open(t: Test, { settings, ownKey = testKeys.one, leader = '', tok
   }
   const role = { catalog: { loaded: false }, membership: { leader: () => leader }, callers: { of } }
   const enroller = new Enroller(deps as unknown as EnrollerDeps, role as never)
-  return { enroller, requests, dataDir, join: (server = false) => enroller.enroll(token(server), []) }
+  return {
+    enroller,
+    requests,
+    dataDir,
+    join: (server = false, given: string[] = []) => enroller.enroll(token(server), given),
+  }
 }
 
 void t.test('an enrolled agent spends no join token unless the servers report its tokens as unknown', async t => {
@@ -135,4 +145,23 @@ void t.test('a clone gets a new node ID, unless the ID is configured or belongs 
     requests.map(request => request.nodeId),
     [nodeId, fs.readFileSync(path.join(dataDir, 'node-id'), 'utf8')],
   )
+})
+
+void t.test('an argument that is no address is rejected before a server is contacted', async t => {
+  const { join, requests, dataDir } = await open(t, { tokenError: 'ACL_NOT_FOUND' })
+  const invalid = ['-wait', 'https://10.0.0.1:8301', '10.0.0.1:99999', 'a,b', '', 'exec=/bin/true', 'muster1_client_x']
+  for (const address of invalid)
+    await t.rejects(join(false, ['10.0.0.1', address]), { code: 'ENROLL_ADDRESS' }, address)
+  t.strictSame([requests, readEnrollment(dataDir)], [[], enrollment])
+})
+
+void t.test('an enrollment with which the agent would not start is not persisted', async t => {
+  const { join, dataDir } = await open(t, { tokenError: 'ACL_NOT_FOUND', granted: { key: 'too short' } })
+  await t.rejects(join(), { code: 'ENROLL_UNFIT' })
+  t.strictSame(readEnrollment(dataDir), enrollment)
+})
+
+void t.test('an agent starts although 0.4.0 has persisted an argument that is no address', async t => {
+  const data = { 'enrollment.json': { ...enrollment, servers: ['10.0.0.1:8301', '-wait=15s', 'https://10.0.0.1'] } }
+  t.strictSame(startConfig(t, {}, data).settings.cluster.retryJoin, ['10.0.0.1:8301'])
 })

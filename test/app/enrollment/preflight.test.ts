@@ -8,6 +8,7 @@ import { kvData, openCatalog } from '../../catalog/samples.js'
 import type { Files } from '../../declared/datacenter.js'
 import { testKeys } from '../../support/identity.js'
 import { needs } from '../../support/needs.js'
+import { testRpcServer } from '../../support/rpc-server.js'
 import { etcdData, startConfig } from '../start-config.js'
 
 interface Machine {
@@ -16,16 +17,18 @@ interface Machine {
   readonly stored?: CatalogCommand<unknown>
   readonly server?: boolean
   readonly isOwnCluster?: boolean
+  readonly isListening?: boolean
 }
 
 const ca = readEncryptionKey(testKeys.one).servers.publicKey
 
 /** Returns `fit`, or why the machine cannot enroll. */
-async function check(t: Test, { written = {}, data, stored, server = false, isOwnCluster = false }: Machine) {
+async function check(t: Test, { written = {}, data, stored, server = false, ...agent }: Machine) {
+  const { isOwnCluster = false, isListening = true } = agent
   const { catalog } = await openCatalog(t)
   if (stored !== undefined) await catalog.execute(stored)
   const config = startConfig(t, written, data)
-  return preflight({ server, ca, secret: '', addresses: [] }, { config, catalog, isOwnCluster }).then(
+  return preflight({ server, ca, secret: '', addresses: [] }, { config, catalog, isOwnCluster, isListening }).then(
     () => 'fit',
     errorMessage,
   )
@@ -56,4 +59,13 @@ void t.test('a machine does not enroll with a role, a key or a token that would 
   t.match(await check(t, { written: { server: true } }), /contradicts/)
   t.match(await check(t, { written: { server: true, bootstrap: true }, server: true }), /contradicts/)
   t.match(await check(t, { written: { server: false }, server: true }), /contradicts/)
+})
+
+void t.test('a machine does not enroll while another program has its cluster port', async t => {
+  const other = testRpcServer()
+  await other.start()
+  t.teardown(() => other.close())
+  const written = { ports: { serf_lan: other.ports.lan } }
+  t.equal(await check(t, { written, isListening: false }), `the agent cannot listen on 127.0.0.1:${other.ports.lan}`)
+  t.equal(await check(t, { written }), 'fit', 'the port is its own')
 })
