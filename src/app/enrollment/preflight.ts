@@ -1,7 +1,9 @@
 import { randomBytes, randomUUID } from 'node:crypto'
+import path from 'node:path'
 import type { Catalog } from '../../catalog/index.js'
 import { assertRoleSupported, isHostPort, type Settings } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
+import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
@@ -9,12 +11,13 @@ import { isJoinString, type JoinString } from '../../model/acl/join-string.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
 import { unavailablePort } from '../cluster/unavailable-port.js'
+import { initFileIn } from '../init/init-file.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import { readHistory } from '../lifecycle/role-file.js'
 import { assertNoDataLoss } from '../roles/single-server-data.js'
 
 export interface PreflightDeps {
-  readonly config: Pick<StartConfig, 'settings' | 'preview'>
+  readonly config: Pick<StartConfig, 'settings' | 'initial' | 'preview'>
   readonly catalog: Catalog
   /** Whether the join token is for the cluster whose key this agent has. */
   readonly isOwnCluster: boolean
@@ -36,6 +39,7 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
   const { config, catalog, isOwnCluster, isListening } = deps
   const { settings } = config
   if (settings.dataDir === '') throw unfit('this agent runs with -dev', 'start it with a -data-dir instead')
+  if (!isOwnCluster) assertNotInitialized(config, catalog)
   const isServerAgain = token.server && isOwnCluster
   if (readHistory(settings.dataDir).etcd && !isServerAgain)
     throw unfit('this agent has the data of a server in a cluster', 'stop it, and empty its data directory')
@@ -53,6 +57,17 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
   const port = await unavailablePort(settings, next, isListening)
   if (port !== undefined) throw unfit(`the agent cannot listen on ${port.address}`, port.hint)
   return next.datacenter === anyDatacenter ? '' : next.datacenter
+}
+
+/** Names the way back for a machine on which `muster init` was run in place of `muster join`. */
+function assertNotInitialized({ settings, initial }: PreflightDeps['config'], { members }: Catalog): void {
+  const file = initFileIn(initial.load)
+  if (file === undefined || !settings.acl.enabled) return
+  const others = members.all().filter(({ state }) => state !== 'left').length - 1
+  throw unfit(
+    `"muster init" has made this agent the first server of another cluster${others > 0 ? `, which ${count(others, 'other machine')} joined` : ''}`,
+    `to discard that cluster and its data, stop the agent, delete ${path.resolve(file)} and everything in ${path.resolve(settings.dataDir)}, start the agent, and repeat this command`,
+  )
 }
 
 const roleOf = ({ server }: Pick<JoinString, 'server'>): string => (server ? 'a server' : 'a client agent')

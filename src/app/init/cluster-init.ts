@@ -18,6 +18,7 @@ import {
   cannotInit,
   validSettings,
 } from './checks.js'
+import { initFileIn } from './init-file.js'
 import { addressWarnings, etcdWarnings, tokenWarnings } from './warnings.js'
 
 interface ClusterInitDeps
@@ -53,7 +54,7 @@ export class ClusterInit {
   async plan(bind: string): Promise<InitPlan> {
     const { config, agent, identities } = this.#deps
     const { settings } = config
-    const activeFile = settings.acl.enabled ? ownFileIn(config.initial.load) : undefined
+    const activeFile = settings.acl.enabled ? initFileIn(config.initial.load) : undefined
     if (activeFile !== undefined) {
       assertStillDenies(settings)
       assertHasBind(settings, bind)
@@ -67,7 +68,7 @@ export class ClusterInit {
     }
     assertIsUnsecuredAndAlone({ settings, isEncrypted: identities.agent.keyring !== undefined, others: this.#others })
     const load = config.preview(singleServer)
-    const ownFile = ownFileIn(load)
+    const ownFile = initFileIn(load)
     const file = ownFile ?? this.#newFile()
     assertNoConflict(load, ownFile)
     const newBind = ownFile === undefined && load.settingOrigin('bind_addr') === undefined ? this.#newBind(bind) : ''
@@ -179,6 +180,3 @@ function newSnapshotDirectory(dataDir: string): string {
     return path.resolve(dataDir, 'snapshots')
   }
 }
-
-const ownFileIn = ({ files }: StartConfig['initial']['load']): string | undefined =>
-  files.find(file => path.basename(file.path) === initFileName)?.path
