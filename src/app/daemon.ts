@@ -9,6 +9,7 @@ import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
+import { maskOwnKeys } from './mask-own-keys.js'
 import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
 import { AgentCertificates } from './cluster/certificates.js'
 import { clientRole } from './roles/client-role.js'
@@ -114,9 +115,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const identities = openIdentities(settings, { nodeId, clock, log, files: certificates.internalRpc, tokens })
   const rpc = await openAgentRpc(settings, { clock, log, metrics, closers, denials, identity: identities.agent })
   const views = new RateLimitedViews(settings, tokens, metrics)
-  const problems = new ProblemList(metrics)
-  problems.add(() => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
   const { secrets } = config.initial.load
+  maskOwnKeys(secrets, tokens, identities.agent.keyring)
+  const problems = new ProblemList(metrics, secrets)
+  problems.add(() => [...rpc.guard.problems(), ...rpc.wanGuard.problems()])
   const proxies = checkProxies(settings, process.env, secrets, message => {
     log.child('checks').warn(message)
   })

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import { errorCode } from '../lib/errors.js'
 import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
+import { keysIn } from './own-keys.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import type { ClaimKind, CombineRules } from './combine/combine.js'
@@ -216,6 +217,8 @@ export class ConfigSource {
     const files = [...this.#files.files, ...this.#fragments]
     if (changed === undefined) for (const file of files) file.refreshReferences()
     for (const file of files) file.chooseCandidate(timing, anyLimits)
+    for (const settings of [this.#flags.last, ...files.map(({ newest }) => newest.settings)])
+      for (const key of keysIn(settings)) this.#secrets.addKey(key)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
     const choices = initialChoices(files, limits, this.#choices)
     const loadedSettings = this.#loadSettings(choices, limits, deleted)

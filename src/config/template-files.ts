@@ -6,7 +6,7 @@ import { decodeText } from '../lib/text/decode-text.js'
 import { completeTemplate } from './complete/complete-template.js'
 import { withoutNamedFiles } from './named-files.js'
 import { diagnosticIn } from './read/content.js'
-import { formWarnings } from './read/form-warnings.js'
+import { formDiagnostics } from './read/form-diagnostics.js'
 import { dotted, listKeys, type Path } from './read/keys.js'
 import { formatOf } from './read/listing.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
@@ -126,7 +126,7 @@ function readInto(found: TemplateFiles, file: string, text: string): readonly Di
     name: (path: Path) => dotted(originalPath(path)),
   }
   const invalid = schemaDiagnostics(value).findings
-  const findings = [...spelling, ...invalid, ...formWarnings(value)]
+  const findings = [...spelling, ...invalid, ...formDiagnostics(value)]
   for (const [i, item] of (invalid.length > 0 ? [] : ((value as WrittenConfig).templates ?? [])).entries()) {
     const { definition, problems } = completeTemplate(item)
     for (const problem of problems)

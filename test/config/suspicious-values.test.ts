@@ -1,6 +1,6 @@
 import t from 'tap'
 import { diagnosticLine, validateText, type Diagnostic } from '../../src/config/index.js'
-import { formWarnings } from '../../src/config/read/form-warnings.js'
+import { formDiagnostics } from '../../src/config/read/form-diagnostics.js'
 import { allRoutes } from '../../src/http/routes/index.js'
 import type { RouteDeps } from '../../src/http/deps.js'
 import { configWith } from './example-configs.js'
@@ -143,7 +143,9 @@ t.test('checks are examined wherever they are written', t => {
   const check = { name: 'c', tcp: '*:80', interval: '10s' }
   const service = { name: 'web', checks: [check], tags_from_checks: { primary: check } }
   t.strictSame(
-    formWarnings({ checks: [check], services: [service], nodes: [{ check, service }] }).map(one => one.path.join('.')),
+    formDiagnostics({ checks: [check], services: [service], nodes: [{ check, service }] }).map(one =>
+      one.path.join('.'),
+    ),
     [
       'checks.0.tcp',
       'services.0.checks.0.tcp',

@@ -206,3 +206,11 @@ start && init`),
     isRejected('the agent does not use the management token in ...', '10-init.json5 web.json5 z.json5'),
   ),
 )
+
+t.test('it warns when it writes its secrets into a git work tree', t =>
+  onMachine(
+    t,
+    script('mkdir .git && start && init'),
+    script(`[ "$(cat code)" = 0 ] && grep -q "10-init.json5 has the encryption key .* in the git work tree $PWD" err`),
+  ),
+)

@@ -55,6 +55,11 @@ export class AgentTokens {
     }
   }
 
+  /** The configured tokens, and those that override them. */
+  get all(): readonly string[] {
+    return [...Object.values(this.#configured), ...this.#overrides.values()]
+  }
+
   /** Used for requests that carry no token. */
   get default(): string {
     return this.#get('default')

@@ -19,7 +19,7 @@ import {
   validSettings,
 } from './checks.js'
 import { initFileIn } from './init-file.js'
-import { addressWarnings, etcdWarnings, tokenWarnings } from './warnings.js'
+import { addressWarnings, etcdWarnings, gitWarnings, tokenWarnings } from './warnings.js'
 
 interface ClusterInitDeps
   extends Pick<RoleDeps, 'rpc' | 'identities' | 'clock' | 'log'>, Pick<HttpServerOptions, 'access'> {
@@ -120,7 +120,7 @@ export class ClusterInit {
       SnapshotDirectory: next.snapshots.directory,
       Uid: process.geteuid?.() ?? -1,
       Gid: process.getegid?.() ?? -1,
-      Warnings: [...addressWarnings(next), ...(await etcdWarnings(next))],
+      Warnings: [...gitWarnings(path.resolve(file)), ...addressWarnings(next), ...(await etcdWarnings(next))],
       Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential),
     }
   }

@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+import path from 'node:path'
 import { assertRoleSupported, fileAndLine, type Settings } from '../../config/index.js'
 import type { AgentApi } from '../../agent/index.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
@@ -22,6 +24,27 @@ export const addressWarnings = ({ advertiseAddr }: Settings): readonly string[] 
   isLoopback(advertiseAddr)
     ? [`only agents on this machine can join ${advertiseAddr}\n  for others, change bind_addr and restart the agent`]
     : []
+
+/** The secrets in `file` must not be committed. Whether git ignores the file is not checked. */
+export function gitWarnings(file: string): readonly string[] {
+  for (let directory = realDirectory(file); ; directory = path.dirname(directory)) {
+    if (fs.existsSync(path.join(directory, '.git')))
+      return [
+        `${file} has the encryption key and the management token, and is in the git work tree ${directory}\n  `
+          + `add ${path.basename(file)} to .gitignore before your next commit`,
+      ]
+    if (directory === path.dirname(directory)) return []
+  }
+}
+
+/** A configuration directory may be a link into a checkout. */
+function realDirectory(file: string): string {
+  try {
+    return fs.realpathSync(path.dirname(file))
+  } catch {
+    return path.dirname(file)
+  }
+}
 
 /** Names what runs without a token, and so stops working under a default policy of deny. */
 export function tokenWarnings(agent: Pick<AgentApi, 'services' | 'checks' | 'declared'>): readonly string[] {

@@ -1,6 +1,7 @@
 import type { Caller } from '../../model/acl/access.js'
 import { unrestrictedCaller } from '../../policy/index.js'
 import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
+import { maskMessage, noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
 
 /**
@@ -12,8 +13,10 @@ export type ProblemSource = (caller: Caller) => readonly Problem[]
 /** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
   readonly #sources: ProblemSource[] = []
+  readonly #secrets: SecretMask
 
-  constructor(metrics: Metrics) {
+  constructor(metrics: Metrics, secrets = noSecrets) {
+    this.#secrets = secrets
     metrics.gauges('problems', 'Current problems of this agent; "muster doctor" gives their causes and remedies', {
       label: 'code',
       derived: { label: 'severity', of: code => problemSeverities[code as ProblemCode] },
@@ -27,6 +30,14 @@ export class ProblemList {
 
   /** Errors come first. */
   of(caller: Caller): readonly Problem[] {
+    const mask = (text: string): string => maskMessage(text, this.#secrets)
+    return this.#unmasked(caller).map(problem => {
+      const { subject, cause, remedy } = problem
+      return { ...problem, subject: mask(subject), cause: mask(cause), remedy: mask(remedy) }
+    })
+  }
+
+  #unmasked(caller: Caller): readonly Problem[] {
     const rank = ({ code }: Problem): number => Number(problemSeverities[code] !== 'error')
     return this.#sources.flatMap(source => source(caller)).sort((a, b) => rank(a) - rank(b))
   }
@@ -38,7 +49,7 @@ export class ProblemList {
 
   #counts(): ReadonlyMap<ProblemCode, number> {
     const counts = new Map<ProblemCode, number>()
-    for (const { code } of this.of(unrestrictedCaller)) counts.set(code, (counts.get(code) ?? 0) + 1)
+    for (const { code } of this.#unmasked(unrestrictedCaller)) counts.set(code, (counts.get(code) ?? 0) + 1)
     return counts
   }
 }

@@ -16,7 +16,7 @@ export const command: CliCommand = {
   description:
     'Joins the agent to a cluster. With a join token, it gets the key and ACL tokens of its own, and restarts as a client agent or a server; - reads the token from stdin, and @FILE from a file. With only addresses (host or host:port), it joins the agents there, and succeeds if at least one of them responds.',
   examples: [
-    ['muster join muster1_client_3q2x...', 'with a token from "muster init" or "muster join-token create"'],
+    ['muster join muster1_client_...', 'with a token from "muster init" or "muster join-token create"'],
     ['muster join - < join.token', 'so that the token does not appear in the process list'],
     ['muster join 10.0.0.1', 'through the agent on that machine'],
     ['muster join -wan 192.0.2.1', 'join this server to the servers of another datacenter'],

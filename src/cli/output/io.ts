@@ -1,12 +1,13 @@
 import type { Readable } from 'node:stream'
 import { renderText } from './style.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
+import { withoutJoinTokens } from '../../lib/text/secret-words.js'
 import { platform } from '../../lib/platform/index.js'
 
 /**
  * A command's environment. Results go to `out`, errors and warnings to `err`; neither adds a newline. Control
  * characters in strings are always escaped. Bytes are written unchanged, except to a terminal, where they are escaped
- * like strings.
+ * like strings. Join tokens are masked in `err`.
  */
 export interface Io {
   out(text: string | Uint8Array): void
@@ -37,7 +38,7 @@ export function processIo(): Io {
       )
     },
     err: text => {
-      process.stderr.write(renderText(text))
+      process.stderr.write(renderText(withoutJoinTokens(text)))
     },
     stdin: process.stdin,
     env: process.env,

@@ -2,7 +2,7 @@ import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
 import { applyDisplayLimit, omittedSummary } from './diagnostic-limit.js'
 import { expand, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
-import { formWarnings } from './form-warnings.js'
+import { formDiagnostics } from './form-diagnostics.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { declaringKeys, dotted, listKeys, partOf, type Path } from './keys.js'
@@ -81,11 +81,11 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
   const invalid = schema.findings
     .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
     .map(finding => (expansion ? finding : withFlagHint(finding, value)))
-  const suspicious = formWarnings(value, expansion && normalized)
+  const suspicious = formDiagnostics(value, expansion && normalized)
   const { shown: findings, hidden } = applyDisplayLimit([...invalid, ...spelling, ...notes.findings, ...suspicious])
   const invalidParts = new Set([
     ...schema.invalidParts,
-    ...spelling.filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),
+    ...[...spelling, ...suspicious].filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),
   ])
   const locator: Locator = {
     locate: (path, pointsAt) => originIn(file, document, originalPath(path), pointsAt),

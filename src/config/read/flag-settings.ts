@@ -1,6 +1,6 @@
 import { flagIsSet, type ParsedFlags } from '../../lib/process/flags.js'
 import { agentFlags, type AgentFlag } from '../agent-flags.js'
-import { formWarnings } from './form-warnings.js'
+import { formDiagnostics } from './form-diagnostics.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
 import { dotted } from './keys.js'
@@ -45,7 +45,7 @@ export function flagSettings(flags: ParsedFlags): FlagSettings {
   const findings = [lists, last].map(value => [
     ...schemaDiagnostics(value).findings,
     ...keyNotes(value).findings,
-    ...formWarnings(value),
+    ...formDiagnostics(value),
   ])
   for (const { path, severity, code, message, hint } of findings.flat()) {
     const key = dotted(path)

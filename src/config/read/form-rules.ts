@@ -164,6 +164,7 @@ export const rulesByForm: Readonly<Record<ValueForm, readonly FormRule[]>> = {
   listener: socket,
   dockerHost: url,
   host: [notAHost, hostWildcard, ...placeholders],
+  address: [],
   // A certificate may be issued for a name with a wildcard.
   serverName: [notAHost, ...placeholders],
   hostPort,

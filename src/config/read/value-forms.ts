@@ -42,6 +42,8 @@ const keysByForm = {
   listener: ['addresses.http', 'addresses.https'],
   dockerHost: ['sources.docker.host'],
   host: ['tagged_addresses.*'],
+  /** Consul accepts any text for these. */
+  address: ['nodes.*.address', 'nodes.*.tagged_addresses.*', 'service.address', 'service.tagged_addresses.*.address'],
   serverName: ['check.tls_server_name', 'server_name', 'tls.server_name'],
   hostPort: [
     'check.h2ping',

@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { maskMessage, type SecretMask } from '../../lib/text/secret-values.js'
 import type { Callers } from '../access/caller.js'
 import type { RouteDeps } from '../deps.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
@@ -8,6 +9,7 @@ import { RequestFailureLog } from './failure-log.js'
 import { redactPathSecret } from './request-log.js'
 
 export interface ErrorResponseDeps extends Pick<RouteDeps, 'log' | 'clock'> {
+  readonly secrets: SecretMask
   /** False only if this agent knows that the ACL system has not been bootstrapped. */
   readonly isBootstrapped: () => boolean
 }
@@ -31,6 +33,7 @@ export class ErrorResponses {
   /** The body is the single line that Consul would send, since clients compare it; the hint goes in a header. */
   of(method: string, error: unknown, { path, route, consul }: FailedRequest): ApiResponse {
     const redact = (text: string): string => redactPathSecret(text, path, route)
+    const mask = (text: string): string => maskMessage(text, this.#deps.secrets)
     const fields = {
       method,
       path: redact(path),
@@ -42,12 +45,13 @@ export class ErrorResponses {
         ...fields,
         stack: error instanceof Error ? error.stack : undefined,
       })
-      return text(`internal error: ${errorMessage(error)}`, 500)
+      return text(`internal error: ${mask(errorMessage(error))}`, 500)
     }
     this.#callers.recordFailure(error, { method, path: fields.path })
     const { status, message } = rejectionOf(error, consul, this.#deps.isBootstrapped)
     // A program may ignore the 409, and the operator must be able to find it.
     if (status >= 500 || error.code === 'AGENT_DECLARED') this.#failureLog.warn(error.code, { ...fields, status })
-    return text(message, status, [...(status === 503 ? ['Retry-After', '1'] : []), ...hintHeaders(error.hint)])
+    const hint = hintHeaders(error.hint === undefined ? undefined : mask(error.hint))
+    return text(mask(message), status, [...(status === 503 ? ['Retry-After', '1'] : []), ...hint])
   }
 }

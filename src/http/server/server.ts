@@ -297,10 +297,11 @@ class AgentHttpServer implements HttpServer {
   }
 
   #endpointDeps(): EndpointDeps {
-    const { catalog, forwarding, settings } = this.#deps
+    const { agent, catalog, forwarding, settings } = this.#deps
+    const { secrets } = agent.expansion
     const isBootstrapped = (): boolean =>
       forwarding.servers !== undefined || isSecondary(settings()) || !catalog.loaded || catalog.aclBootstrap.has('done')
-    return { ...this.#deps, requestDuration: this.#requestDuration(), limiter: this.#limiter, isBootstrapped }
+    return { ...this.#deps, requestDuration: this.#requestDuration(), limiter: this.#limiter, secrets, isBootstrapped }
   }
 
   #requestDuration(): Distribution {

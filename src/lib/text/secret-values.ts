@@ -1,21 +1,25 @@
 import { evictOldest } from '../data/evict-oldest.js'
 import { isObject } from '../data/plain-data.js'
 import { base64Forms, textForms } from './secret-forms.js'
+import { withoutJoinTokens } from './secret-words.js'
 
 const hidden = '<hidden>'
 /** A shorter secret is masked only where it is a whole value, since it occurs by chance in any text. */
 const shortestEmbedded = 4
+/** A shorter key or token was chosen by a person, and may be a word such as "root". */
+const shortestKey = 16
 const maxForms = 30_000
 
 /** Values that must not be shown under any key. A replaced secret stays, since it may still be in use. */
 export class SecretValues {
   readonly #forms = new Set<string>()
-  readonly #base64 = new Set<string>()
+  /** Masked only where they are complete, and not listed in {@link forms}. */
+  readonly #wholeForms = new Set<string>()
   #embedded: readonly string[] = []
   #reach = 0
 
   get isEmpty(): boolean {
-    return this.#forms.size === 0
+    return this.#forms.size + this.#wholeForms.size === 0
   }
 
   /** Each secret as it may appear in messages and URLs. */
@@ -31,18 +35,13 @@ export class SecretValues {
   add(value: string): void {
     const secret = value.trim()
     if (secret === '') return
-    for (const [known, forms] of [
-      [this.#forms, textForms(secret)],
-      [this.#base64, base64Forms(secret)],
-    ] as const) {
-      for (const form of forms) {
-        known.delete(form)
-        known.add(form)
-        this.#reach = Math.max(this.#reach, Buffer.byteLength(form))
-      }
-      evictOldest(known, maxForms)
-    }
-    this.#embedded = []
+    this.#remember(this.#forms, textForms(secret))
+    this.#remember(this.#wholeForms, base64Forms(secret))
+  }
+
+  /** Adds an encryption key or ACL token of the agent itself. */
+  addKey(key: string): void {
+    if (key.length >= shortestKey && !this.#wholeForms.has(key)) this.#remember(this.#wholeForms, textForms(key))
   }
 
   /** Returns `text.slice(start, end)` without secrets, including those that the cut splits. */
@@ -86,12 +85,26 @@ export class SecretValues {
     return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.maskAll(item, { numbers })]))
   }
 
+  #remember(known: Set<string>, forms: readonly string[]): void {
+    for (const form of forms) {
+      known.delete(form)
+      known.add(form)
+      this.#reach = Math.max(this.#reach, Buffer.byteLength(form))
+    }
+    evictOldest(known, maxForms)
+    this.#embedded = []
+  }
+
   #searchedForms(): readonly string[] {
     if (this.#embedded.length === 0)
-      this.#embedded = [...this.#forms, ...this.#base64].filter(form => form.length >= shortestEmbedded)
+      this.#embedded = [...this.#forms, ...this.#wholeForms].filter(form => form.length >= shortestEmbedded)
     return this.#embedded
   }
 }
+
+/** Masks `secrets` and join tokens in an error or a problem, which callers without a token may see. */
+export const maskMessage = (message: string, secrets: Pick<SecretValues, 'mask'>): string =>
+  withoutJoinTokens(secrets.mask(message))
 
 /** What code that shortens a text needs. */
 export type SecretMask = Pick<SecretValues, 'mask' | 'safeLength' | 'reach'>

@@ -22,6 +22,8 @@ const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?i
 const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
 const joinToken = /(muster\d+_(?:server|client)_)[\w-]+/g
 
+export const withoutJoinTokens = (message: string): string => message.replace(joinToken, `$1${hidden}`)
+
 /** Replaces join tokens, and the secrets in URLs (path, query, password) and HTTP headers, that a message quotes. */
 export const withoutRequestSecrets = (message: string): string =>
   [tokenPath, joinPath, parameter, header, joinToken].reduce(

@@ -30,6 +30,9 @@ export const joinTokenId = (secret: string): string => joinSecretHash(secret).sl
 /** Also true for a damaged string, which must not be treated as an address or be quoted. */
 export const isJoinString = (text: string): boolean => /muster\d+_(?:server|client)_/.test(text)
 
+/** Unlike {@link isJoinString}, false for a name that only starts like a join token, such as that of its file. */
+export const hasJoinSecret = (text: string): boolean => /muster\d+_(?:server|client)_[\w-]{44}/.test(text)
+
 export function formatJoinString({ server, ca, secret, addresses }: JoinString): string {
   const bytes = Buffer.concat([
     Buffer.from(ca, 'base64url'),

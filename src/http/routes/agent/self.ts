@@ -12,6 +12,7 @@ import { hostReport } from '../../serializers/host-report.js'
 import { isReadinessLevel, readinessLevels, readyAt } from '../../../agent/index.js'
 import { isSingleServer } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
+import { maskMessage } from '../../../lib/text/secret-values.js'
 import { workingDirectory } from '../../../lib/fs/paths.js'
 import { warningHeader } from '../../middleware/registration-warnings.js'
 import { buildDate, consulVersions, nodeMetaOf } from '../../../consul-version.js'
@@ -211,5 +212,5 @@ async function ready({ agent, catalog, settings, readiness }: RouteDeps, { query
   })
   return response.ready
     ? json({ Ready: true })
-    : json({ Ready: false, Reason: `${response.reason}; ${response.hint}` }, 503)
+    : json({ Ready: false, Reason: maskMessage(`${response.reason}; ${response.hint}`, agent.expansion.secrets) }, 503)
 }

@@ -1,3 +1,4 @@
+import { hasJoinSecret } from '../../model/acl/join-string.js'
 import { withoutReferences } from './expand.js'
 import { rulesByForm, socket, type FormRule } from './form-rules.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
@@ -8,13 +9,14 @@ import { formValues, type FormValue } from './value-forms.js'
 const maxLength = 1024
 
 /**
- * Warns about the paths, prefixes and addresses of a normalized config that will not do what their author meant. Only
- * the text of a value counts, so the result is the same on every machine.
+ * Warns about the paths, prefixes and addresses of a normalized config that will not do what their author meant, and
+ * rejects a join token in their place. Only the text of a value counts, so the result is the same on every machine.
  * @param unexpanded the same config before its references were expanded, if they were
  */
-export function formWarnings(config: object, unexpanded?: object): readonly KeyDiagnostic[] {
+export function formDiagnostics(config: object, unexpanded?: object): readonly KeyDiagnostic[] {
   return formValues(config).flatMap(found =>
     partsOf(found).flatMap(({ path, text, rules = rulesByForm[found.form] }) => {
+      if (hasJoinSecret(text)) return [misplacedJoinToken(path)]
       if (text.length > maxLength) return []
       const matching = rules.filter(({ pattern, isVariable }) => {
         if (!pattern.test(text)) return false
@@ -33,6 +35,16 @@ export function formWarnings(config: object, unexpanded?: object): readonly KeyD
     }),
   )
 }
+
+/** The agent would show such a value, also to callers without a token. */
+const misplacedJoinToken = (path: Path): KeyDiagnostic => ({
+  path,
+  pointsAt: 'value',
+  severity: 'error',
+  code: 'misplaced-join-token',
+  message: `"${dotted(path)}" is a join token, where a path or an address belongs`,
+  hint: 'write the token to a file that only root and the agent can read, and set "join_token_file" to the path of that file',
+})
 
 interface Part {
   readonly path: Path
