@@ -193,6 +193,8 @@ const sources: Readonly<Record<string, string>> = {
     'cluster/enrollment/handler unknownTokenLimit.rate',
   'Enrollments that wait at one server': 'cluster/enrollment/handler maxWaitingEnrollments',
   'Enrolled and removed machines': 'acl/store/commands/enroll maxEnrollments',
+  'Open challenges of a client agent': 'cluster/decisions/verifier maxChallenges',
+  'Services in the decision on one request': 'cluster/decisions/decide maxServices',
   'Removed machines that the servers remember': 'acl/store/commands/remove-machine maxRemovedMachines',
   'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
   'Characters of the error of a lookup': 'auto-join/auto-join maxFailureLength',

@@ -29,6 +29,8 @@ export interface Member {
 export interface Machine {
   /** Changes when the machine reboots. */
   readonly bootId: string | undefined
+  /** The names of the local services that a request about a service or check ID concerns; '' is for a list. */
+  readonly servicesOf: (id: string) => readonly string[]
   /** Whether the machine had the advertised address and has lost it. */
   isAddressLost(): boolean
   /** Returns undefined until the agent has loaded its services and checks. */

@@ -331,7 +331,11 @@ void t.test('a deregistration with ?node is forwarded to the agent that register
   const other = await serve(
     t,
     { nodeName: 'n2' },
-    { forward: { owner: node => (node === 'N1' ? to(rpc, owner.address) : undefined) } },
+    {
+      forward: {
+        owner: node => (node === 'N1' ? { route: to(rpc, owner.address), credentials: async () => [] } : undefined),
+      },
+    },
   )
   await owner.put('/v1/agent/service/register', { Name: 'web', ID: 'web1' })
   t.ok(owner.agent.services().get('web1'))

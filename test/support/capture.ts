@@ -12,8 +12,11 @@ export interface Capture {
   stop(): Promise<readonly Buffer[]>
 }
 
-/** Starts capturing with tcpdump, and resolves once it is listening. */
-export async function startCapture(t: Test, network: Network): Promise<Capture> {
+/**
+ * Starts capturing with tcpdump, and resolves once it is listening.
+ * @param filter selects packets, such as `dst host ADDRESS`
+ */
+export async function startCapture(t: Test, network: Network, filter = 'ip'): Promise<Capture> {
   const file = path.join(temporaryDirectory(t), 'packets')
   const tcpdump = spawn(
     ...network.onLan('tcpdump', [
@@ -22,7 +25,7 @@ export async function startCapture(t: Test, network: Network): Promise<Capture> 
       // In KiB. In this mode each packet takes the maximum size, so the default buffer holds only a few dozen.
       ...['-B', '262144'],
       ...['-i', 'br0', '-U', '-Z', 'root', '-w', file],
-      `ip and (tcp or udp) and not host ${network.testAddress}`,
+      `${filter} and (tcp or udp) and not host ${network.testAddress}`,
     ]),
     { stdio: ['ignore', 'ignore', 'pipe'] },
   )

@@ -37,8 +37,8 @@ export class PermissionWatch {
    * Calls `listener` once, when the token no longer has the permissions of `caller`: it was deleted or has expired, or
    * it, a policy or a role was edited. Returns a function that cancels this.
    */
-  once({ secret, authorizer, unrestricted }: Caller, listener: ChangeListener): () => void {
-    if (unrestricted) return () => undefined
+  once({ secret, authorizer, unrestricted, isDecided }: Caller, listener: ChangeListener): () => void {
+    if (unrestricted || isDecided) return () => undefined
     const { fingerprint } = authorizer
     const groups = this.#listeners.get(secret) ?? new Map<string, Set<ChangeListener>>()
     const group = groups.get(fingerprint) ?? new Set<ChangeListener>()

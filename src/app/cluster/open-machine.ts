@@ -43,5 +43,16 @@ export function openMachine({ config, agent, problems, closers, ...deps }: Machi
       const running = agent()
       return running && statusReport(running)
     },
+    servicesOf: id => {
+      const running = agent()
+      return running === undefined ? [] : servicesOf(running, id)
+    },
   }
+}
+
+/** The only list that another agent may request is that of the overrides. */
+function servicesOf(agent: AgentApi, id: string): readonly string[] {
+  if (id === '') return agent.overrides().map(({ service }) => service)
+  const serviceIds = [id, agent.checks().get(id)?.serviceId ?? id]
+  return serviceIds.flatMap(one => agent.services().get(one)?.definition.name ?? [])
 }

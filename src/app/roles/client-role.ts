@@ -2,6 +2,7 @@ import { Catalog, type CoordinateUpdate } from '../../catalog/index.js'
 import {
   ClientMembership,
   coordinateUpdateMethod,
+  decideRemotely,
   DenialReporter,
   KnownAddresses,
   RemoteTokenResolver,
@@ -18,7 +19,7 @@ import { savedJoinAddresses } from '../lifecycle/role-file.js'
 import { withKeyringOverride } from '../cluster/keyring-file.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
-import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { openNodeRequests } from '../cluster/node-requests.js'
 import { takeNewNodeId, type NewNodeIdDeps } from '../cluster/new-node-id.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from '../cluster/client-dns.js'
@@ -31,7 +32,8 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
   const pool = await openPool(deps)
   const rpcLimiter = new FairLimiter(clock, rpcLimitOf(settings.limits))
   const permissions = openPermissions(deps, pool)
-  const membership = openMembership(deps, pool, () => persisted?.discard())
+  const probeKey = openProbeKey(deps)
+  const membership = openMembership({ ...deps, probeKey }, pool, () => persisted?.discard())
   const views = deps.views.open('', {
     rpc: rpc.client,
     servers: pool.selector,
@@ -53,6 +55,7 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     await pool.call(coordinateUpdateMethod, update, { mayRetry: true, mayDefer: true })
   }
   const coordinates = openCoordinates(deps, membership, report, pool.sparing(rpc.agentRpc))
+  const { owner, decisions } = openNodeRequests(deps, { membership, probeKey, decide: decideRemotely(pool) })
   return {
     catalog,
     membership,
@@ -66,7 +69,8 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
       servers: upstreamRoute(rpc.client, pool.selector, clock),
       rpcLimiter,
       views,
-      owner: node => membership.cache.follow().then(() => nodeAgentUpstream(membership, rpc.agentRpc, node)),
+      owner: node => membership.cache.follow().then(() => owner(node)),
+      decisions,
     },
     coordinates: {
       get local() {
@@ -134,7 +138,11 @@ async function openPool(deps: RoleDeps): Promise<ServerPool> {
   return pool
 }
 
-function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft: () => void): ClientMembership {
+function openMembership(
+  deps: RoleDeps & NewNodeIdDeps & { readonly probeKey: string },
+  pool: ServerPool,
+  onLeft: () => void,
+): ClientMembership {
   const { settings, nodeId, rpc, clock, random, log, closers, serversChanged, onFatal } = deps
   const { cluster, dataDir } = settings
   const self = () => selfInfo(settings, nodeId, rpc.server)
@@ -146,7 +154,7 @@ function openMembership(deps: RoleDeps & NewNodeIdDeps, pool: ServerPool, onLeft
     pool,
     knownAddresses,
     guard: rpc.guard,
-    probeKey: openProbeKey(deps),
+    probeKey: deps.probeKey,
     machine: deps.machine,
     agentRpc: rpc.agentRpc,
     server: rpc.server,

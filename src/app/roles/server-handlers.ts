@@ -5,6 +5,7 @@ import {
   openToAgents,
   registerAgeHandler,
   registerDatacenters,
+  registerDecisionHandler,
   registerDenialHandlers,
   registerQueryHandler,
   registerSyncHandlers,
@@ -46,6 +47,7 @@ export function registerHandlers(
   },
 ): void {
   registerSyncHandlers(server, catalog, recordSyncDenial(denials))
+  registerDecisionHandler(server, catalog)
   if (permissions !== undefined) {
     registerTokenHandler(server, secret => permissions.describe(secret))
     registerDenialHandlers(server, denials, clock)

@@ -5,6 +5,7 @@ import {
   ClusterMembership,
   type RpcTokenResolver,
   createCoordinateBatch,
+  decide,
   Keyrings,
   type LeaderTask,
   type Formation,
@@ -16,13 +17,14 @@ import {
 import type { Caller } from '../../model/acl/access.js'
 import { StallClock } from '../../lib/async/stall-clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { unrestrictedCaller } from '../../policy/index.js'
 import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
 import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enrollment.js'
 import { MirrorTask } from '../mirror/mirror-task.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
-import { nodeAgentUpstream } from '../cluster/node-agent-upstream.js'
+import { openNodeRequests } from '../cluster/node-requests.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
@@ -86,13 +88,14 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const mirror = new MirrorTask({ ...deps, catalog, callers, log: log.child('mirror') })
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
+  const probeKey = openProbeKey(deps)
   const membership: ClusterMembership = new ClusterMembership({
     self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
     expect: settings.bootstrapExpect,
     store,
     catalog,
     calls: rpc,
-    probeKey: openProbeKey(deps),
+    probeKey,
     machine: deps.machine,
     hostResponds,
     ...(rpc.server.ports.wan > 0 && { wan }),
@@ -141,7 +144,11 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
 
   const membershipWithWan = withWan(membership, wan)
   monitorAcls(deps, backend, membershipWithWan)
-  const owner = (node: string) => nodeAgentUpstream(membership, rpc.agentRpc, node)
+  const { owner, decisions } = openNodeRequests(deps, {
+    membership,
+    probeKey,
+    decide: async (secret, request) => decide(catalog, (await callers?.of(secret)) ?? unrestrictedCaller, request),
+  })
   const dnsAccess =
     callers
     && new DnsPermissions({
@@ -165,9 +172,10 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     forward: {
       datacenter: name => wan.route(name),
       owner,
+      decisions,
       leader: () => {
         const name = otherLeader(catalog, membership, nodeId)?.name
-        return name === undefined ? undefined : owner(name)
+        return name === undefined ? undefined : owner(name)?.route
       },
     },
     coordinates: {

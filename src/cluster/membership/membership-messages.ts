@@ -37,7 +37,7 @@ export function readHeartbeat(body: unknown, datacenter: string): Heartbeat {
   }
   return {
     info: agent,
-    tags: reader.has('tags') ? readTags(tags) : {},
+    tags: reader.has('tags') ? asClient(readTags(tags)) : {},
     ...(reader.has('probeKey') && { probeKey: reader.text('probeKey') }),
     ...(reader.has('bootId') && { bootId: reader.text('bootId') }),
     ...(reader.has('isAddressLost') && { isAddressLost: reader.flag('isAddressLost') }),
@@ -94,6 +94,10 @@ export function readRestart(body: unknown): RestartPlan {
   const reader = new MessageReader(body, 'a restart announcement')
   return { grace: reader.number('grace'), leaves: reader.flag('leaves') }
 }
+
+/** Programs find the servers in the member list by the tag `role`, and send them their tokens. */
+const asClient = (tags: Readonly<Record<string, string>>): Readonly<Record<string, string>> =>
+  tags.role === undefined ? tags : { ...tags, role: 'node' }
 
 function readTags(value: unknown): Readonly<Record<string, string>> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))

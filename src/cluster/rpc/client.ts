@@ -140,12 +140,16 @@ class PooledRpcClient implements RpcClient {
     checkProtocol(response.header(headers.protocol), `the agent at ${address}`)
     if (response.header(headers.elsewhere) !== undefined)
       throw unreachable(address, false, new Error('it is stopping or has lost its etcd'))
-    const hint = response.header('x-muster-hint')
+    const [hint, warning, contentHash] = ['x-muster-hint', 'x-muster-warning', 'x-consul-contenthash'].map(
+      response.header,
+    )
     return {
       status: response.status,
       index: response.header('x-consul-index') ?? '',
       body: response.body,
       ...(hint !== undefined && { hint }),
+      ...(warning !== undefined && { warning }),
+      ...(contentHash !== undefined && { contentHash }),
       ...(response.header('x-consul-results-filtered-by-acls') === 'true' && { isFiltered: true }),
       ...(response.header(mayBeFilteredHeader.toLowerCase()) === 'true' && { mayBeFiltered: true }),
     }

@@ -225,6 +225,10 @@ export interface InternalResponse {
   readonly index: string
   readonly body: string
   readonly hint?: string
+  /** X-Muster-Warning. */
+  readonly warning?: string
+  /** X-Consul-ContentHash. */
+  readonly contentHash?: string
   /** Whether ACLs removed entries from the result. */
   readonly isFiltered?: true
   /** Set instead of `isFiltered` for a request without a token, if its rules can remove entries. */

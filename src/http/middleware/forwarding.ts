@@ -9,6 +9,7 @@ import {
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { Settings } from '../../config/index.js'
+import type { DecisionVerifier, NodeAgent } from '../../cluster/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
 import type { RequestQuery } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
@@ -46,7 +47,9 @@ export interface Forwarding {
   /** Returns the servers of another datacenter, or undefined if it is unknown. */
   readonly datacenter?: (name: string) => RequestRoute | undefined
   /** Returns the agent that owns a node, or undefined if no live member has that name. */
-  readonly owner?: (node: string) => RequestRoute | undefined | Promise<RequestRoute | undefined>
+  readonly owner?: (node: string) => NodeAgent | undefined | Promise<NodeAgent | undefined>
+  /** Verifies the decisions that forwarded requests carry in place of a token. */
+  readonly decisions?: Pick<DecisionVerifier, 'accept'>
   /** On a server, returns the leader unless it is this server or unknown. */
   readonly leader?: () => RequestRoute | undefined
 }
@@ -137,27 +140,12 @@ function leaderFor(
   return upstreams && { upstreams, unreachable: noServers }
 }
 
-/** Whether a request is for the agent of another node, which {@link ownerDestination} finds. */
+/** Whether a request is for the agent of another node. */
 export const isForOtherAgent = ({ endpoint, query, isForwarded }: ForwardingInput, settings: Settings): boolean =>
   endpoint.accepts === 'own-node'
   && !endpoint.servesExternalNodes
   && !isForwarded
   && !isOwnNode(query.first('node'), settings)
-
-/** @throws MusterError 404 if the node has no live agent */
-export async function ownerDestination(node: string, forwarding: Forwarding): Promise<ForwardDestination> {
-  const upstreams = await forwarding.owner?.(node)
-  if (upstreams === undefined) {
-    throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `no live agent found for node "${node}"`, {
-      status: 404,
-      hint: 'run muster members to list the known nodes',
-    })
-  }
-  return {
-    upstreams,
-    unreachable: () => new MusterError('CLUSTER_UNREACHABLE', `the agent of node "${node}" cannot be reached`),
-  }
-}
 
 /** The empty string means the local datacenter. */
 const isLocalDatacenter = (datacenter: string, settings: Settings): boolean =>

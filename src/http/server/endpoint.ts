@@ -13,6 +13,7 @@ import type {
   RpcPort,
   CompleteResponse,
 } from '../../cluster/rpc/index.js'
+import { decisionHeader } from '../../cluster/index.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAbortError } from '../request/aborted.js'
 import { checkAgentWrite } from '../access/bound-tokens.js'
@@ -31,12 +32,12 @@ import {
   isBatchable,
   isForOtherAgent,
   isOwnNode,
-  ownerDestination,
   notForwardableError,
   forwardedTarget,
   type ForwardDestination,
   type ForwardingInput,
 } from '../middleware/forwarding.js'
+import { requestFromNode } from './node-requests.js'
 import type { Prepared } from './prepared.js'
 import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
 import { RequestQuery } from '../request/query.js'
@@ -48,15 +49,7 @@ import type { RequestLimiter } from '../limits/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
 import { startRequestLog, logRequest } from './request-log.js'
-import {
-  defaultBodyLimit,
-  allowHeader,
-  endpointAt,
-  operationOf,
-  isAcceptedOn,
-  type Endpoint,
-  type Operation,
-} from '../route.js'
+import { defaultBodyLimit, allowHeader, endpointAt, operationOf, isAcceptedOn } from '../route.js'
 import type { Router } from './router.js'
 import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
 import { rejectForeignScope, rejectTenancy } from '../middleware/tenancy.js'
@@ -118,7 +111,7 @@ export class Endpoints {
     try {
       result =
         requested.earlyResponse
-        ?? (await this.#dispatch(exchangeOf(request, response, clusterPort, this.#deps), requested))
+        ?? this.#errors.masked(await this.#dispatch(exchangeOf(request, response, clusterPort, this.#deps), requested))
     } catch (error) {
       if (isAbortError(error)) response.destroy()
       else result = this.#errors.of(request.method ?? 'GET', error, requested)
@@ -149,7 +142,7 @@ export class Endpoints {
     const exchange = batchedExchange(request, from)
     let response: ApiResponse | undefined
     try {
-      response = await this.#dispatch(exchange, requested)
+      response = this.#errors.masked(await this.#dispatch(exchange, requested))
     } catch (error) {
       if (isAbortError(error)) throw error
       response = this.#errors.of(request.method, error, requested)
@@ -255,11 +248,15 @@ export class Endpoints {
     rejectForeignScope(path, query)
     const routing = { endpoint, query, isForwarded: clusterPort !== undefined, bodyDatacenter: '' }
     const remote = destination(routing, this.#deps.forwarding, settings)
-    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(exchange, parsed, rest, endpoint, operation)
-    const requested = { exchange, parsed, endpoint, operation, rest, reauthorize }
+    const reauthorize = (): Caller | Promise<Caller> => this.#authorize(requested, decided)
+    const requested: RequestContext = { exchange, parsed, endpoint, operation, rest, reauthorize }
+    const decided = this.#decidedCaller(requested)
     if (remote !== undefined) return this.#serveRemotely(requested, remote)
     if (isForOtherAgent(routing, settings))
-      return ownerDestination(query.first('node'), this.#deps.forwarding).then(to => this.#serveRemotely(requested, to))
+      return (
+        this.#deps.limiter.checkForwarded(path, () => callerOf(exchange, query))
+        ?? requestFromNode(this.#deps.forwarding, this.#callers, requested)
+      )
     const limited = this.#deps.limiter.checkHandled(method, path, endpoint, settings, () => callerOf(exchange, query))
     if (limited !== undefined) return limited
     const waiting = this.#readiness.check(endpoint, settings)
@@ -307,17 +304,26 @@ export class Endpoints {
     return operation.handler(requestOf(requested, sender instanceof Promise ? await sender : sender, body, bodyLimit))
   }
 
+  /** @throws MusterError ACL_DENIED (403) if the request carries a decision that is not valid for it */
+  #decidedCaller({ exchange: { method, header }, parsed, endpoint }: RequestContext): Caller | undefined {
+    const isAboutThisNode = endpoint.accepts === 'own-node' && endpoint.servesExternalNodes !== true
+    const decision = isAboutThisNode ? header(decisionHeader) : undefined
+    return decision === undefined
+      ? undefined
+      : this.#deps.forwarding.decisions?.accept(decision, { method, target: parsed.url })
+  }
+
   /**
    * Resolves the caller and checks that it may run the operation.
    * @throws MusterError ACL_NOT_FOUND, ACL_DENIED (403)
    */
   #authorize(
-    { method, header, clusterPort }: ApiExchange,
-    { path, query, prepared }: ParsedTarget,
-    rest: string,
-    endpoint: Endpoint,
-    { requires, filtersBy }: Operation,
+    { exchange, parsed, rest, endpoint, operation }: RequestContext,
+    decided: Caller | undefined,
   ): Caller | Promise<Caller> {
+    const { method, header, clusterPort } = exchange
+    const { path, query, prepared } = parsed
+    const { requires, filtersBy } = operation
     if (!this.#callers.enforced || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
     const secret = secretOf(query, header)
     const isLocal =
@@ -327,7 +333,7 @@ export class Endpoints {
       && acceptsLocalCredential(path)
     const found = isLocal
       ? this.#callers.ofLocalCredential(this.#deps.clock)
-      : this.#callers.of(secret, clusterPort !== undefined)
+      : (decided ?? this.#callers.of(secret, clusterPort !== undefined))
     const checked = (caller: Caller): Caller => {
       checkAccessRequirements(caller, requires, { rest, query })
       checkAgentWrite(caller, { method, query }, endpoint, prepared.settings.nodeName)

@@ -30,6 +30,13 @@ export class ErrorResponses {
     this.#failureLog = new RequestFailureLog(deps.log, deps.clock)
   }
 
+  /** Masks the secrets in an error that a handler has returned instead of thrown. */
+  masked(response: ApiResponse | undefined): ApiResponse | undefined {
+    return response?.kind === 'text' && response.status >= 400
+      ? { ...response, text: maskMessage(response.text, this.#deps.secrets) }
+      : response
+  }
+
   /** The body is the single line that Consul would send, since clients compare it; the hint goes in a header. */
   of(method: string, error: unknown, { path, route, consul }: FailedRequest): ApiResponse {
     const redact = (text: string): string => redactPathSecret(text, path, route)

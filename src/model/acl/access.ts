@@ -41,9 +41,15 @@ export interface Caller {
   readonly unrestricted: boolean
   /** No server could be reached to resolve the token, so `acl.down_policy` decides. */
   readonly unresolved?: true
+  /** A server has decided on this one request. The token stays there, so `secret` is ''. */
+  readonly isDecided?: true
   /** Set if the request has the agent's local credential. `tokenless` is what it could do without. */
   readonly local?: { readonly tokenless: AclAuthorizer | undefined }
 }
+
+/** Whether the caller has sent a token, or has the default token of its agent. */
+export const hasToken = ({ secret, isDecided }: Pick<Caller, 'secret' | 'isDecided'>): boolean =>
+  secret !== '' || isDecided === true
 
 /** A required permission. `Request` is what is known of the request or RPC at the time of the check. */
 export interface Requirement<Request> {

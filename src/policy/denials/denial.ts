@@ -1,4 +1,12 @@
-import type { Access, Caller, Requirement, Requirements, Resource, ResultFilter } from '../../model/acl/access.js'
+import {
+  hasToken,
+  type Access,
+  type Caller,
+  type Requirement,
+  type Requirements,
+  type Resource,
+  type ResultFilter,
+} from '../../model/acl/access.js'
 import { describeBinding } from '../../model/acl/node-binding.js'
 import { bindingDenies } from '../binding.js'
 import { AccessDenied, type MissingPermission } from './missing-permission.js'
@@ -89,11 +97,13 @@ export const denied = (
   return new AccessDenied(message, { status, hint }, caller, missing, name)
 }
 
-type Requester = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'unresolved'>
+type Requester = Pick<Caller, 'token' | 'authorizer' | 'secret' | 'isDecided' | 'unresolved'>
 
 /** Describes the token for messages, without its secret. */
-const describeToken = ({ secret, token }: Pick<Requester, 'token' | 'secret'>): string =>
-  secret === '' ? 'a request without a token' : token === undefined ? 'the recovery token' : `token ${token.accessor}`
+function describeToken(caller: Requester): string {
+  if (!hasToken(caller)) return 'a request without a token'
+  return caller.token === undefined ? 'the recovery token' : `token ${caller.token.accessor}`
+}
 
 /** Describes the missing permission and a rule that would grant it. */
 function remedy(caller: Requester, permission: MissingPermission): string {
@@ -106,9 +116,9 @@ function remedy(caller: Requester, permission: MissingPermission): string {
   if (binding !== undefined && bindingDenies(binding, resource, access, name))
     return `${lacks}: it ${describeBinding(binding)}, whatever its policies allow; use another token`
   const rule = ruleFor(permission)
-  return caller.secret === ''
-    ? `${lacks}; use a token that has ${rule} in a policy`
-    : `${lacks}; add ${rule} to one of its policies`
+  return hasToken(caller)
+    ? `${lacks}; add ${rule} to one of its policies`
+    : `${lacks}; use a token that has ${rule} in a policy`
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { DeniedPermission } from '../../consul-version.js'
-import { anonymousAccessor, type Access, type Caller, type Resource } from '../../model/acl/access.js'
+import { anonymousAccessor, hasToken, type Access, type Caller, type Resource } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
 
 export interface MissingPermission {
@@ -21,15 +21,15 @@ export class AccessDenied extends MusterError {
   constructor(
     message: string,
     options: { readonly status: number; readonly hint: string },
-    { token, secret }: Pick<Caller, 'token' | 'secret'>,
+    caller: Pick<Caller, 'token' | 'secret' | 'isDecided'>,
     missing: MissingPermission,
     disclosedName: string | undefined,
   ) {
     super('ACL_DENIED', message, options)
     this.missing = missing
-    this.accessor = token?.accessor ?? ''
+    this.accessor = caller.token?.accessor ?? ''
     this.disclosed = {
-      accessor: secret === '' || this.accessor === anonymousAccessor ? undefined : this.accessor,
+      accessor: !hasToken(caller) || this.accessor === anonymousAccessor ? undefined : this.accessor,
       permission: `${missing.resource}:${missing.access}`,
       name: disclosedName,
     }

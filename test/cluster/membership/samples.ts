@@ -46,7 +46,12 @@ export const serverInfo = (name: string, digit: string, overrides: Partial<Agent
   server: true,
 })
 
-export const machine: Machine = { bootId: 'first', isAddressLost: () => false, statusReport: () => undefined }
+export const machine: Machine = {
+  bootId: 'first',
+  isAddressLost: () => false,
+  statusReport: () => undefined,
+  servicesOf: () => [],
+}
 
 /** Returns a client agent's heartbeat message. */
 export const heartbeatOf = (info: AgentInfo) => ({ info, tags: clientTags(info) })

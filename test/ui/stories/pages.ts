@@ -9,7 +9,7 @@ import { startWebServer } from '../../support/web-server.js'
 import { accessibilityViolations, screenshot, visit } from '../support/browser.js'
 
 /** Each page's name, its URL fragment, and a text that it shows once it has loaded. */
-const pages = [
+export const pages = [
   ['overview', '#/', 'Members'],
   ['services', '#/services', 'batch'],
   ['service', '#/services/shop', 'Recent changes'],

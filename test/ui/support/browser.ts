@@ -59,12 +59,12 @@ export interface Visit {
 export async function visit(
   browser: Browser,
   agent: Pick<AgentProcess, 'http'>,
-  { path: start = '' }: { readonly path?: string } = {},
+  { path: start = '', host = '127.0.0.1' }: { readonly path?: string; readonly host?: string } = {},
 ): Promise<Visit> {
   const context = await browser.newContext({ viewport: { width: 1280, height: 860 }, reducedMotion: 'reduce' })
   context.setDefaultTimeout(timeoutMs)
   const page = await openWindow(context)
-  const home = `http://127.0.0.1:${agent.http}/`
+  const home = `http://${host}:${agent.http}/`
   const errors: string[] = []
   page.on('console', message => {
     if (['error', 'warning'].includes(message.type())) errors.push(`${message.text()} (${message.location().url})`)

@@ -1,0 +1,25 @@
+import {
+  DecisionVerifier,
+  nodeAgent,
+  type Membership,
+  type NodeAgent,
+  type NodeAgentDeps,
+} from '../../cluster/index.js'
+import type { RoleDeps } from '../roles/role.js'
+
+interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
+  readonly membership: Membership
+  readonly probeKey: string
+}
+
+/** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one receives. */
+export function openNodeRequests(
+  { settings, nodeId, rpc, machine: { servicesOf }, clock }: RoleDeps,
+  { membership, probeKey, decide }: NodeRequestDeps,
+): { readonly owner: (node: string) => NodeAgent | undefined; readonly decisions: DecisionVerifier } {
+  const aclsEnabled = settings.acl.enabled
+  return {
+    owner: node => nodeAgent({ ...rpc, membership, aclsEnabled, decide }, node),
+    decisions: new DecisionVerifier(rpc.server, { nodeId, probeKey, aclsEnabled, servicesOf, clock }),
+  }
+}
