@@ -212,5 +212,6 @@ t.test('it warns when it writes its secrets into a git work tree', t =>
     t,
     script('mkdir .git && start && init'),
     script(`[ "$(cat code)" = 0 ] && grep -q "10-init.json5 has the encryption key .* in the git work tree $PWD" err`),
+    script('[ "$(grep -c "to .gitignore" err)" = 2 ]'),
   ),
 )

@@ -120,7 +120,11 @@ export class ClusterInit {
       SnapshotDirectory: next.snapshots.directory,
       Uid: process.geteuid?.() ?? -1,
       Gid: process.getegid?.() ?? -1,
-      Warnings: [...gitWarnings(path.resolve(file)), ...addressWarnings(next), ...(await etcdWarnings(next))],
+      Warnings: [
+        ...gitWarnings(path.resolve(file), path.resolve(next.dataDir)),
+        ...addressWarnings(next),
+        ...(await etcdWarnings(next)),
+      ],
       Proof: localCredential === undefined ? '' : initProof(initialManagement, localCredential),
     }
   }

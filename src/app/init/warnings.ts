@@ -25,24 +25,27 @@ export const addressWarnings = ({ advertiseAddr }: Settings): readonly string[] 
     ? [`only agents on this machine can join ${advertiseAddr}\n  for others, change bind_addr and restart the agent`]
     : []
 
-/** The secrets in `file` must not be committed. Whether git ignores the file is not checked. */
-export function gitWarnings(file: string): readonly string[] {
-  for (let directory = realDirectory(file); ; directory = path.dirname(directory)) {
-    if (fs.existsSync(path.join(directory, '.git')))
-      return [
-        `${file} has the encryption key and the management token, and is in the git work tree ${directory}\n  `
-          + `add ${path.basename(file)} to .gitignore before your next commit`,
-      ]
-    if (directory === path.dirname(directory)) return []
-  }
+/** Both paths get the encryption key and the management token. Whether git ignores them is not checked. */
+export const gitWarnings = (file: string, dataDir: string): readonly string[] =>
+  [file, dataDir].flatMap(target => {
+    const workTree = workTreeOf(realPath(target === file ? path.dirname(file) : target))
+    return workTree === undefined
+      ? []
+      : `${target} has the encryption key and the management token, and is in the git work tree ${workTree}\n  `
+          + `add ${path.basename(target)} to .gitignore before your next commit`
+  })
+
+function workTreeOf(directory: string): string | undefined {
+  if (fs.existsSync(path.join(directory, '.git'))) return directory
+  return directory === path.dirname(directory) ? undefined : workTreeOf(path.dirname(directory))
 }
 
-/** A configuration directory may be a link into a checkout. */
-function realDirectory(file: string): string {
+/** A directory may be a link into a checkout. */
+function realPath(directory: string): string {
   try {
-    return fs.realpathSync(path.dirname(file))
+    return fs.realpathSync(directory)
   } catch {
-    return path.dirname(file)
+    return directory
   }
 }
 
