@@ -6,6 +6,7 @@ import {
   asOperator,
   createJoinToken,
   instances,
+  read,
   startFirstServer,
   tokensOf,
   waitForInstances,
@@ -23,7 +24,7 @@ void t.test("a machine retains its join token's limit through the printed fix an
   await waitForInstances(server, 'web-1')
 
   const output = await waitForReason(machine, /the join token of this machine has limited it to "web"/)
-  const [, fix = ''] = /fix: muster acl token update (.*) && muster reload +# .*-service=db too/.exec(output) ?? []
+  const [, fix = ''] = /fix: muster acl token update (.*?) +# on a server.*-service=db too/.exec(output) ?? []
   t.match(await asOperator(server, 'acl token update', ...fix.split(' ')), { code: 0 }, output)
   await asOperator(machine, 'reload')
   await registers(server, 'db')
@@ -41,6 +42,19 @@ void t.test("a machine retains its join token's limit through the printed fix an
 
   t.match(await asOperator(machine, 'acl agent-tokens', '-all-services'), { code: 0 })
   await registers(server, 'cache')
+})
+
+void t.test('a machine whose token for its files is gone gets no unlimited one unless that is requested', async t => {
+  const { cluster, server } = await startFirstServer(t)
+  await (await addMachine(cluster, 'web-1', { token: await createJoinToken(server, '-service=web') })).start()
+  await waitForInstances(server, 'web-1')
+  const tokens = await read<{ AccessorID: string; ServiceIdentities?: unknown[] }[]>(server, '/v1/acl/tokens')
+  const limited = tokens.find(({ ServiceIdentities }) => ServiceIdentities?.length === 1)
+  t.match(await asOperator(server, 'acl token delete', `-id=${limited?.AccessorID ?? ''}`), { code: 0 })
+  t.match(await asOperator(server, 'acl agent-tokens', '-node=web-1'), { code: 1, err: 'add -all-services' })
+  t.equal((await tokensOf(server, 'web-1')).length, 2)
+  t.match(await asOperator(server, 'acl agent-tokens', '-node=web-1', '-all-services'), { code: 0 })
+  t.equal((await tokensOf(server, 'web-1')).length, 3)
 })
 
 void t.test('a request for another node has the permissions of its token, and no more', async t => {

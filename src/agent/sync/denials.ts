@@ -48,7 +48,7 @@ function beyondJoinLimit(
   const forNewMachines = isEnrolledName(service) ? `with -service=${service} too` : 'without -service'
   return {
     reason: `the join token of this machine has limited it to ${limit.map(name => JSON.stringify(name)).join(', ')}`,
-    fix: `muster acl token update -id ${accessor} -append-${grant} && muster reload  # for new machines, create a join token ${forNewMachines}`,
+    fix: `muster acl token update -id ${accessor} -append-${grant}  # on a server, then "muster reload" here; for new machines, create a join token ${forNewMachines}`,
   }
 }
 

@@ -38,6 +38,9 @@ export async function agentTokensFile(
   const tokens: Partial<Record<AgentTokenSpec['kind'], string>> = {}
   const replaced: ApiToken[] = []
   const retained: ApiToken[] = []
+  const reusesToken =
+    !replace && previousTokens(existing, 'config_file_service_registration', { node, datacenter }).length > 0
+  if (allServices && reusesToken) throw aclCommandError('-all-services applies only to new tokens', 'add -replace')
   const limit = allServices ? undefined : serviceLimit(existing, { node, datacenter })
   for (const spec of await prepareAgentTokens(client, node, datacenter, limit)) {
     const previous = previousTokens(existing, spec.kind, { node, datacenter })

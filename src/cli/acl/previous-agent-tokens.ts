@@ -1,5 +1,6 @@
 import { sameName } from '../../lib/text/same-name.js'
 import { agentTokenDescription, filesPolicy, type AgentTokenKind } from '../../model/acl/agent-token-names.js'
+import { aclCommandError } from './command-errors.js'
 import type { ApiToken, Links } from './objects.js'
 
 interface AgentNode {
@@ -19,11 +20,19 @@ export function previousTokens(
   return all.filter(({ Description }) => descriptions.some(one => sameName(one, Description)))
 }
 
-/** The permissions of a node's token for its files if they are limited to some services, as by a join token. */
+/**
+ * The permissions of a node's token for its files if they are limited to some services, as by a join token.
+ * @throws MusterError if the node has enrolled, but that token is gone
+ */
 export function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links | undefined {
-  const limited = previousTokens(all, 'config_file_service_registration', agent).find(
-    ({ Policies }) => Policies?.some(({ Name }) => Name === filesPolicy.Name) !== true,
-  )
+  const previous = previousTokens(all, 'config_file_service_registration', agent)
+  const ofEnrollment = agentTokenDescription('agent', agent.node, agent.datacenter, 'join')
+  if (previous.length === 0 && all.some(({ Description }) => sameName(Description, ofEnrollment)))
+    throw aclCommandError(
+      `The token for the files of ${agent.node} is gone, so it is unknown whether its join token limited it to some services`,
+      `to allow every service, add -all-services; to limit it, run "muster remove ${agent.node}", and join it again with a token from "muster join-token create -service=NAME"`,
+    )
+  const limited = previous.find(({ Policies }) => Policies?.some(({ Name }) => Name === filesPolicy.Name) !== true)
   if (limited === undefined) return undefined
   const { Policies = null, Roles = null, ServiceIdentities = null, TemplatedPolicies } = limited
   return { Policies, Roles, ServiceIdentities, ...(TemplatedPolicies && { TemplatedPolicies }) }

@@ -34,8 +34,6 @@ export const command: CliCommand = {
       const bind = flagIsSet(flags, 'bind')
       if (bind && node === undefined) throw aclCommandError('-bind requires -node', 'add -node=NAME')
       const [replace, allServices] = [flagIsSet(flags, 'replace'), flagIsSet(flags, 'all-services')]
-      if (allServices && node !== undefined && !replace)
-        throw aclCommandError('-all-services applies only to new tokens', 'add -replace')
       const client = await ApiClient.connect(flags, io)
       if (node !== undefined) {
         const { file, isBound } = await agentTokensFile(client, node, { replace, bind, allServices })
