@@ -83,6 +83,12 @@ export const decideRemotely =
     try {
       return longText(await pool.call(decisionMethods.decide, request, { token: secret, mayRetry: true }), 'decision')
     } catch (error) {
+      if (isUnreachable(error) || errorCode(error) === 'CLUSTER_NO_SERVERS')
+        throw new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', {
+          status: 500,
+          hint: "a server must authorize a request for another node; send the request directly to that node's agent",
+          cause: error,
+        })
       throw errorCode(error) === 'CLUSTER_UNKNOWN_METHOD' ? tooOld('the server of this agent', 'the servers') : error
     }
   }
