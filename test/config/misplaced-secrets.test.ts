@@ -1,6 +1,7 @@
 import t from 'tap'
 import { ProblemList } from '../../src/app/problems/problem-list.js'
 import { diagnosticLine, validateText } from '../../src/config/index.js'
+import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
 import { SecretValues } from '../../src/lib/text/secret-values.js'
 import { formatJoinString, newJoinSecret } from '../../src/model/acl/join-string.js'
 import { unrestrictedCaller } from '../../src/policy/index.js'
@@ -17,7 +18,16 @@ const diagnosticsOf = (config: unknown) => validateText('a.json', JSON.stringify
 t.test('a join token is rejected, and not quoted, where a path or an address belongs', async t => {
   const keys = ['join_token_file', 'data_dir', 'log_file', 'tls.defaults.ca_file', 'templates.*.source', 'check.tcp']
   const more = ['acl.declared.join_tokens.*.secret_file', 'service.address', 'nodes.*.address', 'retry_join.*']
-  for (const key of [...keys, ...more, 'bind_addr', 'advertise_addr', 'client_addr', 'start_join.*', 'mirror.address'])
+  for (const key of [
+    ...keys,
+    ...more,
+    'bind_addr',
+    'advertise_addr',
+    'client_addr',
+    'start_join.*',
+    'mirror.address',
+    'node_name',
+  ])
     for (const value of [token, `/etc/muster/${token}`]) {
       const diagnostics = diagnosticsOf(configWith(key, value))
       t.ok(
@@ -38,6 +48,15 @@ t.test("the agent's keys and tokens are masked wherever they appear, unless they
   }).initial.load
   t.equal(secrets.mask(`${testKeys.one} /root the-management-token`), '<hidden> /root <hidden>')
   t.match(diagnostics, [{ message: 'there is no file "/<hidden>"' }])
+})
+
+t.test('a diagnostic and its source line hide an encryption key under any key', async t => {
+  for (const text of [testKeys.one, `{ foo: "${testKeys.one}" }`]) {
+    const { diagnostics } = validateText('a.json5', text, 'json')
+    const shown = diagnostics.map(one => diagnosticLine(one)).join() + withoutSecretValues(text)
+    t.match(shown, '*****')
+    t.notMatch(shown, testKeys.one.slice(0, 8))
+  }
 })
 
 t.test("a problem shows neither a join token nor the agent's keys", async t => {

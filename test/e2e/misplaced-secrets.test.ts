@@ -19,15 +19,18 @@ void t.test("an error of the API quotes neither a join token nor the agent's own
   }
 })
 
-void t.test("the reason why an agent is not ready does not quote the agent's own token", async t => {
-  const settings = { join_token_file: `/${ownToken}`, acl: { tokens: { agent_recovery: ownToken } } }
-  const agent = await startAgent(t, { conf: { 'agent.json': settings } })
-  const reason = await until('the agent has missed the file', async () => {
-    const text = await (await agent.api('/v1/agent/ready')).text()
-    return /<hidden>|c0ffee/.test(text) && text
+for (const [what, settings] of [
+  ["the agent's own token", { join_token_file: `/${ownToken}`, acl: { tokens: { agent_recovery: ownToken } } }],
+  ['a token in place of its join_token_file', { join_token_file: ownToken }],
+] as const)
+  void t.test(`the reason why an agent is not ready does not quote ${what}`, async t => {
+    const agent = await startAgent(t, { conf: { 'agent.json': settings } })
+    const reason = await until('the agent has missed the file', async () => {
+      const text = await (await agent.api('/v1/agent/ready')).text()
+      return /<hidden>|c0ffee/.test(text) && text
+    })
+    t.notMatch(reason, ownToken)
   })
-  t.notMatch(reason, ownToken)
-})
 
 void t.test('the error of a command does not quote a join token', async t => {
   t.match(await musterProcess(['kv', 'get', `-token-file=${joinToken}`, 'key']), { err: 'muster1_client_<hidden>' })

@@ -15,11 +15,13 @@ import { parseJoinString, type JoinString } from '../../model/acl/join-string.js
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { removeForeignKeyring } from '../cluster/keyring-file.js'
 import { replaceIdentity } from '../cluster/new-node-id.js'
+import { hasSecretShape } from '../../lib/text/secret-shapes.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { pendingSecrets, persistEnrollment, readEnrollment } from './enrollment-file.js'
-import { assertAddresses, preflight, settingsWith } from './preflight.js'
+import { assertAddresses } from './join-arguments.js'
+import { preflight, settingsWith } from './preflight.js'
 
 export interface EnrollerDeps extends RoleDeps {
   readonly config: StartConfig
@@ -83,7 +85,7 @@ export class Enroller {
     this.#attempts.add(async () => {
       const { settings } = this.#deps
       const token = parseJoinString(text)
-      assertAddresses(addresses)
+      await assertAddresses(addresses)
       if (this.#hasEnrolled) return true
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
       // A server without a catalog may have been removed, or may still be joining with its present secrets.
@@ -203,8 +205,10 @@ export class Enroller {
 const defaultLanPort = 8301
 
 function readTokenFile(file: string): JoinString {
+  // Callers without a token see the error.
+  const name = hasSecretShape(file) ? '<hidden>, whose name looks like a token or a key,' : file
   const unreadable = (reason: string): MusterError =>
-    new MusterError('JOIN_TOKEN_FILE', `the join_token_file ${file} ${reason}`, {
+    new MusterError('JOIN_TOKEN_FILE', `the join_token_file ${name} ${reason}`, {
       hint: 'write the output of "muster join-token create" to it, readable by the user of the agent',
     })
   let bytes: Buffer | undefined

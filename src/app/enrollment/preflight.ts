@@ -1,13 +1,12 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import path from 'node:path'
 import type { Catalog } from '../../catalog/index.js'
-import { assertRoleSupported, isHostPort, type Settings } from '../../config/index.js'
+import { assertRoleSupported, type Settings } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { count } from '../../lib/text/count.js'
-import { printable } from '../../lib/text/printable.js'
 import { readEncryptionKey } from '../../lib/tls/index.js'
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
-import { isJoinString, type JoinString } from '../../model/acl/join-string.js'
+import type { JoinString } from '../../model/acl/join-string.js'
 import { etcdVersion } from '../../store/etcd/supervisor/index.js'
 import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
 import { unavailablePort } from '../cluster/unavailable-port.js'
@@ -78,18 +77,6 @@ export function settingsWith(enrollment: AgentEnrollment, config: Pick<StartConf
   if (settings !== undefined) return settings
   const { message = '', hint = 'run "muster validate"' } = diagnostics.find(one => one.severity === 'error') ?? {}
   throw unfit(`the configuration is not valid for ${roleOf(enrollment)}: ${message}`, hint)
-}
-
-/** @throws MusterError ENROLL_ADDRESS unless each is `host[:port]`, since they are persisted as `retry_join` */
-export function assertAddresses(addresses: readonly string[]): void {
-  const invalid = addresses.find(address => !isHostPort(address) || isJoinString(address) || address.startsWith('-'))
-  if (invalid === undefined) return
-  // What follows `=` is an auto-join entry, which may hold secrets.
-  const quoted = printable(JSON.stringify(invalid.replace(/=.*/s, '=...').slice(0, 100)))
-  throw new MusterError('ENROLL_ADDRESS', `${quoted} is not the address of a server`, {
-    status: 400,
-    hint: 'after the join token, specify only a host with an optional port, such as 10.0.0.1 or 10.0.0.1:8301',
-  })
 }
 
 /** They would take precedence over those of the enrollment. */

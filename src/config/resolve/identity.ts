@@ -1,4 +1,5 @@
 import { lengthError, maxNodeBytes, nodeNameError } from '../../model/catalog/name-limits.js'
+import { hasJoinSecret } from '../../model/acl/join-string.js'
 import { consulVersionName } from '../../consul-version.js'
 import { didYouMean } from '../../lib/text/hint.js'
 import { nearest } from '../../lib/text/nearest.js'
@@ -61,7 +62,13 @@ function datacenterName(reader: SettingsReader, key: string): string {
 function nodeName(reader: SettingsReader, hostname: string): string {
   const name = reader.text('node_name') || hostname
   const error = name === '' ? undefined : nodeNameError(name)
-  if (error !== undefined) {
+  if (hasJoinSecret(name)) {
+    reader.report('node_name', {
+      code: 'misplaced-join-token',
+      message: '"node_name" is a join token, which every member of the cluster would see',
+      hint: 'set node_name to a plain name, and run "muster join TOKEN"',
+    })
+  } else if (error !== undefined) {
     const long = lengthError('the node name', name, maxNodeBytes) === error
     reader.report(
       'node_name',

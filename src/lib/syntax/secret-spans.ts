@@ -2,7 +2,7 @@
 // ones. It tolerates one typo in a key, separator or value, and masks too much rather than too little.
 import { lookupSecretWords, secretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
-import { uuidPattern } from '../text/uuid.js'
+import { secretShapes } from '../text/secret-shapes.js'
 
 /** Start and end offset of a secret. */
 type Span = readonly [number, number]
@@ -152,15 +152,15 @@ function secretSpans(source: string, keys = secretKeys): readonly Span[] {
 const secretAndValueKeys = [...secretKeys, /\bvalue["']?\s*(?:[:=]\s*)?/gi]
 
 /**
- * Returns the secrets in a piece of a configuration file. With `uuids`, every UUID counts as one, and with `values`
- * whatever follows the key `value`.
+ * Returns the secrets in a piece of a configuration file. With `uuids`, every UUID and encryption key counts as one,
+ * and with `values` whatever follows the key `value`.
  */
 export const secretsIn = (
   source: string,
   { uuids, values = false }: { readonly uuids: boolean; readonly values?: boolean },
 ): readonly string[] => [
   ...secretSpans(source, values ? secretAndValueKeys : secretKeys).map(span => source.slice(...span)),
-  ...(uuids ? (source.match(uuidPattern) ?? []) : []),
+  ...(uuids ? (source.match(secretShapes) ?? []) : []),
 ]
 
 /** Preserves line breaks and list punctuation, so that the source keeps its structure. */
@@ -182,6 +182,6 @@ export function withoutSecretValues(source: string, { values = false } = {}): st
     if (start > masked.length) masked += source.slice(masked.length, start)
     masked += stars(source.slice(masked.length, end))
   }
-  // Most tokens are UUIDs, whatever key they are under.
-  return (masked + source.slice(masked.length)).replace(uuidPattern, stars)
+  // A token or an encryption key may be under any key.
+  return (masked + source.slice(masked.length)).replace(secretShapes, stars)
 }
