@@ -28,6 +28,7 @@ import { EmptyArray } from '../../support/empty.js'
 import {
   addJoinToken,
   addMember,
+  defaultAddress as address,
   hasTokens,
   joinTokenRequest,
   newMachine,
@@ -302,7 +303,7 @@ void t.test('the node ID of a member without a probe key proves nothing while th
 void t.test('an enrollment loses a race for the last use, for the name, or against a revocation', async t => {
   const { catalog } = await openCatalog(t)
   const enrollWith = ({ hash }: { readonly hash: string }, node: string) =>
-    enroll({ ...newMachine(node), hash, server: false }, { ca: 'the CA', isSecondary: false, now })
+    enroll({ ...newMachine(node), address, hash, server: false }, { ca: 'the CA', isSecondary: false, now })
   const services = ['web']
   const [once, first, second] = [
     await addJoinToken(catalog, { services, uses: 1 }),
@@ -322,7 +323,10 @@ void t.test('an enrollment is not forgotten if its machine is a member or has en
   const [first, second] = [newMachine('a'), newMachine('a')]
   const forget = () => forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail(), dc1)
   await tryEnroll(catalog, first, token)
-  const again = enroll({ ...second, hash: token.hash, server: false }, { ca: 'the CA', isSecondary: false, now })
+  const again = enroll(
+    { ...second, address, hash: token.hash, server: false },
+    { ca: 'the CA', isSecondary: false, now },
+  )
   t.equal(await raceWith(catalog, forget(), again), false)
   await addMember(catalog, second)
   t.equal(await run(catalog, forget()), false)
@@ -365,7 +369,7 @@ void t.test('an enrollment whose tokens are deleted is not forgotten if its mach
   await tryEnroll(catalog, newMachine('a'), token)
   for (const { accessor } of catalog.tokens.all()) await run(catalog, deleteToken(accessor, ''))
   const again = enroll(
-    { ...newMachine('a'), hash: token.hash, server: false },
+    { ...newMachine('a'), address, hash: token.hash, server: false },
     { ca: 'the CA', isSecondary: false, now },
   )
   t.equal(await raceWith(catalog, forgetEnrollment(catalog.enrollments.get('a') ?? assert.fail(), dc1), again), false)
@@ -375,7 +379,10 @@ void t.test('of two machines that enroll with one node ID at the same time, one 
   const { catalog } = await openCatalog(t)
   const enrollAs = async (node: string) => {
     const { hash } = await addJoinToken(catalog, { services: ['web'] })
-    return enroll({ ...newMachine(node), nodeId: uuid('a'), hash, server: false }, { ...dc1, ca: 'the CA', now })
+    return enroll(
+      { ...newMachine(node), address, nodeId: uuid('a'), hash, server: false },
+      { ...dc1, ca: 'the CA', now },
+    )
   }
   t.equal(await raceWith(catalog, await enrollAs('a'), await enrollAs('b')), 'ENROLL_ID_IN_USE')
   await run(catalog, forgetEnrollment(catalog.enrollments.get('b') ?? assert.fail(), dc1))

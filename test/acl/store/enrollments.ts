@@ -32,11 +32,12 @@ export const newMachine = (node: string) => ({
   nodeId: randomUUID() as string,
   datacenter: 'dc1',
   probeKey: randomUUID() as string,
-  address: '192.0.2.1',
   secrets: newSecrets(),
 })
 
-export type TestMachine = ReturnType<typeof newMachine>
+export type TestMachine = ReturnType<typeof newMachine> & { readonly address?: string }
+
+export const defaultAddress = '192.0.2.1'
 
 /** Returns `new`, `repeated`, or the code of the rejection, which must have changed nothing. */
 export async function tryEnroll(
@@ -47,7 +48,10 @@ export async function tryEnroll(
 ): Promise<string> {
   const { revision } = catalog
   try {
-    const command = enroll({ ...machine, hash, server }, { ca, isSecondary: false, now, ...context })
+    const command = enroll(
+      { address: defaultAddress, ...machine, hash, server },
+      { ca, isSecondary: false, now, ...context },
+    )
     return (await run(catalog, command)).isNew ? 'new' : 'repeated'
   } catch (error) {
     if (!(error instanceof MusterError) || catalog.revision !== revision) throw error
@@ -55,7 +59,8 @@ export async function tryEnroll(
   }
 }
 
-export async function addMember(catalog: Catalog, { node, nodeId, probeKey, address }: TestMachine, server = false) {
+export async function addMember(catalog: Catalog, machine: TestMachine, server = false) {
+  const { node, nodeId, probeKey, address = defaultAddress } = machine
   const ports = { raft: 0, lan: 8301, wan: 0 }
   const info = { id: nodeId, name: node, datacenter: 'dc1', address, wanAddress: address, ports, build: '1', server }
   await run(catalog, memberAlive({ info, tags: {}, probeKey }))

@@ -13,6 +13,7 @@ function open(t: Test, written: object, more: object = {}) {
     config,
     agent: { services: () => new Map(), checks: () => new Map(), declared: config.initial.load.declared },
     identities: { agent: {} },
+    rpc: { server: { ports: { lan: 0 } } },
     membership: { members: () => [], wanMembers: () => [] },
     clock: new FakeClock(),
     log: new RecordingLog(),

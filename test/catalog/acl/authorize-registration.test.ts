@@ -43,8 +43,9 @@ const leaves: Step = (catalog, { nodeId }) => catalog.execute(memberLeft(nodeId,
 const isRebuilt: Step = (catalog, { node }) => addMember(catalog, newMachine(node))
 const isRemoved: Step = (catalog, { node, nodeId }) =>
   catalog.execute(revokeMachine({ node, datacenter: 'dc1', isSecondary: false }, nodeId, 0))
-const isRegistered: Step = (catalog, { node, nodeId: id, address }) => catalog.execute(register({ node, id, address }))
-const isShadowed: Step = (catalog, { nodeId: node, address }) => catalog.execute(register({ node, address }))
+const isRegistered: Step = (catalog, { node, nodeId: id }) =>
+  catalog.execute(register({ node, id, address: '192.0.2.1' }))
+const isShadowed: Step = (catalog, { nodeId: node }) => catalog.execute(register({ node, address: '192.0.2.1' }))
 
 /** What a machine has done, and whether its ID is then free for a bound token. */
 const histories: readonly (readonly [string, string, readonly Step[], boolean])[] = [
