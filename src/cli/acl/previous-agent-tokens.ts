@@ -13,11 +13,12 @@ export function previousTokens(
   all: readonly ApiToken[],
   kind: AgentTokenKind,
   { node, datacenter }: AgentNode,
+  isSame = (a: string, b: string): boolean => a === b,
 ): readonly ApiToken[] {
   const descriptions = (['join', 'acl agent-tokens'] as const).map(by =>
     agentTokenDescription(kind, node, datacenter, by),
   )
-  return all.filter(({ Description }) => descriptions.some(one => sameName(one, Description)))
+  return all.filter(({ Description }) => descriptions.some(one => isSame(one, Description)))
 }
 
 /**
@@ -25,7 +26,8 @@ export function previousTokens(
  * @throws MusterError if the node has enrolled, but that token is gone
  */
 export function serviceLimit(all: readonly ApiToken[], agent: AgentNode): Links | undefined {
-  const previous = previousTokens(all, 'config_file_service_registration', agent)
+  // Another spelling needs tokens of its own, but is the same node.
+  const previous = previousTokens(all, 'config_file_service_registration', agent, sameName)
   const ofEnrollment = agentTokenDescription('agent', agent.node, agent.datacenter, 'join')
   if (previous.length === 0 && all.some(({ Description }) => sameName(Description, ofEnrollment)))
     throw aclCommandError(
