@@ -74,10 +74,7 @@ t.test('no command or page that is used through another agent sends its token to
   })
   const stolen = await cluster.add({ name: 'box', role: 'client', host: third, flags, conf })
   await Promise.all([through.start(), stolen.start()])
-  // A client agent's member list lags by up to a heartbeat.
-  const isRegistered = async () =>
-    (await through.get<unknown[]>('/v1/health/service/web?passing')).length === 1
-    && (await through.api('/v1/agent/service/web?node=box')).ok
+  const isRegistered = async () => (await through.get<unknown[]>('/v1/health/service/web?passing')).length === 1
   await until('web is registered', isRegistered)
 
   await useEveryPage(t, [server, through])

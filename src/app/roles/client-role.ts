@@ -69,7 +69,12 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
       servers: upstreamRoute(rpc.client, pool.selector, clock),
       rpcLimiter,
       views,
-      owner: node => membership.cache.follow().then(() => owner(node)),
+      owner: async node => {
+        await membership.cache.follow()
+        // The list lags by up to a heartbeat, and the agent may just have started.
+        if (owner(node) === undefined && !pool.isDown) await membership.cache.refresh()
+        return owner(node)
+      },
       decisions,
     },
     coordinates: {
