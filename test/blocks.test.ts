@@ -104,6 +104,7 @@ const validators: Readonly<Record<string, BlockValidator>> = {
   'yaml': (block, where) => {
     defaultLoadersSync['.yaml'](where, block.text)
     return testedBy(
+      'test/clusters/autoscaling.test.ts',
       'test/packaging/ci.test.ts',
       'test/e2e/compose.long.test.ts',
       'test/packaging/ansible-example.long.test.ts',

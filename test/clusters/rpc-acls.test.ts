@@ -14,10 +14,11 @@ const managementToken = '5c0b6b1e-1c0d-4f4e-9a52-6a0f5a3d0001'
  * - `refused`: a denial.
  * - `blind`: a response without protected data; an unknown token is rejected.
  * - `hidden`: a response without protected data, also for an unknown token.
+ * - `unverified`: 503, because the request lacks a client agent's challenge; an unknown token is rejected.
  * - `absent`: 404 for every caller, because servers without encryption do not have the method.
  */
 interface Expected {
-  readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'absent'
+  readonly gets: 'open' | 'refused' | 'blind' | 'hidden' | 'unverified' | 'absent'
   /** The permission that allows the call. */
   readonly requires?: string
   /** The request body, sent as an unknown server named `evil`. */
@@ -33,6 +34,8 @@ const node = { node: 'evil', id: '', address: '192.0.2.1', taggedAddresses: {}, 
 const views = { stream: 'x', add: [{ kind: 'nodes', name: '', index: 0 }], remove: [] }
 
 const expected: Readonly<Record<string, Expected>> = {
+  'acl/challenge': { gets: 'open', body: () => ({ id: '' }) },
+  'acl/decide': { gets: 'unverified', body: () => ({ nodeId: 'x', method: 'GET', target: '/', challenge: 'x' }) },
   'acl/token': { gets: 'blind' },
   'coordinate/ping': open,
   'coordinate/update': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1', coordinate }) },
@@ -147,6 +150,7 @@ void t.test('every RPC method enforces its ACL permission, and an anonymous call
     } else {
       t.match(unknownToken, { status: 403, text: /ACL_NOT_FOUND/ }, summary)
       if (gets === 'refused') t.match(anonymous, { status: 403, text: /ACL_DENIED/ }, summary)
+      else if (gets === 'unverified') t.match(anonymous, { status: 503, text: /CLUSTER_UNVERIFIED/ }, summary)
       else t.ok(anonymous.status === 200 && !anonymous.text.includes(server.address), summary)
     }
   }

@@ -12,7 +12,7 @@ interface NodeRequestDeps extends Pick<NodeAgentDeps, 'decide'> {
   readonly probeKey: string
 }
 
-/** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one receives. */
+/** Opens both sides of `?node=`: `owner` finds another node's agent, and `decisions` verifies what this one gets. */
 export function openNodeRequests(
   { settings, nodeId, rpc, machine: { servicesOf }, clock }: RoleDeps,
   { membership, probeKey, decide }: NodeRequestDeps,
