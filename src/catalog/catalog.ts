@@ -15,8 +15,10 @@ import {
   type StoreWrite,
 } from '../store/index.js'
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
+import { removeNode } from './commands/remove-node.js'
 import { CommitOrder } from './commit-order.js'
-import { forMembers, restoreSteps, savedPart, type SavedEntry } from './saved-state.js'
+import { planRestore } from './restore-plan.js'
+import { savedPart, type SavedAt, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
 import type { UnreadableHandler } from './table-set.js'
@@ -196,18 +198,21 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return savedPart(await (await this.#opened()).load({ local: stale }))
   }
 
-  async restore(saved: readonly SavedEntry[]): Promise<Revision> {
+  async restore(saved: readonly SavedEntry[], savedAt?: SavedAt): Promise<Revision> {
     await this.barrier()
     const store = await this.#opened()
     const { entries } = await store.load()
-    const memberId = (node: string): string | undefined =>
-      this.members.named(node).find(({ state }) => state !== 'left')?.info.id
-    const isAlone = this.members.count - this.members.countOf('left') <= 1
-    for (const step of restoreSteps(entries, forMembers(saved, memberId), isAlone)) {
+    const { steps, dead, skipTo } = planRestore(this, entries, { entries: saved, savedAt }, this.#clock.now())
+    if (skipTo !== undefined) store.skipTo?.(skipTo)
+    for (const step of steps) {
       this.#assertOpen()
       const { revision } = await store.commit(step)
       await this.#waitForRevision(revision)
     }
+    const cause = { reason: 'it is in the restored snapshot, but is no longer a member' }
+    for (const { node, id } of dead)
+      if (this.members.named(node).every(({ state }) => state === 'left'))
+        await this.execute(removeNode(node, id), cause)
     return this.revision
   }
 

@@ -50,6 +50,8 @@ export const memberKey = (id: string): string => `member/${escape(id.toLowerCase
 export const aliveKey = (id: string): string => `alive/${escape(id.toLowerCase())}`
 /** Leased key that expires when a failed or left member is due to be reaped. */
 export const reapKey = (id: string): string => `reap/${escape(id.toLowerCase())}`
+/** Exists while the node of a restored snapshot waits for its agent. */
+export const awaitedNodeKey = (id: string): string => `awaited-node/${escape(id.toLowerCase())}`
 /** Leased key held by the leader. Used where the Raft leader is not known. */
 export const leaderKey = 'steward/holder'
 export const autopilotKey = 'autopilot/configuration'

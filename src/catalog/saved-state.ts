@@ -2,11 +2,13 @@ import { sameName } from '../lib/text/same-name.js'
 import { isUuid } from '../lib/text/uuid.js'
 import { revision, type StoreEntry, type Snapshot, type Transaction, type StoreWrite } from '../store/index.js'
 import { decodeNode, encodeNode } from './entry-codec.js'
-import { clusterIdKey, nodeKey, tableOf } from './keys.js'
-import type { Node } from './types.js'
+import { awaitedNodeKey, clusterIdKey, nodeKey, tableOf } from './keys.js'
+import { encodeAwaitedNode } from './members/awaited-node.js'
+import { decodeMember } from './members/member-codec.js'
 
 /** Tables included in a snapshot. Transient state (liveness, members, lock delays) is excluded. */
 const savedTables: ReadonlySet<string> = new Set([
+  'awaited-node',
   'node',
   'service',
   'check',
@@ -37,13 +39,30 @@ const savedTables: ReadonlySet<string> = new Set([
 
 export type SavedEntry = Pick<StoreEntry, 'key' | 'value'>
 
+/** When a snapshot was saved. */
+export interface SavedAt {
+  readonly revision: number
+  /** Unix milliseconds; NaN if unknown. */
+  readonly time: number
+}
+
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
 
-/** Filters a store's contents down to the snapshot tables. */
-export const savedPart = ({ revision, entries }: Snapshot): Snapshot => ({
-  revision,
-  entries: entries.filter(({ key }) => isSaved(key)),
-})
+/**
+ * Filters a store's contents down to the snapshot tables. Each client agent is saved as an awaited node, because a
+ * restore needs its port.
+ */
+export function savedPart({ revision, entries }: Snapshot): Snapshot {
+  const saved = entries.flatMap(entry => (isSaved(entry.key) ? entry : asAwaitedNode(entry)))
+  return { revision, entries: [...new Map(saved.map(entry => [entry.key, entry])).values()] }
+}
+
+function asAwaitedNode(entry: StoreEntry): StoreEntry | [] {
+  const { info, state } = readEntry(entry, 'member', decodeMember) ?? {}
+  if (info === undefined || info.server || state === 'left') return []
+  const value = encodeAwaitedNode({ id: info.id, port: info.ports.lan, until: 0 })
+  return { ...entry, key: awaitedNodeKey(info.id), value }
+}
 
 /** Returns the ID of the cluster that a snapshot was taken from. Consul and earlier releases save none. */
 export function clusterIdOf(saved: readonly SavedEntry[]): string | undefined {
@@ -66,7 +85,7 @@ export function forMembers(
   saved: readonly SavedEntry[],
   memberId: (node: string) => string | undefined,
 ): readonly SavedEntry[] {
-  const nodes = saved.map(readNode)
+  const nodes = saved.map(entry => readEntry(entry, 'node', decodeNode))
   const taken = new Map<string, string>()
   for (const node of nodes) {
     const id = node === undefined ? undefined : memberId(node.node)
@@ -81,11 +100,15 @@ export function forMembers(
   })
 }
 
-/** Returns undefined for other entries and for unreadable ones, which are treated as absent. */
-function readNode({ key, value }: SavedEntry): Node | undefined {
-  if (tableOf(key) !== 'node') return undefined
+/** Returns undefined for the entries of other tables and for unreadable ones, which are treated as absent. */
+export function readEntry<Value>(
+  { key, value }: SavedEntry,
+  table: string,
+  decode: (entry: StoreEntry) => Value,
+): Value | undefined {
+  if (tableOf(key) !== table) return undefined
   try {
-    return decodeNode({ key, value, created: revision(1), modified: revision(1) })
+    return decode({ key, value, created: revision(1), modified: revision(1) })
   } catch {
     return undefined
   }

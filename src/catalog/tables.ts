@@ -10,6 +10,7 @@ import {
   aclPolicyKey,
   aclRoleKey,
   aliveKey,
+  awaitedNodeKey,
   declaredKey,
   enrollmentKey,
   joinTokenKey,
@@ -17,6 +18,7 @@ import {
   reapKey,
   leaderKey,
 } from './keys.js'
+import { decodeAwaitedNode } from './members/awaited-node.js'
 import { AutopilotTable } from './tables/autopilot.js'
 import { CheckTable } from './tables/checks.js'
 import { ClusterIdTable } from './tables/cluster-id.js'
@@ -147,6 +149,15 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     livenessMarkers: new LeaseMarkTable(topics, 'alive', aliveKey),
     /** By node ID. A marker exists until a failed or left member is due to be reaped. */
     reapMarks: new MarkTable('reap', reapKey),
+    /** By node ID. */
+    awaitedNodes: new NamedRows(topics, {
+      prefix: 'awaited-node',
+      topic: 'awaited-nodes',
+      keyOf: awaitedNodeKey,
+      decode: decodeAwaitedNode,
+      idOf: ({ id }) => id,
+      nameOf: ({ id }) => id,
+    }),
     /** The leader's lease, when the leader is elected through the store. */
     leaderLease: new LeaseMarkTable(topics, 'steward', () => leaderKey),
     autopilot: new AutopilotTable(topics),

@@ -31,6 +31,7 @@ export const problemSeverities = {
   'no-servers': 'error',
   'cluster-mismatch': 'warning',
   'cluster-changed': 'warning',
+  'node-awaited': 'warning',
   'no-leader': 'error',
   'node-rejected': 'error',
   'server-unreachable': 'warning',

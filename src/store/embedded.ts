@@ -80,6 +80,7 @@ export class EmbeddedStore implements Store {
   readonly #hub: WatchHub
   readonly #leases: Leases
   readonly #batches: GroupCommit<BatchRequest, Committed>
+  #skippedTo = 0
   #closing: Promise<void> | undefined
 
   constructor({ engine, revision, keys, leases }: OpenedEngine, options: EmbeddedOptions = {}) {
@@ -125,6 +126,10 @@ export class EmbeddedStore implements Store {
     return this.#closing === undefined ? Promise.resolve(this.#hub.revision) : Promise.reject(storeClosed())
   }
 
+  skipTo(revision: Revision): void {
+    this.#skippedTo = revision
+  }
+
   /** Grants a new lease. */
   async lease(ttl: Duration): Promise<Lease> {
     // Rejects if the store is closed.
@@ -165,6 +170,7 @@ export class EmbeddedStore implements Store {
   async #run(requests: readonly BatchRequest[]): Promise<BatchResult['outcomes']> {
     const result = evaluateBatch(requests, {
       revision: this.#hub.revision,
+      skippedTo: this.#skippedTo,
       key: key => this.#index.get(key),
       keysBetween: (from, to) => (this.#sorted ??= new SortedKeys(this.#index.keys())).between(from, to),
       isLeaseAlive: lease => this.#leases.isAlive(lease),

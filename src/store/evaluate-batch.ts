@@ -26,6 +26,8 @@ export interface KeyState {
 
 export interface StateBeforeBatch {
   readonly revision: Revision
+  /** The next write gets a revision above this one too. */
+  readonly skippedTo?: number
   readonly key: (key: string) => KeyState | undefined
   /** Returns the existing keys in [from, to), in order. An empty `to` is unbounded. */
   readonly keysBetween: (from: string, to: string) => Iterable<string>
@@ -135,7 +137,7 @@ class BatchEvaluator {
 
   /** A transaction never writes a key twice, so its writes are independent. */
   #apply(writes: readonly StoreWrite[]): void {
-    const revision = asRevision(this.revision + 1)
+    const revision = asRevision(Math.max(this.revision, this.#before.skippedTo ?? 0) + 1)
     const before = this.changes.length
     for (const write of writes) {
       if (write.kind === 'put') this.#put(write, revision)

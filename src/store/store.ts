@@ -130,6 +130,8 @@ export interface Store {
    * may hold a "read lease" that lets it skip the quorum for this; `requireQuorum` queries the quorum regardless.
    */
   barrier(options?: { readonly requireQuorum?: boolean }): Promise<Revision>
+  /** Makes the next write continue above this revision. The etcd store cannot do that. */
+  skipTo?(revision: Revision): void
   /** Grants a new lease. */
   lease(ttl: Duration): Promise<Lease>
   /**

@@ -2,6 +2,7 @@ import { catalogTarget } from '../../agent/index.js'
 import { managementPolicyId, type Catalog, type SyncTarget } from '../../catalog/index.js'
 import { TokenPermissions } from '../../acl/store/index.js'
 import {
+  awaitedTask,
   ClusterMembership,
   type RpcTokenResolver,
   createCoordinateBatch,
@@ -25,8 +26,9 @@ import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enr
 import { MirrorTask } from '../mirror/mirror-task.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
+import { restoreProblems } from '../problems/restore-problems.js'
 import { openProbeKey } from '../cluster/probe-key.js'
-import { hostResponds } from '../../lib/net/host-responds.js'
+import { hostResponds, isClosedPort } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
 import { serverRemoteViews } from '../cluster/remote-views.js'
 import { ServerClusterId } from '../cluster/server-cluster-id.js'
@@ -114,6 +116,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       mirror.start,
       () => externalChecks.start(),
       enrollmentReaperTask(deps, catalog),
+      awaitedTask({ catalog, isClosedPort, defaultPort: settings.ports.serfLan, clock, log: log.child('cluster') }),
       ...(backend.leaderTasks ?? []),
     ],
   })
@@ -121,6 +124,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   problems.add(
     overloadProblems(() => membership.overloadedMs, settings.nodeName, clock),
     rejectionProblems(() => membership.rejection, settings.nodeName),
+    restoreProblems(catalog, datacenter),
   )
   const snapshots = openSnapshots(deps, catalog, clusterId, membership)
 

@@ -17,6 +17,7 @@ export interface KvPrefix {
 
 /** Maps tables to the type names of `consul snapshot inspect`. */
 const types: Readonly<Record<string, string>> = {
+  'awaited-node': 'Register',
   'node': 'Register',
   'service': 'Register',
   'check': 'Register',
@@ -47,7 +48,7 @@ const types: Readonly<Record<string, string>> = {
 }
 
 /** The records of these tables belong to an object of another. They add to its size, but not to the count. */
-const dependentTables = new Set(['lock', 'query-name', 'acl-policy-name', 'acl-role-name', 'acl-claim'])
+const dependentTables = new Set(['awaited-node', 'lock', 'query-name', 'acl-policy-name', 'acl-role-name', 'acl-claim'])
 
 const tableOf = (key: string): string => key.split('/')[0] ?? ''
 

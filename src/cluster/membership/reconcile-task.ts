@@ -41,7 +41,8 @@ const membersPerTurn = 100
 
 /**
  * The leader task that reconciles the catalog with the members once a minute. Each member gets its node and
- * `serfHealth` check, and nodes that have such a check but are not members are removed.
+ * `serfHealth` check, and nodes that have such a check but are not members are removed, unless they
+ * are awaited after a restore.
  */
 export const reconcileTask =
   (deps: ReconcileDeps): LeaderTask =>
@@ -95,8 +96,9 @@ export async function reconcile(deps: ReconcileDeps, signal: AbortSignal): Promi
       .map(({ info }) => info.name.toLowerCase()),
   )
   const nonMembers = [...catalog.nodes.all()].filter(
-    ({ node, origin }) =>
+    ({ node, id, origin }) =>
       !names.has(node.toLowerCase())
+      && catalog.awaitedNodes.get(id) === undefined
       // Nodes with an `origin` were copied from a mirrored Consul cluster. Retain them while the mirror is set.
       && (origin === undefined || catalog.mirror.get() === undefined)
       && catalog.checks.get(node, serfHealthCheckId) !== undefined,

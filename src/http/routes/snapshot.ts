@@ -139,7 +139,8 @@ class Restores {
     const tokens = [...catalog.tokens.all()]
     // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
     changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
-    const revision = await catalog.restore(entries).catch((error: unknown) => {
+    const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
+    const revision = await catalog.restore(entries, savedAt).catch((error: unknown) => {
       changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
       throw error
     })

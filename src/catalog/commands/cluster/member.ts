@@ -13,6 +13,7 @@ import type { Absence, AgentInfo, LeaseMarkerData, MemberData, MemberRecord } fr
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
 import { upsertNode } from '../upsert-node.js'
+import { endWait } from './awaited-nodes.js'
 import { localityField } from '../../../model/catalog/locality.js'
 
 export interface MemberArrival {
@@ -108,11 +109,13 @@ function putArrival(
     deleteMember(draft, state, other)
   }
   draft.requireUnchanged(memberKey(info.id), existing?.modified)
-  const node = upsertMemberNode(
-    draft,
-    info,
-    superseded.some(other => nodeOf(draft, other.info) !== undefined),
-  )
+  endWait(draft, state, info.id)
+  // The event that destroyed the servers may have destroyed this machine too, and it was rebuilt with a new ID.
+  const holder = draft.nodeNamed(info.name)
+  const replacesAwaited = holder !== undefined && !sameName(holder.id, info.id) && endWait(draft, state, holder.id)
+  if (replacesAwaited) draft.deleteNode(holder)
+  const isTakeover = replacesAwaited || superseded.some(other => nodeOf(draft, other.info) !== undefined)
+  const node = upsertMemberNode(draft, info, isTakeover)
   if (service !== undefined && mayOverwrite(service, state.services.get(node, service.id)))
     draft.putService({ ...service, node })
   if (hasRebooted(existing, bootId)) draft.invalidateSessionsOf(node, serfHealthCheckId)

@@ -1,5 +1,5 @@
 import { revokeMachine, tokensOfNode } from '../../../acl/store/index.js'
-import { memberLeft, type MemberRecord } from '../../../catalog/index.js'
+import { awaitedNodesOf, memberLeft, removeAwaitedNode, type MemberRecord } from '../../../catalog/index.js'
 import { isSecondary, type Settings } from '../../../config/index.js'
 import { MusterError, errorCode } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
@@ -35,7 +35,8 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
   await catalog.barrier()
   const members = catalog.members.named(node)
   const hasTokens = tokensOfNode(catalog, node, datacenter).length > 0 || catalog.enrollments.get(node) !== undefined
-  if (members.length === 0 && !hasTokens)
+  const awaited = awaitedNodesOf(catalog).find(one => sameName(one.node, node))
+  if (members.length === 0 && !hasTokens && awaited === undefined)
     throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `there is no machine ${JSON.stringify(node)}`, {
       status: 404,
       hint: '"muster members" lists the names; for an external node, use /v1/catalog/deregister',
@@ -50,6 +51,7 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
     ? (await catalog.execute(revokeMachine(machine, id, clock.now()), cause)).result
     : {}
   for (const { info } of catalog.members.named(node)) await catalog.execute(memberLeft(info.id, undefined), cause)
+  if (awaited !== undefined) await catalog.execute(removeAwaitedNode(awaited.id), cause)
   deps.log.info('removed a machine', { node: name, deleted: deleted.map(({ accessor }) => accessor) })
   return json({
     Node: name,

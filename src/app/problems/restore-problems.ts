@@ -1,0 +1,21 @@
+import { awaitedNodesOf, type CatalogReads } from '../../catalog/index.js'
+import { countWithNames } from './count-with-names.js'
+import type { ProblemSource } from './problem-list.js'
+
+/** The nodes of a restored snapshot whose agents have not returned. */
+export const restoreProblems =
+  (catalog: Pick<CatalogReads, 'awaitedNodes' | 'nodes'>, datacenter: string): ProblemSource =>
+  ({ authorizer }) => {
+    const names = awaitedNodesOf(catalog).map(({ node }) => node)
+    if (names.length === 0) return []
+    const which = countWithNames(names, 'client agent', name => authorizer.allows('node', 'read', name))
+    return [
+      {
+        code: 'node-awaited',
+        subject: datacenter,
+        cause: `waiting for ${which} of the restored snapshot; for up to ten minutes, their services stay in the catalog with the snapshot's statuses`,
+        remedy:
+          'if the address of the server has changed, run "muster join ADDRESS" on those machines; run "muster remove NODE" for a machine that is gone. They are in "muster catalog nodes", but not in "muster members"',
+      },
+    ]
+  }

@@ -1,0 +1,92 @@
+import { maxAbsenceMs, serfHealthCheckId } from '../model/catalog/health.js'
+import { revision, type Revision, type StoreEntry, type Transaction } from '../store/index.js'
+import type { CatalogReads } from './api.js'
+import { decodeNode, decodeService } from './entry-codec.js'
+import { awaitedNodeKey, checkKey, serviceKey, tableOf } from './keys.js'
+import { decodeAwaitedNode, encodeAwaitedNode } from './members/awaited-node.js'
+import { clusterIdOf, forMembers, readEntry, restoreSteps, type SavedAt, type SavedEntry } from './saved-state.js'
+import type { Node } from './types.js'
+
+/*
+ * A snapshot has nodes, but no members. After a total loss, their agents are probably running and get time to return.
+ * In the cluster that saved the snapshot, the present members show which machines are alive.
+ */
+
+export interface RestorePlan {
+  readonly steps: readonly Transaction[]
+  /** The revision above which the steps should continue, if the snapshot is from another store. */
+  readonly skipTo: Revision | undefined
+  /** The nodes to remove after the steps, with their sessions. Their services are never written. */
+  readonly dead: readonly Node[]
+}
+
+/**
+ * The lost cluster went on after its snapshot, and programs remember the indexes that it reached. The margin grows with
+ * the snapshot's age, so that a second restore of it also continues above the first.
+ */
+const margin = { revisions: 10_000_000, perSecond: 100, maxSeconds: 3650 * 86_400 }
+/** LMDB stores a revision in 48 bits. */
+const maxSavedAt = 2 ** 46
+
+type Reads = Pick<CatalogReads, 'revision' | 'members' | 'clusterId' | 'awaitedNodes'>
+
+/** @param now Unix milliseconds */
+export function planRestore(
+  state: Reads,
+  present: readonly StoreEntry[],
+  { entries: snapshot, savedAt }: { readonly entries: readonly SavedEntry[]; readonly savedAt: SavedAt | undefined },
+  now: number,
+): RestorePlan {
+  const { members, clusterId, awaitedNodes } = state
+  const memberId = (node: string): string | undefined => members.named(node).find(one => one.state !== 'left')?.info.id
+  const saved = new Map(forMembers(snapshot, memberId).map(entry => [entry.key, entry]))
+  const savedId = clusterIdOf(snapshot)
+  const isOwn = savedId !== undefined && savedId === clusterId.get()
+  const isAlone = members.count - members.countOf('left') <= 1
+  // While nodes are awaited, the operator may still be choosing among the snapshots of the lost cluster.
+  const isRecovery = isAlone && savedId !== undefined && (!isOwn || awaitedNodes.count > 0)
+
+  const absent = nodesOfAgents(saved).filter(({ node }) => memberId(node) === undefined)
+  const awaited = isRecovery ? awaitedEntries(saved, absent, now) : present.filter(isAwaitedEntry)
+  const dead = isOwn && !isRecovery ? absent.filter(({ id }) => awaitedNodes.get(id) === undefined) : []
+  const deadNames = new Set(dead.map(({ node }) => node.toLowerCase()))
+  const isOfDeadNode = (entry: SavedEntry): boolean =>
+    dead.length > 0 && deadNames.has(readEntry(entry, 'service', decodeService)?.node.toLowerCase() ?? '')
+
+  // Whether a member is alive now does not depend on the snapshot.
+  const livenessKeys = new Set(members.all().map(({ info }) => checkKey(info.name, serfHealthCheckId)))
+  for (const entry of present) if (livenessKeys.has(entry.key) && saved.has(entry.key)) saved.set(entry.key, entry)
+
+  const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
+  const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
+  const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
+  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead }
+}
+
+function revisionAbove(savedAt: SavedAt, now: number): Revision | undefined {
+  if (!Number.isInteger(savedAt.revision) || savedAt.revision > maxSavedAt) return undefined
+  const ageSeconds = Math.min(Math.max((now - savedAt.time) / 1000 || 0, 0), margin.maxSeconds)
+  return revision(savedAt.revision + margin.revisions + Math.round(ageSeconds * margin.perSecond))
+}
+
+const isAwaitedEntry = ({ key }: SavedEntry): boolean => tableOf(key) === 'awaited-node'
+
+/** Mirrored nodes have a liveness check too, but their agents belong to Consul. */
+const nodesOfAgents = (saved: ReadonlyMap<string, SavedEntry>): readonly Node[] =>
+  [...saved.values()]
+    .flatMap(entry => readEntry(entry, 'node', decodeNode) ?? [])
+    .filter(({ node, origin }) => origin === undefined && saved.has(checkKey(node, serfHealthCheckId)))
+
+function awaitedEntries(
+  saved: ReadonlyMap<string, SavedEntry>,
+  nodes: readonly Node[],
+  now: number,
+): readonly SavedEntry[] {
+  const clients = nodes.filter(({ node, id }) => id !== '' && !saved.has(serviceKey(node, 'consul')))
+  return clients.map(({ id }) => {
+    const key = awaitedNodeKey(id)
+    const listed = saved.get(key)
+    const port = (listed && readEntry(listed, 'awaited-node', decodeAwaitedNode))?.port ?? 0
+    return { key, value: encodeAwaitedNode({ id, port, until: now + maxAbsenceMs }) }
+  })
+}
