@@ -111,12 +111,6 @@ export class CatalogState extends WithTables implements CatalogReads {
     this.#topics.advanceAll(at)
   }
 
-  /** Like {@link advanceAllTo}, for a revision unrelated to earlier ones: indexes may decrease, and every wait ends. */
-  protected resetAllTo(at: Revision): void {
-    this.#topics.setFloor(at)
-    this.#topics.reset(at)
-  }
-
   /** Resolves all waits. */
   protected release(): void {
     this.#isReleased = true

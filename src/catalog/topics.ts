@@ -235,12 +235,6 @@ export class Topics {
     }
   }
 
-  /** Sets every topic to `at`, even if that is lower, and resolves every wait as changed. */
-  reset(at: Revision): void {
-    for (const family of this.#families.values()) for (const [, cell] of family.cells()) cell.index = at
-    for (const waiter of [...this.#waiters]) waiter.settle(true)
-  }
-
   /** Updates the touched topics, then wakes their waiters. All changes must already be readable. */
   advance(touched: TouchedTopics): void {
     const woken: TopicCell[] = []

@@ -12,7 +12,8 @@ const tombstones = 16
 
 /**
  * A client agent's cached view of part of a server's catalog, readable like a full catalog. All topics are at the
- * view's index, so reads match what the server would return at that index.
+ * view's index, so reads match what the server would return at that index. After a restore, new rows may arrive with an
+ * index that is not higher. The view's index then grows by one, so that no reader takes them for the previous rows.
  */
 export class ViewedCatalog extends CatalogState {
   /** Whether ACLs filtered entries out of the view. */
@@ -21,8 +22,6 @@ export class ViewedCatalog extends CatalogState {
   isRevoked = false
   readonly #rows = new Map<string, ExactRow>()
   #index = 0
-  /** Incremented when the indexes are reset. */
-  #epoch = 0
   #waiting = 0
   #wasUsed = true
   #isInvalidated = false
@@ -31,8 +30,8 @@ export class ViewedCatalog extends CatalogState {
     super(clock, () => undefined, tombstones)
   }
 
-  get rows(): number {
-    return this.#rows.size
+  get rows(): ReadonlyMap<string, ExactRow> {
+    return this.#rows
   }
 
   /** Replaces all rows. */
@@ -54,16 +53,12 @@ export class ViewedCatalog extends CatalogState {
     )
   }
 
-  /**
-   * Returns a validity source for a cached response. Its index changes when the topic advances, the indexes are reset
-   * or the view is invalidated.
-   */
+  /** Returns a validity source for a cached response. Its index changes with the topic's, and on invalidation. */
   source(topic: Topic): { readonly index: number } {
-    const epoch = this.#epoch
     // An arrow function, because a getter in an object literal has its own `this`.
     const currentIndex = (): number => {
       this.#wasUsed = true
-      return this.#isInvalidated || this.#epoch !== epoch ? -1 : topic.index
+      return this.#isInvalidated ? -1 : topic.index
     }
     return {
       get index() {
@@ -96,7 +91,7 @@ export class ViewedCatalog extends CatalogState {
   }
 
   #update(index: number, put: readonly ExactRow[], remove: readonly string[]): void {
-    const at = revision(index)
+    const at = revision(Math.max(index, this.#index + 1))
     for (const row of put) this.#rows.set(row[0], row)
     for (const key of remove) this.#rows.delete(key)
     if (this.loaded && put.length + remove.length === 0 && index <= this.#index) return
@@ -104,13 +99,9 @@ export class ViewedCatalog extends CatalogState {
       ...put.map(row => ({ kind: 'put', entry: entryOf(row) }) as const),
       ...remove.map(key => ({ kind: 'delete', key, revision: at }) as const),
     ]
-    // A lower index means that the store was replaced and the old indexes are meaningless.
-    const isReplaced = index < this.#index
-    if (isReplaced) this.#epoch++
-    this.#index = index
+    this.#index = at
     this.apply({ revision: at, changes })
-    if (isReplaced) this.resetAllTo(at)
-    else this.advanceAllTo(at)
+    this.advanceAllTo(at)
   }
 }
 

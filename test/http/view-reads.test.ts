@@ -234,7 +234,7 @@ void t.test('with no server reachable, cached views report a growing age and blo
   await until('the view is current', async () => (await c1.get('/v1/health/service/web?cached')).headers.age === '0')
 })
 
-void t.test("after a server restarts with no data, a client agent's cached views adopt its lower indexes", async t => {
+void t.test("after a server restarts with no data, a client agent's views change at a higher index", async t => {
   const s1 = await server(t)
   await fill(s1.catalog)
   for (let i = 0; i < 20; i++) await s1.catalog.execute(instance(1, i % 2 === 0 ? 'critical' : 'passing'))
@@ -248,7 +248,8 @@ void t.test("after a server restarts with no data, a client agent's cached views
   await s2.catalog.execute(instance(7))
   const woken = await waiting
   t.match(woken.json(), [{ Node: { Node: 'n7' } }])
-  t.ok(Number(woken.headers['x-consul-index']) < old, 'the index goes back, like that of the server')
+  t.ok(s2.catalog.revision < old)
+  t.equal(Number(woken.headers['x-consul-index']), old + 1)
   t.equal((await c1.get('/v1/health/service/web?cached')).body, (await s2.get('/v1/health/service/web')).body)
 })
 

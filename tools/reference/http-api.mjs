@@ -102,7 +102,9 @@ An error response has a one-line text body, and the \`X-Muster-Hint\` header sug
     `## Blocking queries
 
 Responses include an \`X-Consul-Index\` header. Pass its value as \`index\` in the next request, which then blocks until the result changes or \`wait\` expires. Repeat this
-to watch for changes without polling. If the index decreases, the state was restored from a snapshot; start again without \`index\`.`,
+to watch for changes without polling. If the index decreases, start again without \`index\`.
+
+An index means something only within one cluster's history. After a restore, a rebuild or the move from Consul, a program may send an index that the cluster has not reached. That request blocks too, and ends when its result next changes. If the result changed between the previous response and this request, the program learns of that only at the next change, or when \`wait\` expires.`,
     parameterTable(Object.fromEntries(Object.entries(waiting).filter(([name]) => freshness[name] === undefined))),
     `## Consistency modes
 

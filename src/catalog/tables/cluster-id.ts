@@ -7,11 +7,14 @@ import type { Table } from './table.js'
 export interface ClusterIdReads {
   /** Returns undefined until a server has created it. */
   get(): string | undefined
+  /** The revision at which it was written. A lower one may be from a store that a restored snapshot has replaced. */
+  readonly since: number
 }
 
 export class ClusterIdTable implements Table<ClusterIdReads>, ClusterIdReads {
   readonly prefix = 'cluster-id'
   readonly reads: ClusterIdReads = this
+  since = 0
   readonly #rows = new RowStore<string>(
     ({ value }) => Buffer.from(value).toString(),
     () => '',
@@ -23,5 +26,6 @@ export class ClusterIdTable implements Table<ClusterIdReads>, ClusterIdReads {
 
   apply(change: StoreChange): void {
     this.#rows.apply(change, () => undefined)
+    if (change.kind === 'put') this.since = change.entry.modified
   }
 }

@@ -47,7 +47,8 @@ export class MemberLists {
     if (!catalog.loaded) return { revision, members: this.all() }
     if (ids !== undefined) return { revision, members: this.#select(ids, sample), isPartial: true }
     // A revision from the future means that this server lags, or that the store was replaced.
-    const names = since === undefined || since > catalog.revision ? undefined : members.namesChangedAfter(since)
+    const isKnown = since !== undefined && since <= catalog.revision && since >= catalog.clusterId.since
+    const names = isKnown ? members.namesChangedAfter(since) : undefined
     if (names === undefined) return { revision, members: this.all() }
     return { revision, names, members: names.flatMap(name => members.named(name)).flatMap(this.#entryOf) }
   }

@@ -32,6 +32,8 @@ export interface LocalViews {
   ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> }
   /** Milliseconds since the views were last known to be in sync with a server; 0 while in sync. */
   age(): number
+  /** Resolves to whether a server confirmed that the views have all changes from before the call. */
+  barrier(): Promise<boolean>
 }
 
 /** Destinations for requests that this agent does not serve itself. */

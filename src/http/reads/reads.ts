@@ -13,6 +13,7 @@ import { jsonType, type BodySerializer, type ResponseContent } from '../response
 import { PreparedBody, type SerializedBody, type IndexedSource } from '../response/prepared-body.js'
 import type { RequestQuery } from '../request/query.js'
 import { cacheHeaders } from './cache-headers.js'
+import { indexToWaitFor } from './catch-up.js'
 import { readOptions, type HttpReadOptions } from './read-options.js'
 import type { ResponseCache } from './response-cache.js'
 import { isEmptyBody, aclFilterHeaders } from './acl-filter-headers.js'
@@ -61,9 +62,11 @@ interface PendingBuild {
 export type CacheResponse = (request: ApiRequest, key: string, body: PreparedBody, headers: HeaderList) => void
 
 export interface ReadsDeps {
-  readonly catalog: Pick<CatalogReads, 'wait'> & Partial<Pick<CatalogWrites, 'barrier'>>
+  readonly catalog: Pick<CatalogReads, 'revision' | 'wait'> & Partial<Pick<CatalogWrites, 'barrier'>>
   /** Set for a live view of the servers' catalog. */
   readonly view?: Pick<ViewedCatalog, 'source' | 'isFiltered'>
+  /** For a view: resolves once it has all changes from before the call. */
+  readonly syncView?: () => Promise<unknown>
   readonly settings: () => Settings
   readonly cache: ResponseCache
   readonly serializer: BodySerializer
@@ -114,9 +117,7 @@ export class HttpReads {
     })
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
-    const blocks = options.index > 0 && read.topic.index <= options.index
-    if (options.index > 0)
-      await this.#pacing.wait(read.topic, options.index, blocks ? this.#block(request, read, options) : undefined)
+    const blocks = options.index > 0 && (await this.#waitForChange(request, read, options))
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     if (options.index > 0) read.authorize?.(caller)
     const aclFilter = AclFilter.of(caller, request.filtersBy)
@@ -152,8 +153,8 @@ export class HttpReads {
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
-    if (options.index > 0 && topic.index <= options.index)
-      await this.#block(request, { topic, varyBy: [], build: () => build(request.caller) }, options)
+    if (options.index > 0)
+      await this.#waitForChange(request, { topic, varyBy: [], build: () => build(request.caller) }, options)
     const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
     const { index } = topic
     const body = new PreparedBody(await this.serialize(request, build(caller)), topic, index)
@@ -184,20 +185,30 @@ export class HttpReads {
     return this.#deps.serializer.serialize(content, { pretty, maxBytes })
   }
 
-  /** Blocks until the result may have changed, the wait times out, or the token loses a permission. */
-  #block(request: ApiRequest, read: ReadSpec, options: HttpReadOptions): Promise<void> {
-    const block = (ended: AbortSignalLike): Promise<void> => this.#blockUntil(ended, request, read, options)
-    return this.#deps.revocations.during(request, block, read.authorize)
+  /**
+   * Blocks until the result may have changed, the wait times out, or the token loses a permission. Returns false if the
+   * result had changed already.
+   */
+  async #waitForChange(request: ApiRequest, read: ReadSpec, options: HttpReadOptions): Promise<boolean> {
+    const { catalog, clock, random, alwaysCurrent, syncView, revocations } = this.#deps
+    const until = clock.monotonic() + options.wait + (random() * options.wait) / 16
+    const mayLag = options.consistency === 'stale' && !alwaysCurrent
+    const catchUp = mayLag ? async () => catalog.barrier?.() : syncView
+    const found = indexToWaitFor({ catalog, catchUp, clock }, read.topic, options)
+    const index = found instanceof Promise ? await found : found
+    const block = (ended: AbortSignalLike): Promise<void> => this.#blockUntil(ended, request, read, { index, until })
+    const blocks = read.topic.index <= index
+    await this.#pacing.wait(read.topic, index, blocks ? revocations.during(request, block, read.authorize) : undefined)
+    return blocks
   }
 
   async #blockUntil(
     ended: AbortSignalLike,
     request: ApiRequest,
     read: ReadSpec,
-    { index, wait }: HttpReadOptions,
+    { index, until }: { readonly index: number; readonly until: number },
   ): Promise<void> {
-    const { catalog, clock, random, blocked } = this.#deps
-    const until = clock.monotonic() + wait + (random() * wait) / 16
+    const { catalog, clock, blocked } = this.#deps
     const before = read.coarse === true ? (await this.#current(request, read)).built.bytes : undefined
     blocked(1)
     try {

@@ -128,6 +128,7 @@ export class ViewReads {
       ...this.#reads,
       catalog,
       view: catalog,
+      syncView: () => this.#views.barrier(),
       alwaysCurrent: true,
       lastContact,
       knownLeader,

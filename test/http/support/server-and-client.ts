@@ -15,7 +15,7 @@ export interface TestServer extends Served {
   /** The targets of the requests that were forwarded to this server. */
   readonly forwarded: () => readonly string[]
   stop(): Promise<void>
-  start(): Promise<void>
+  start(port?: number): Promise<void>
 }
 
 /** Starts a server whose cluster port serves views and forwarded requests. The port is reused after a restart. */
@@ -30,10 +30,8 @@ export async function server(
   const forwarded: string[] = []
   let port = at
   let rpc: RpcServer | undefined
-  const start = async (): Promise<void> => {
-    rpc = testRpcServer({
-      port,
-    })
+  const start = async (on = port): Promise<void> => {
+    rpc = testRpcServer({ port: on })
     hub.register(rpc)
     rpc.serveApi((request, response, from) => {
       forwarded.push(request.url ?? '')

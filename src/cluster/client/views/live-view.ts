@@ -1,7 +1,7 @@
 import { AclFilter } from '../../../policy/index.js'
 import type { AclAuthorizer } from '../../../model/acl/access.js'
 import type { CatalogReads, Topic } from '../../../catalog/index.js'
-import { isExact, type ViewId } from './view-messages.js'
+import { digestOfRows, isExact, type ViewId } from './view-messages.js'
 import { changeLine, difference, rowsOf, topicOf, snapshotLine, type EncodedRows } from './view-rows.js'
 
 /*
@@ -32,6 +32,7 @@ export class LiveView {
   #index = 0
   #version = 0
   #snapshot: Buffer | undefined
+  #digest: string | undefined
   #changes: EncodedChange[] = []
 
   /** @param authorizer filters the view's entries; undefined if ACLs are disabled */
@@ -46,6 +47,10 @@ export class LiveView {
   }
   get version(): number {
     return this.#version
+  }
+
+  get digest(): string {
+    return (this.#digest ??= digestOfRows(this.#rows.values()))
   }
 
   /** Rebuilds the view from the catalog. Returns its topic: the handle with which to wait for the next change. */
@@ -75,7 +80,7 @@ export class LiveView {
     this.#rows = rows
     this.#index = topic.index
     this.#version++
-    this.#snapshot = undefined
+    this.#snapshot = this.#digest = undefined
     return topic
   }
 

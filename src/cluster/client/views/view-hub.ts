@@ -205,9 +205,8 @@ export class ViewHub {
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
       shared.streams.add(stream)
       const { index, version } = shared.view
-      // An agent's DNS views carry no fingerprint, so an equal index does not prove that the permissions are unchanged.
-      const isSame =
-        index === request.index && (visibility.caller === undefined || request.fingerprint !== noFingerprint)
+      // An equal index alone does not prove equal rows: the permissions may have changed, or the store was restored.
+      const isSame = index === request.index && shared.view.digest === request.digest
       const clientVersion = loadRemote === undefined && isSame ? version : 0
       if (!stream.views.has(shared)) {
         stream.subscribe(shared, clientVersion, request.token)

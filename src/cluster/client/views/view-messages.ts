@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import { exactKinds, viewKinds, type ExactKind, type ViewKind } from '../../../catalog/index.js'
 import { fieldsOf, renameKeys } from '../../../lib/data/plain-data.js'
 import { invalidMessage, MessageReader } from '../../rpc/index.js'
@@ -51,6 +52,8 @@ export const noFingerprint = ''
 /** A request for one view, with the index that the client already has (0: none). */
 export interface ViewSubscriptionRequest extends ViewId {
   readonly index: number
+  /** The {@link digestOfRows} of what the client has, since an index may recur after a restore. Not before 0.5.0. */
+  readonly digest?: string
   /** The token that the view is filtered by; '' for anonymous. Never logged. */
   readonly token: string
 }
@@ -83,6 +86,13 @@ export interface ViewUpdate extends Omit<ViewSubscriptionRequest, 'token'> {
   readonly rows: readonly ViewRow[]
   readonly remove: readonly string[]
 }
+
+/** Identifies the content of a view by the JSON of its rows, in any order. */
+export const digestOfRows = (rows: Iterable<string>): string =>
+  createHash('sha256')
+    .update([...rows].sort().join())
+    .digest('base64url')
+    .slice(0, 22)
 
 export const viewKey = ({ kind, name, fingerprint }: ViewId): string => `${kind} ${fingerprint} ${name}`
 
@@ -196,12 +206,12 @@ function readKey(value: unknown): string {
 }
 
 function readViewRequest(value: unknown): ViewSubscriptionRequest {
-  const { kind, name, index, rights: fingerprint = noFingerprint, token = '' } = fieldsOf(value)
+  const { kind, name, index, rights: fingerprint = noFingerprint, token = '', digest } = fieldsOf(value)
   const known = [...viewKinds, ...exactKinds].find(one => one === kind)
   if (known === undefined || typeof name !== 'string' || name.length > maxNameLength || typeof index !== 'number') {
     throw invalidMessage('a view has a missing or invalid kind, name or index')
   }
   if (typeof fingerprint !== 'string' || typeof token !== 'string')
     throw invalidMessage('the fingerprint or token of a view is not a string')
-  return { kind: known, name, index, fingerprint, token }
+  return { kind: known, name, index, fingerprint, token, ...(typeof digest === 'string' && { digest }) }
 }

@@ -2,7 +2,14 @@ import { ViewedCatalog, type ExactKind, type ExactRow, type ViewKind } from '../
 import type { Timer } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import { ViewFeed } from './view-feed.js'
-import { noFingerprint, viewKey, type ViewId, type ViewUpdate, type ViewSubscriptionRequest } from './view-messages.js'
+import {
+  digestOfRows,
+  noFingerprint,
+  viewKey,
+  type ViewId,
+  type ViewUpdate,
+  type ViewSubscriptionRequest,
+} from './view-messages.js'
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
 
@@ -266,17 +273,14 @@ class ViewCache implements Views {
     catalog.isFiltered = update.isFiltered
     if (from === undefined) catalog.replaceAll(index, exact)
     else catalog.applyChange(index, exact, remove)
-    view.empty = catalog.rows === 0
+    view.empty = catalog.rows.size === 0
   }
 
-  #viewRequest({
-    kind,
-    name,
-    fingerprint,
-    index,
-    token = this.#options.token?.() ?? '',
-  }: View): ViewSubscriptionRequest {
-    return { kind, name, fingerprint, index, token }
+  #viewRequest(view: View): ViewSubscriptionRequest {
+    const { kind, name, fingerprint, index, token = this.#options.token?.() ?? '' } = view
+    if (index === 0) return { kind, name, fingerprint, index, token }
+    const rows = this.#exact.get(viewKey(view))?.catalog.rows.values() ?? this.store.rowsOf(view)
+    return { kind, name, fingerprint, index, token, digest: digestOfRows([...rows].map(row => JSON.stringify(row))) }
   }
 
   #scheduleSweep(): void {
@@ -325,7 +329,7 @@ class ViewCache implements Views {
     const key = viewKey(view)
     this.#exact.get(key)?.catalog.invalidate()
     views.delete(key)
-    this.#feed.remove(this.#viewRequest(view))
+    this.#feed.remove(this.#viewRequest({ ...view, index: 0 }))
     view.source = undefined
     notifyWaiters(view)
     this.store.drop(view)
