@@ -24,7 +24,7 @@ export const requestText = (url: URL, { body, ca, signal: parent, ...options }: 
   withTimeout(parent, timeoutMs, async signal => {
     try {
       const tls = url.protocol === 'https:' ? { ca: ca ?? [...systemCas()] } : undefined
-      const target = { host: bareHost(url), port: portOf({ url }), tls }
+      const target = { host: bareHost(url), port: portOf({ url }), tls, timeoutMs }
       const sent = dialRequest(target, { ...options, path: url.pathname + url.search, signal })
       const response = await responseTo(sent, body)
       const tooLarge = (): Error => new Error(`the response exceeds ${maxResponseBytes} bytes`)

@@ -57,7 +57,7 @@ export class GrpcConnection {
     this.#timer = setTimeout(() => {
       this.#fail(`no response within ${options.timeoutMs} ms`)
     }, options.timeoutMs)
-    this.#closeSocket = dial(target, outcome => {
+    this.#closeSocket = dial({ ...target, timeoutMs: options.timeoutMs }, outcome => {
       if (outcome instanceof Error) this.#fail(errorMessage(outcome))
       else this.#session = this.#openSession(outcome)
     })

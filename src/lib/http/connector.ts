@@ -22,7 +22,7 @@ export const connector =
       const message = `no connection to ${hostPort(at.host, at.port)} within ${timeoutMs} ms`
       done(Object.assign(new Error(message), { code: 'ETIMEDOUT' }), null)
     }, timeoutMs).unref()
-    const cancel = dial({ ...at, tls: to.protocol === 'https:' ? secure : undefined }, outcome => {
+    const cancel = dial({ ...at, timeoutMs, tls: to.protocol === 'https:' ? secure : undefined }, outcome => {
       clearTimeout(timer)
       if (outcome instanceof Error) done(outcome, null)
       else done(null, outcome.setKeepAlive(true, keepAliveMs))

@@ -6,7 +6,7 @@ import { hostPort, type HostPort } from '../net/host-port.js'
 import { dialRequest } from './dial-request.js'
 import type { WebProxy } from './proxy-variables.js'
 
-type Destination = HostPort & { readonly tls: DialTls | undefined }
+type Destination = HostPort & Pick<DialTarget, 'tls' | 'timeoutMs'>
 
 /**
  * Like {@link dialRequest}, through a web proxy, which resolves the destination's name. TLS goes through a tunnel, and
@@ -19,8 +19,8 @@ export function proxyRequest(
   destination: Destination,
   options: Omit<RequestOptions, 'agent'> & { readonly path: string; readonly headers: OutgoingHttpHeaders },
 ): ClientRequest {
-  const { host, port, tls } = destination
-  const via = { host: proxy.host, port: proxy.port, tls: proxy.usesTls ? proxyTls() : undefined }
+  const { host, port, tls, timeoutMs } = destination
+  const via = { host: proxy.host, port: proxy.port, timeoutMs, tls: proxy.usesTls ? proxyTls() : undefined }
   if (tls !== undefined)
     return dialRequest(destination, options, (_, done) => tunnel(proxy, via, { host, port, tls }, done))
   const path = `http://${hostPort(host, port).replace(/:80$/, '')}${options.path}`

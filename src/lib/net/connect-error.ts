@@ -15,7 +15,7 @@ export const connectError = (target: HostPort, clock: Clock, timeoutMs: number):
     const timer = afterInput(clock, timeoutMs, () => {
       finish(`no connection within ${timeoutMs} ms`)
     })
-    const hangUp = dial(target, outcome => {
+    const hangUp = dial({ ...target, timeoutMs }, outcome => {
       finish(outcome instanceof Error ? (errorCode(outcome) ?? errorMessage(outcome)) : undefined)
     })
   })

@@ -24,6 +24,8 @@ export interface DialTls extends Omit<ConnectionOptions, 'servername' | 'host' |
 
 export type DialTarget = (HostPort | { readonly socketPath: string }) & {
   readonly tls?: DialTls | undefined
+  /** How long the caller waits, which limits the wait for a slow name server. */
+  readonly timeoutMs?: number | undefined
   /** Default: {@link resolveHost}. */
   readonly resolve?: ResolveHost
 }
@@ -86,9 +88,9 @@ class Dialing {
   }
 
   #resolve({ host, port }: HostPort): void {
-    const { resolve = resolveHost } = this.#target
+    const { resolve = resolveHost, timeoutMs } = this.#target
     this.#resolving = new LightSignal()
-    resolve(host || 'localhost', { signal: this.#resolving }).then(
+    resolve(host || 'localhost', { signal: this.#resolving, timeoutMs }).then(
       found => {
         this.#race(alternating(found).map(({ address }) => ({ host: address, port })))
       },

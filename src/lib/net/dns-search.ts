@@ -3,7 +3,7 @@ import type { LookupAddress } from 'node:dns'
 import { networkInterfaces } from 'node:os'
 import { LightSignal, type AbortSignalLike } from '../async/light-signal.js'
 import type { HostPort } from './host-port.js'
-import type { NameServers, QueryOutcome } from './name-servers.js'
+import type { NameServers, QueryLimits, QueryOutcome } from './name-servers.js'
 import { candidateNames } from './resolver-files.js'
 
 /** What was found, which is nothing if the name does not exist; or why there is no answer. */
@@ -22,10 +22,10 @@ export const searchAddresses = (
   servers: NameServers,
   host: string,
   family: Family,
-  signal: AbortSignalLike,
+  limits: QueryLimits,
 ): Promise<Found<LookupAddress>> =>
-  search(servers, host, signal, async name => {
-    const outcomes = await queryFamilies(servers, name, family, signal)
+  search(servers, host, limits.signal, async name => {
+    const outcomes = await queryFamilies(servers, name, family, limits)
     const addresses = outcomes
       .flatMap(outcome => (typeof outcome === 'string' ? [] : outcome))
       .flatMap(one => (one.type === 'A' || one.type === 'AAAA' ? [one] : []))
@@ -33,9 +33,9 @@ export const searchAddresses = (
     return addresses.length > 0 ? addresses : (outcomes.find(outcome => typeof outcome === 'string') ?? [])
   })
 
-export const searchSrv = (servers: NameServers, service: string, signal: AbortSignalLike): Promise<Found<HostPort>> =>
-  search(servers, service, signal, async name => {
-    const outcome = await servers.query({ name, type: 'SRV' }, signal)
+export const searchSrv = (servers: NameServers, service: string, limits: QueryLimits): Promise<Found<HostPort>> =>
+  search(servers, service, limits.signal, async name => {
+    const outcome = await servers.query({ name, type: 'SRV' }, limits)
     if (typeof outcome === 'string') return outcome
     return outcome.flatMap(one => (one.type === 'SRV' ? [{ host: one.data.target, port: one.data.port }] : []))
   })
@@ -61,19 +61,19 @@ async function queryFamilies(
   servers: NameServers,
   name: string,
   family: Family,
-  signal: AbortSignalLike,
+  { signal, urgentAt }: QueryLimits,
 ): Promise<readonly QueryOutcome[]> {
   const { options } = servers.conf
   const order = servers.nextOrder()
   if (family !== 0 || options.has('no-aaaa'))
-    return [await servers.query({ name, type: family === 6 ? 'AAAA' : 'A' }, signal, order)]
+    return [await servers.query({ name, type: family === 6 ? 'AAAA' : 'A' }, { signal, urgentAt }, order)]
   const ended = new LightSignal()
   const end = (): void => {
     ended.abort()
   }
   let timer: NodeJS.Timeout | undefined
   const query = async (type: 'A' | 'AAAA'): Promise<QueryOutcome> => {
-    const outcome = await servers.query({ name, type }, ended, order)
+    const outcome = await servers.query({ name, type }, { signal: ended, urgentAt }, order)
     if (typeof outcome !== 'string' && outcome.length > 0)
       timer ??= setTimeout(() => {
         if (type === 'AAAA' || !hasOnlyIpv6()) end()

@@ -9,7 +9,7 @@ import { errorCode } from '../errors.js'
 import { platform } from '../platform/index.js'
 import { searchAddresses, searchSrv, type Family, type Found } from './dns-search.js'
 import type { HostPort } from './host-port.js'
-import { NameServers } from './name-servers.js'
+import { NameServers, type QueryLimits } from './name-servers.js'
 import { hostKey, parseHosts, parseNsswitch, parseResolvConf, type HostSource, type Hosts } from './resolver-files.js'
 
 export interface ResolverFiles {
@@ -22,6 +22,8 @@ interface ResolveOptions {
   readonly family?: Family
   /** Ends the DNS queries. */
   readonly signal?: AbortSignalLike
+  /** How long the caller waits. After half of that, a later name server's answer does not wait for an earlier one's. */
+  readonly timeoutMs?: number | undefined
 }
 
 /** Resolves with at least one address. Rejects with the code ENOTFOUND if there is none, and EAI_AGAIN if DNS fails. */
@@ -61,8 +63,9 @@ export class HostResolver {
     this.#system = system
   }
 
-  readonly resolveHost: ResolveHost = async (host, { family = 0, signal = new LightSignal() } = {}) => {
+  readonly resolveHost: ResolveHost = async (host, { family = 0, signal = new LightSignal(), timeoutMs } = {}) => {
     if (isIP(host) !== 0) return [{ address: host, family: isIP(host) }]
+    const limits = limitsOf(signal, timeoutMs)
     const { sources, hosts, servers } = await this.#config()
     const ofFamily = (all: readonly LookupAddress[] = []) => all.filter(one => family === 0 || one.family === family)
     const inFile = ofFamily(hosts.get(hostKey(host)))
@@ -71,7 +74,7 @@ export class HostResolver {
     let failure: string | undefined
     for (const source of sources) {
       let found: Found<LookupAddress> = inFile
-      if (source === 'dns') found = await searchAddresses(servers(), host, family, signal)
+      if (source === 'dns') found = await searchAddresses(servers(), host, family, limits)
       else if (source === 'other' && !signal.aborted) return this.#querySystem(host, family, failure !== undefined)
       if (typeof found === 'string') failure = found
       else if (found.length > 0) return found
@@ -81,7 +84,7 @@ export class HostResolver {
 
   /** Returns the targets of a name's SRV records. Rejects like {@link resolveHost}. */
   readonly resolveSrv = async (name: string, signal: AbortSignalLike): Promise<readonly HostPort[]> => {
-    const found = await searchSrv((await this.#config()).servers(), name, signal)
+    const found = await searchSrv((await this.#config()).servers(), name, limitsOf(signal))
     if (typeof found === 'string') throw lookupError(name, found)
     if (found.length === 0) throw lookupError(name)
     return found
@@ -109,6 +112,11 @@ export class HostResolver {
     return this.#cached.config
   }
 }
+
+const limitsOf = (signal: AbortSignalLike, timeoutMs = Infinity): QueryLimits => ({
+  signal,
+  urgentAt: performance.now() + timeoutMs / 2,
+})
 
 const lookupError = (host: string, failure?: string): Error =>
   Object.assign(new Error(`lookup ${host}: ${failure ?? 'no such host'}`), {

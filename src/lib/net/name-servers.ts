@@ -1,6 +1,7 @@
 // Sends one DNS question to the name servers of resolv.conf.
 import { randomInt } from 'node:crypto'
 import packet, { type Answer, type DecodedPacket } from 'dns-packet'
+import { timerDelay } from '../async/clock.js'
 import { LightSignal, type AbortSignalLike } from '../async/light-signal.js'
 import { withDeadline } from '../async/with-deadline.js'
 import { exchange } from './dns-exchange.js'
@@ -15,11 +16,18 @@ export interface Question {
 /** The records of the question's type, which are none if the name does not exist; or why there is no answer. */
 export type QueryOutcome = readonly Answer[] | string
 
+export interface QueryLimits {
+  readonly signal: AbortSignalLike
+  /** From this time of `performance.now()` on, records do not wait for earlier servers. May be Infinity. */
+  readonly urgentAt: number
+}
+
 /**
- * How long a request has before the next one is also sent, in milliseconds: to another server, to another server after
- * a silent one, and in the next attempt. The system waits for the whole timeout, which is longer than most checks have.
+ * How long a request has before the next one is also sent, in milliseconds: without EDNS, to another server, to another
+ * server after a silent one, and in the next attempt. The system waits for the whole timeout, which is longer than most
+ * checks have.
  */
-const headStartMs = { server: 400, silentServer: 100, attempt: 2000 }
+const headStartMs = { edns: 200, server: 400, silentServer: 100, attempt: 2000 }
 /** Avoids fragmentation on common network paths. */
 const udpPayloadSize = 1232
 const rcode = { noError: 0, formatError: 1, nameError: 3 }
@@ -42,29 +50,43 @@ export class NameServers {
   }
 
   /**
-   * Tries each server in each attempt, and resolves with the first records. That a name does not exist counts only once
-   * the earlier servers have failed, because a slow internal server may know names that a public one does not.
+   * Tries each server in each attempt. As with the system's resolver, a server's answer counts only once the earlier
+   * servers have failed, because a slow internal server may have other addresses for a name than a public one.
    */
-  async query(question: Question, signal: AbortSignalLike, servers = this.nextOrder()): Promise<QueryOutcome> {
+  async query(
+    question: Question,
+    { signal, urgentAt }: QueryLimits,
+    servers = this.nextOrder(),
+  ): Promise<QueryOutcome> {
     const { attempts, timeoutMs } = this.conf
     let untried = Array.from({ length: attempts }, (_, attempt) => servers.map(server => ({ server, attempt }))).flat()
     const awaited = new Set(servers)
     const settled = new LightSignal()
-    let [pending, negativeAt] = [0, Infinity]
+    /** The answer of the earliest server that has given one. */
+    let best: { readonly earlier: readonly NameServer[]; readonly outcome: QueryOutcome } | undefined
+    let pending = 0
     let timer: NodeJS.Timeout | undefined
+    let urgentTimer: NodeJS.Timeout | undefined
     const deadlineMs = timeoutMs * attempts * servers.length
     const result = await withDeadline<{ outcome: QueryOutcome }>(signal, deadlineMs, done => {
       const receive = (server: NameServer, outcome: QueryOutcome): void => {
         pending--
         awaited.delete(server)
         const isFailure = typeof outcome === 'string'
-        if (!isFailure) negativeAt = Math.min(negativeAt, servers.indexOf(server))
-        const earlier = servers.slice(0, negativeAt)
-        untried = untried.filter(one => earlier.includes(one.server))
-        if (!isFailure && outcome.length > 0) done({ outcome })
-        else if (negativeAt < Infinity && earlier.every(one => one.isSilent || !awaited.has(one))) done({ outcome: [] })
+        if (!isFailure && (best?.earlier ?? servers).includes(server)) {
+          best = { earlier: servers.slice(0, servers.indexOf(server)), outcome }
+          untried = untried.filter(one => best?.earlier.includes(one.server))
+          clearTimeout(urgentTimer)
+          // "No such name" is not worth having early, since an earlier server may still know the name.
+          if (outcome.length > 0 && urgentAt < Infinity)
+            urgentTimer = setTimeout(useBest, timerDelay(urgentAt - performance.now()))
+        }
+        if (best?.earlier.every(one => one.isSilent || !awaited.has(one)) === true) useBest()
         else if (pending === 0 && untried.length === 0) done({ outcome })
         else if (pending === 0 || (isFailure && untried[0]?.server !== servers[0])) sendNext()
+      }
+      const useBest = (): void => {
+        if (best !== undefined) done(best)
       }
       const sendNext = (): void => {
         clearTimeout(timer)
@@ -82,6 +104,7 @@ export class NameServers {
       sendNext()
       return () => {
         clearTimeout(timer)
+        clearTimeout(urgentTimer)
         settled.abort()
       }
     })
@@ -96,6 +119,7 @@ class NameServer {
   readonly #transport: 'udp' | 'tcp'
   #replies = 0
   #hasProbe = false
+  #dropsEdns = false
 
   constructor(address: HostPort, transport: 'udp' | 'tcp') {
     this.#address = address
@@ -106,13 +130,36 @@ class NameServer {
   async query(question: Question, timeoutMs: number, signal: AbortSignalLike): Promise<QueryOutcome> {
     const [isProbe, replies, started] = [!this.#hasProbe, this.#replies, performance.now()]
     this.#hasProbe = true
-    const send = (usesEdns: boolean) => this.#send(question, usesEdns, timeoutMs, isProbe ? undefined : signal)
-    let reply = await send(true)
-    if (typeof reply !== 'string' && rcodeOf(reply) === rcode.formatError) reply = await send(false)
+    const reply = await this.#request(question, timeoutMs, isProbe ? undefined : signal)
     if (isProbe) this.#hasProbe = false
     if (isProbe && this.#replies === replies && performance.now() - started > headStartMs.server) this.isSilent = true
     const outcome = typeof reply === 'string' ? reply : outcomeOf(reply, question)
     return typeof outcome === 'string' ? `${hostPort(this.#address.host, this.#address.port)}: ${outcome}` : outcome
+  }
+
+  /** Some servers reject a request with EDNS, and some servers and firewalls drop it. */
+  async #request(question: Question, timeoutMs: number, signal?: AbortSignalLike): Promise<DecodedPacket | string> {
+    if (this.#dropsEdns) return this.#send(question, false, timeoutMs, signal)
+    const ended = new LightSignal()
+    const end = (): void => {
+      ended.abort()
+    }
+    signal?.addEventListener('abort', end)
+    let timer: NodeJS.Timeout | undefined
+    const isLate = new Promise<undefined>(resolve => (timer = setTimeout(resolve, headStartMs.edns, undefined).unref()))
+    const withEdns = this.#send(question, true, timeoutMs, ended)
+    let reply = await Promise.race([withEdns, isLate])
+    if (reply === undefined || isFormatError(reply)) {
+      const plain = this.#send(question, false, timeoutMs, ended).then(one => {
+        this.#dropsEdns ||= typeof one !== 'string' && !isFormatError(one)
+        return one
+      })
+      reply = await Promise.race([plain, withEdns.then(one => (isFormatError(one) ? plain : one))])
+    }
+    clearTimeout(timer)
+    signal?.removeEventListener('abort', end)
+    end()
+    return reply
   }
 
   async #send(
@@ -154,6 +201,9 @@ function repeatsQuestion(bytes: Buffer, { name, type }: Question): boolean {
 }
 
 const rcodeOf = ({ flags = 0 }: DecodedPacket): number => flags & 15
+
+const isFormatError = (reply: DecodedPacket | string): boolean =>
+  typeof reply !== 'string' && rcodeOf(reply) === rcode.formatError
 
 function outcomeOf(reply: DecodedPacket, { type }: Question): QueryOutcome {
   const { answers = [] } = reply

@@ -64,6 +64,11 @@ const cases: readonly (readonly [title: string, setup: Setup, expected: string])
   ['NXDOMAIN is final', { servers: [always('NXDOMAIN'), always([second])] }, 'ENOTFOUND'],
   ['NXDOMAIN after a failure', { servers: [always('SERVFAIL'), always('NXDOMAIN')] }, 'ENOTFOUND'],
   ['a slow server outranks a later NXDOMAIN', { servers: [slowly([first]), always('NXDOMAIN')] }, first],
+  ['a slow server outranks later addresses', { servers: [slowly([first]), always([second])] }, first],
+  ['so does its NXDOMAIN', { servers: [slowly('NXDOMAIN'), always([second])] }, 'ENOTFOUND'],
+  ['a slow second outranks a third', { servers: [always('SERVFAIL'), slowly([first]), always([second])] }, first],
+  ['a slow failure', { servers: [slowly('SERVFAIL'), always([second])] }, second],
+  ['EDNS is dropped', { servers: [({ usesEdns }) => (usesEdns ? 'silent' : [first]), always([second])] }, first],
   ['both families', { servers: [always([ipv6, first])] }, `${first},${ipv6}`],
   ['AAAA is dropped', { servers: [({ type }) => (type === 'A' ? [first] : 'silent')] }, first],
   ['A fails', { servers: [({ type }) => (type === 'A' ? 'SERVFAIL' : [ipv6])] }, ipv6],
@@ -82,7 +87,7 @@ void t.test('a name resolves through any server, search domain, family and sourc
   await Promise.all(
     cases.map(async ([title, setup, expected]) => {
       const { find } = await start(t, { ...setup, conf: `${setup.conf ?? ''}\noptions timeout:30` })
-      t.equal(await find('app', { signal: AbortSignal.timeout(15_000) }), expected, title)
+      t.equal(await find('app', { signal: AbortSignal.timeout(20_000), timeoutMs: 12_000 }), expected, title)
     }),
   )
 })
@@ -122,10 +127,37 @@ void t.test('a server that timed out delays no search domain, until it answers a
   t.equal(await find('app'), first)
 })
 
+void t.test(
+  "half of the caller's timeout ends the wait for a slow server, unless the next one lacks the name",
+  async t => {
+    const late: Behavior = () => delay(3000, [first])
+    for (const [reaction, expected] of [
+      [[second], second],
+      ['NXDOMAIN', first],
+    ] as const) {
+      const { find } = await start(t, { servers: [late, always(reaction)], conf: 'options timeout:30' })
+      t.equal(await find('app', { timeoutMs: 1000 }), expected)
+    }
+  },
+)
+
+void t.test('a server that drops queries with EDNS gets only one of them', async t => {
+  const { find, servers } = await start(t, { servers: [({ usesEdns }) => (usesEdns ? 'silent' : [first])] })
+  t.strictSame([await find('a', { family: 4 }), await find('b', { family: 4 })], [first, first])
+  t.strictSame(
+    servers[0]?.queries.map(({ name, usesEdns }) => [name, usesEdns]),
+    [
+      ['a', true],
+      ['a', false],
+      ['b', false],
+    ],
+  )
+})
+
 void t.test('attempts and rotate decide which servers are queried, and a changed file applies', async t => {
   const failing = await start(t, { servers: [always('SERVFAIL')], conf: 'options attempts:3' })
   await t.rejects(failing.resolver.resolveHost('app', { family: 4 }), { message: /^lookup app: 127\S+: SERVFAIL$/ })
-  t.equal(failing.servers[0]?.queries.length, 3)
+  t.equal(failing.servers[0]?.queries.filter(({ usesEdns }) => usesEdns).length, 3)
   const { find, servers } = await start(t, { servers: [always([first]), always([second])], conf: 'options rotate' })
   t.strictSame([await find('app'), await find('app'), await find('app')], [first, second, first])
   fs.writeFileSync(failing.files.nameServers, `nameserver ${servers[1]?.address ?? ''}`)

@@ -21,7 +21,7 @@ export const h2ping: PolledKind<'h2ping'> = {
         done({ status: 'critical', output: `${prefix}: ${networkReason(error)}` })
       }
       const disconnect = dial(
-        { ...endpoint, tls: options.useTls ? checkTls(options, tls, 'h2') : undefined },
+        { ...endpoint, timeoutMs: options.timeout, tls: options.useTls ? checkTls(options, tls, 'h2') : undefined },
         socket => {
           if (socket instanceof Error) {
             onError(socket)

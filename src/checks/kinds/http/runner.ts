@@ -195,7 +195,7 @@ function open(hop: Hop, options: Options, run: RunContext): ClientRequest {
   const { url, host } = hop.url
   const { path, auth } = urlToHttpOptions(url)
   const tls = url.protocol === 'https:' ? checkTls(options, run.tls) : undefined
-  const destination = { host, port: portOf(hop.url), tls }
+  const destination = { host, port: portOf(hop.url), tls, timeoutMs: options.timeout }
   const request = {
     path: path ?? '/',
     method: hop.method,

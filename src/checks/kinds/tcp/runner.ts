@@ -23,7 +23,10 @@ export const tcp: PolledKind<'tcp'> = {
       }
       const hasOneAddress = isIP(endpoint.host) !== 0 && !isIpv6Wildcard(endpoint.host)
       if (!options.useTls && hasOneAddress) return dialers.dial(endpoint, connected)
-      return dial({ ...endpoint, tls: options.useTls ? checkTls(options, tls) : undefined }, connected)
+      return dial(
+        { ...endpoint, timeoutMs: options.timeout, tls: options.useTls ? checkTls(options, tls) : undefined },
+        connected,
+      )
     })
     if (result === 'timeout' || result === 'aborted') {
       return {

@@ -34,9 +34,12 @@ export const tls: PolledKind<'tls'> = {
     if (typeof endpoint === 'string') return critical(endpoint)
     const result = await withDeadline<HandshakeResult | { readonly error: unknown }>(signal, options.timeout, done =>
       // Accept an untrusted certificate here, so that the output can name it.
-      dial({ ...endpoint, tls: { ...checkTls(options, agentTls), rejectUnauthorized: false } }, outcome => {
-        done(outcome instanceof Error ? { error: outcome } : handshakeResult(outcome as TLSSocket))
-      }),
+      dial(
+        { ...endpoint, timeoutMs: options.timeout, tls: { ...checkTls(options, agentTls), rejectUnauthorized: false } },
+        outcome => {
+          done(outcome instanceof Error ? { error: outcome } : handshakeResult(outcome as TLSSocket))
+        },
+      ),
     )
     if (result === 'timeout' || result === 'aborted')
       return critical(`dial tcp ${options.address}: timed out after ${formatDuration(milliseconds(options.timeout))}`)

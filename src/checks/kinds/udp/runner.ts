@@ -20,7 +20,7 @@ export const udp: PolledKind<'udp'> = {
   async run(options, { signal }) {
     const endpoint = await readAddress(options.address, 'udp')
     if (typeof endpoint === 'string') return { status: 'critical', output: endpoint }
-    const probe: Probe = { closed: new LightSignal(), isSent: false }
+    const probe: Probe = { closed: new LightSignal(), timeoutMs: options.timeout, isSent: false }
     const outcome = await withDeadline<{ error?: unknown }>(signal, options.timeout, done => {
       probeHost(endpoint, probe).then(done, (error: unknown) => {
         done({ error })
@@ -45,6 +45,7 @@ export const udp: PolledKind<'udp'> = {
 
 interface Probe {
   readonly closed: LightSignal
+  readonly timeoutMs: number
   isSent: boolean
 }
 
@@ -56,7 +57,7 @@ async function probeHost({ host, port }: HostPort, probe: Probe): Promise<{ erro
   const isWildcard = isIpv6Wildcard(host)
   const addresses = isWildcard
     ? wildcardAddresses
-    : (await resolveHost(host, { signal: probe.closed })).map(({ address }) => address)
+    : (await resolveHost(host, { signal: probe.closed, timeoutMs: probe.timeoutMs })).map(({ address }) => address)
   let error: Error | undefined
   for (const address of addresses) {
     if (probe.closed.aborted) break
