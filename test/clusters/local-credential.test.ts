@@ -113,6 +113,7 @@ t.test('the local credential in a cluster', async t => {
     await operate(t, client, 'web')
     t.match(await cli(client, 'checks'), { code: 1, err: /^Only the checks of this agent are shown/ })
     t.match(await cli(client, 'explain', 'db'), { code: 0 })
+    t.match(await cli(client, 'join', server.address), { code: 1, err: /Failed to join .*ECONNREFUSED/ }, 'not a 403')
     await until('the problem is listed', async () => (await problemsOf(client)).includes('"error"'))
   })
 

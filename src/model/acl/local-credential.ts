@@ -20,7 +20,7 @@ const exactPaths: ReadonlySet<string> = new Set([
   ...['services', 'checks', 'service/register', 'maintenance'],
   ...['config', 'plan', 'reload', 'enroll', 'init'],
 ])
-const pathPrefixes = ['service/deregister/', 'service/maintenance/']
+const pathPrefixes = ['join/', 'service/deregister/', 'service/maintenance/']
 const agentPrefix = '/v1/agent/'
 
 /** Whether the credential applies to a path. The CLI sends it to no other, and the agent ignores it there. */

@@ -5,15 +5,18 @@ import {
   localCredentialProof,
 } from '../../../src/model/acl/local-credential.js'
 
-void t.test("the local credential applies to an agent's entries and reloads, but not to its membership or log", t => {
-  const accepted = ['services', 'reload', 'service/maintenance/web', 'enroll']
-  const others = ['monitor', 'leave', 'stop', 'join/192.0.2.1', 'token/agent', 'members', 'force-leave/n2']
-  t.strictSame(
-    [...accepted, ...others].filter(path => acceptsLocalCredential(`/v1/agent/${path}`)),
-    accepted,
-  )
-  t.end()
-})
+void t.test(
+  "the local credential applies to an agent's entries, reloads and joins, but not to its log or other members",
+  t => {
+    const accepted = ['services', 'reload', 'service/maintenance/web', 'enroll', 'join/192.0.2.1']
+    const others = ['monitor', 'leave', 'stop', 'token/agent', 'members', 'force-leave/n2']
+    t.strictSame(
+      [...accepted, ...others].filter(path => acceptsLocalCredential(`/v1/agent/${path}`)),
+      accepted,
+    )
+    t.end()
+  },
+)
 
 void t.test('a connection is local only between loopback addresses, or between equal ones', async t => {
   const isLocal = (localAddress: string, remoteAddress: string): boolean =>
