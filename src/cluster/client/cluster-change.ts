@@ -11,6 +11,7 @@ const minHoldMs = 35_000
 export class ClusterChange {
   readonly #clock: Clock
   readonly #listeners: ((holdMs: number) => void)[] = []
+  #left: string | undefined
   #last: { readonly id: string; readonly since: number; readonly until: number } | undefined
 
   constructor(clock: Clock) {
@@ -26,9 +27,14 @@ export class ClusterChange {
     this.#listeners.push(listener)
   }
 
-  /** @param leaseMs grows with the size of the cluster, as does the time until all agents have moved */
-  start(id: string, leaseMs: number): void {
-    const holdMs = Math.max(minHoldMs, 2 * leaseMs)
+  /**
+   * The data of a cluster to which the agent returns, as after its restore, applies at once.
+   * @param leaseMs grows with the size of the cluster, as does the time until all agents have moved
+   * @param from the ID of the cluster that the agent leaves
+   */
+  start(id: string, leaseMs: number, from?: string): void {
+    const holdMs = id === this.#left ? 0 : Math.max(minHoldMs, 2 * leaseMs)
+    this.#left = from
     this.#last = { id, since: this.#clock.now(), until: this.#clock.monotonic() + holdMs }
     for (const listener of this.#listeners) listener(holdMs)
   }

@@ -99,11 +99,12 @@ export class ServerPool {
   moveTo(clusterId: string, servers: readonly ServerInfo[]): void {
     const { rpc, log } = this.#options
     const previous = this.#ranked
-    log.warn('moving to another cluster', { from: this.#clusterId, to: clusterId })
+    const from = this.#clusterId
+    log.warn('moving to another cluster', { from, to: clusterId })
     this.#clusterId = clusterId
     this.#set(servers)
     this.#persist()
-    this.clusterChange.start(clusterId, this.timings.leaseMs)
+    this.clusterChange.start(clusterId, this.timings.leaseMs, from)
     for (const address of previous) rpc.interrupt(address, true)
     this.selector.checkNow()
   }
