@@ -92,6 +92,9 @@ export class Observers {
       return {}
     })
     this.#watch(name, 'blocking health query', '/v1/health/service/web?passing', nodes)
+    this.#watch(name, 'blocking address query', '/v1/health/service/clock?passing', body => ({
+      count: ['address', countOf((body as Health)[0]?.Node.Address)],
+    }))
     this.#watch(name, 'blocking key query', '/v1/kv/clock?raw', body => ({ count: ['key', Number(body)] }))
     if (this.#deployment.product.isConsul === true) return
     this.#observe(name, 'rendered file', false, async () => {

@@ -70,10 +70,14 @@ export const takeFailures = (client: FleetMachine): Promise<string> =>
 const probe = `while sleep 0.2; do
   answer=$(dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 shop.service.consul)
   [ "$answer" = 10.0.0.4 ] || echo "$(date +%T) DNS:" $answer
+  [ ! -e /root/probe-db ] || dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 db.service.consul | grep -qx 10.0.0.5 || echo "$(date +%T) DNS: db"
   [ ! -e /etc/haproxy ] || curl -sf -m 10 -o /dev/null -H 'Host: shop' http://10.0.0.4/ || echo "$(date +%T) HAProxy"
 done >> /root/failures`
 
-/** Logs each lookup or request that fails to /root/failures, for the rest of the test. */
+/**
+ * Logs each lookup or request that fails to /root/failures, for the rest of the test. While /root/probe-db exists, it
+ * also looks up the service `db` of the fifth machine.
+ */
 export async function startProbe(client: FleetMachine): Promise<void> {
   client.write('/opt/probe', probe)
   await client.get('touch /root/failures && systemd-run --unit=probe sh /opt/probe')

@@ -2,6 +2,7 @@ import assert from 'node:assert'
 import t from 'tap'
 import { until } from '../support/until.js'
 import { runOnMachines, typedLines } from './chapter.js'
+import type { FleetMachine } from './machine.js'
 import { packageFile } from './packages.js'
 import {
   bootFleet,
@@ -41,8 +42,8 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
 
   const secretOf = (key: string) => admin(`sed -n 's/^ *${key}: "\\(.*\\)",/\\1/p' ${initFile}`)
   const [token, key] = [await secretOf('initial_management'), await secretOf('encrypt')]
-  const isHealthy = async (after: string): Promise<void> => {
-    await untilHealthy(fleet, token, after)
+  const isHealthy = async (after: string, others = [later]): Promise<void> => {
+    await untilHealthy([...fleet, ...others], token, after)
     t.equal(await takeFailures(client), '', `no lookup or request failed during ${after}`)
   }
 
@@ -60,6 +61,14 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
 
   const setup = ['Open the web UI', 'Forward DNS', 'Add a service', 'Run HAProxy from a template']
   await runOnMachines(t, section(...setup, 'Monitor the fleet'), fleet)
+  await runOnMachines(t, section('Install'), [later])
+  await runOnMachines(t, section('Add a machine'), [...fleet, later])
+  const lookUp = (machine: FleetMachine, name: string) =>
+    machine.get(`dig +short @127.0.0.1 -p 8600 ${name}.service.consul`)
+  t.equal(await lookUp(later, 'shop'), '10.0.0.4')
+  later.write('/etc/muster/db.json5', '{ service: { name: "db", port: 5432 } }')
+  await until('db is in DNS', async () => (await lookUp(client, 'db')) === '10.0.0.5')
+  client.write('/root/probe-db', '')
   await startProbe(client)
   await admin('muster kv put greeting hello')
   t.match(await admin('ls /var/backups/muster'), /_server1_.*\.snap$/, 'muster init has scheduled snapshots')
@@ -94,27 +103,29 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
     t.match(await request('/v1/acl/tokens'), 'Permission denied')
   })
 
-  await runOnMachines(t, section('Install'), [later])
-  await runOnMachines(t, section('Add a machine'), [...fleet, later])
-  t.equal(await later.get('dig +short @127.0.0.1 -p 8600 shop.service.consul'), '10.0.0.4')
-  t.match(await admin('muster remove client2'), 'deleted 3 of its tokens')
-  await later.powerOff()
-
   await reinstall(t, fleet, deb, [2])
   await runOnMachines(t, section('Replace a server'), fleet)
   await isHealthy('the replacement')
 
   await loseServers(t, fleet, deb, '/etc')
+  const routesToServers = (verb: string) => later.get(`for n in 1 2 3; do ip route ${verb} blackhole 10.0.0.$n; done`)
+  await routesToServers('add')
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
-  await isHealthy('the restore')
   await routesToNewService('blog')
+  t.match((await at(0).sh('muster doctor')).out, 'waiting for 1 client agent (client2)')
+  await routesToServers('del')
+  await isHealthy('the restore')
+
+  await client.get('rm /root/probe-db')
+  t.match(await admin('muster remove client2'), 'deleted 3 of its tokens')
+  await later.powerOff()
 
   await reinstall(t, fleet, deb, [0])
   const joinToken = await at(1).get(
     `export MUSTER_HTTP_TOKEN=${token}; muster remove server1 > /dev/null && muster join-token create -server`,
   )
   await at(0).get(`muster join ${joinToken}`)
-  await isHealthy('the replacement of the first server')
+  await isHealthy('the replacement of the first server', [])
   await routesToNewService('wiki')
 })
