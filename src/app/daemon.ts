@@ -9,6 +9,7 @@ import { createHttpServer, type HttpServer } from '../http/index.js'
 import type { Logger, LogHub } from '../lib/telemetry/index.js'
 import { watchPlan, Watches } from '../consumers/watch/index.js'
 import { AgentTokens } from './acl/agent-tokens.js'
+import { retainName } from './acl/retain-name.js'
 import { maskOwnKeys } from './mask-own-keys.js'
 import { connectionsPerClient, openAgentRpc } from './cluster/agent-rpc.js'
 import { AgentCertificates } from './cluster/certificates.js'
@@ -141,7 +142,14 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     secrets,
     proxies,
     checkTls: certificates.checks,
-    machine: openMachine({ ...options, log, problems, closers, agent: () => running }),
+    machine: openMachine({
+      ...options,
+      log,
+      problems,
+      closers,
+      agent: () => running,
+      membership: () => running && membership,
+    }),
     load: config.initial.load,
     previousStore:
       singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
@@ -156,7 +164,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   // The directory is not locked until this point, by the store or by etcd.
   if (settings.dataDir !== '') for (const step of [removeStaleTempFiles, markFormat]) step(settings.dataDir, log)
   config.persistLastGood()
-  const membership = server?.openMembership(role, deps, options) ?? role.membership
+  const membership: Membership = server?.openMembership(role, deps, options) ?? role.membership
 
   // This node's services and checks.
   const agent = new Agent({
@@ -280,6 +288,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     memberLog.close()
   })
   persistRole(settings)
+  const name = retainName({ ...deps, restart }, role)
+  closers.add('node name', () => {
+    name.close()
+  })
   closers.add('agent', () => agent.close())
   await startAgent(agent, role, log.child('agent'))
 

@@ -41,6 +41,8 @@ export interface Settings {
   /** `pending`: the agent must enroll with a join token, and until then is a client agent that contacts no one. */
   readonly enrollment: 'none' | 'pending' | 'done'
   readonly joinTokenFile: string
+  /** '' if `node_name` is set. It differs from the node name if the agent retains the name of its tokens. */
+  readonly hostName: string
   readonly bootstrap: boolean
   readonly bootstrapExpect: number
   readonly domain: string

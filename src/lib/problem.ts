@@ -33,6 +33,7 @@ export const problemSeverities = {
   'cluster-changed': 'warning',
   'node-awaited': 'warning',
   'no-leader': 'error',
+  'node-name-retained': 'warning',
   'node-rejected': 'error',
   'server-unreachable': 'warning',
   'data-diverged': 'warning',

@@ -52,8 +52,7 @@ export function resolveNodeId(settings: {
 }
 
 /** Persists a new node ID for the next start. It is random, because a clone may have its original's machine ID too. */
-export function replaceNodeId(dataDir: string): string {
-  const id = randomUUID()
+export function replaceNodeId(dataDir: string, id: string = randomUUID()): string {
   replaceFileSync(join(dataDir, 'node-id'), id)
   return id
 }

@@ -67,14 +67,16 @@ export class PersistedTokens {
   }
 }
 
-/** False for an unreadable file, which matters only if the agent goes on to use it. */
-export function hasPersistedAgentToken(dataDir: string): boolean {
+/** Undefined also for an unreadable file, which matters only if the agent goes on to use it. */
+export function persistedAgentToken(dataDir: string): string | undefined {
   try {
-    return readTokens(path.join(dataDir, fileName)).has('agent')
+    return readTokens(path.join(dataDir, fileName)).get('agent')
   } catch {
-    return false
+    return undefined
   }
 }
+
+export const hasPersistedAgentToken = (dataDir: string): boolean => persistedAgentToken(dataDir) !== undefined
 
 function readTokens(file: string): ReadonlyMap<AgentToken, string> {
   const tokens = new Map<AgentToken, string>()

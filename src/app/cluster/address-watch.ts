@@ -1,13 +1,11 @@
 import { isIPv6, SocketAddress } from 'node:net'
-import path from 'node:path'
-import type { Settings } from '../../config/index.js'
+import type { AddressChoice, NamedAddress, Settings } from '../../config/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { errorMessage } from '../../lib/errors.js'
-import { replaceFileSync } from '../../lib/fs/durable-files.js'
-import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
+import { persistAddressChoice, readAddressChoice, unknownAddress } from './address-file.js'
 
 type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'addresses' | 'dataDir'> & {
   readonly cluster: Pick<Settings['cluster'], 'lanBind' | 'wanBind'>
@@ -16,9 +14,11 @@ type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'ad
 export interface AddressWatchDeps {
   readonly settings: AddressSettings
   /** Returns the machine's addresses. It may omit those of idle interfaces unless `isComplete` is set. */
-  readonly addresses: (isComplete: boolean) => readonly string[]
-  /** Returns the settings that a restart would use, or undefined if it would fail. */
-  readonly preview: () => AddressSettings | undefined
+  readonly addresses: (isComplete: boolean) => readonly NamedAddress[]
+  /** Returns the settings that a restart would use after this choice, or undefined if it would fail. */
+  readonly preview: (choice: AddressChoice | undefined) => AddressSettings | undefined
+  /** Returns the local address from which the other agents are reached, if any is. */
+  readonly sourceAddress: () => Promise<string | undefined>
   /**
    * Outlives the restart. An agent that has changed its address may have had to take a second choice, so it chooses
    * again whenever the machine's addresses change.
@@ -31,6 +31,7 @@ export interface AddressWatchDeps {
 }
 
 const pollMs = 1000
+const retryMs = 3000
 /** How long an address must be gone before the agent chooses another, and before its node fails, in ms. */
 const graceMs = { choose: 2000, fail: 8000 }
 
@@ -41,23 +42,26 @@ const graceMs = { choose: 2000, fail: 8000 }
 export class AddressWatch {
   readonly #deps: AddressWatchDeps
   readonly #log: DeduplicatingLog
-  /** Records that the machine has had the advertised address, which it may lose while the agent is stopped. */
-  readonly #file: string
+  /** Also records that the machine has had the advertised address, which it may lose while the agent is stopped. */
+  #choice: AddressChoice | undefined
   readonly #local = new Set<string>()
   #lost: readonly string[] = []
   /** In monotonic ms. A loss that the first poll finds has no grace. */
   #completeAt = -Infinity
   /** The machine's addresses when the agent last chose. */
   #chosenFrom: readonly string[] = []
+  /** When to find out next from which address the peers are reached, in monotonic ms. */
+  #tryPeersAt = Infinity
+  #isClosed = false
   #timer: Timer | undefined
 
   constructor(deps: AddressWatchDeps) {
     const { settings, log, clock } = deps
     this.#deps = deps
     this.#log = new DeduplicatingLog(log, clock)
-    this.#file = settings.dataDir === '' ? '' : path.join(settings.dataDir, 'local-address')
+    this.#choice = readAddressChoice(settings.dataDir)
     const advertised = canonical(settings.advertiseAddr)
-    if (this.#file !== '' && tryReadFile(this.#file)?.trim() === advertised) this.#local.add(advertised)
+    if (this.#choice?.current.address === advertised) this.#local.add(advertised)
   }
 
   /** Whether the advertised address has been gone for too long to wait for it. */
@@ -80,6 +84,7 @@ export class AddressWatch {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#timer?.cancel()
   }
 
@@ -94,41 +99,97 @@ export class AddressWatch {
     try {
       this.#update()
     } catch (error) {
-      this.#log.log('warn', "failed to check this machine's addresses", errorMessage(error), {
-        error: errorMessage(error),
-      })
+      this.#onError(error)
     }
+  }
+
+  readonly #onError = (error: unknown): void => {
+    const reason = errorMessage(error)
+    this.#log.log('warn', "failed to check this machine's addresses", reason, { error: reason })
   }
 
   #update(): void {
     const { settings, addresses, history, clock } = this.#deps
     const running = addresses(false)
-    const present = [...this.#local].every(one => running.includes(one)) ? running : addresses(true)
-    this.#lost = [...this.#local].filter(address => !present.includes(address))
+    const isComplete = [...this.#local].every(one => running.some(({ address }) => address === one))
+    const present = isComplete ? running : addresses(true)
+    this.#lost = [...this.#local].filter(one => !present.some(({ address }) => address === one))
     if (this.#lost.length === 0) this.#completeAt = clock.monotonic()
-    for (const address of clusterAddresses(settings)) if (present.includes(address)) this.#recordLocal(address)
-    const shouldChoose = this.#lost.length === 0 ? history.hasChangedAddress : this.#goneMs >= graceMs.choose
-    if (shouldChoose && !sameData(present, this.#chosenFrom)) {
-      this.#chosenFrom = present
-      this.#chooseAgain()
+    for (const one of present) if (clusterAddresses(settings).includes(one.address)) this.#local.add(one.address)
+    const advertised = present.find(({ address }) => address === canonical(settings.advertiseAddr))
+    if (advertised !== undefined && this.#local.has(advertised.address)) this.#persist(this.#choiceWith(advertised))
+    const mayBeSecondChoice = history.hasChangedAddress || this.#choice?.previous !== undefined
+    const shouldChoose = this.#lost.length === 0 ? mayBeSecondChoice : this.#goneMs >= graceMs.choose
+    const names = present.map(({ address }) => address)
+    if (shouldChoose && !sameData(names, this.#chosenFrom)) {
+      this.#chosenFrom = names
+      this.#chooseAgain(present)
     }
+    if (shouldChoose && !this.#isClosed && clock.monotonic() >= this.#tryPeersAt)
+      void this.#tryPeers(present).catch(this.#onError)
     for (const { cause, remedy } of this.problems()) this.#log.log('error', cause, '', { remedy })
   }
 
-  #recordLocal(address: string): void {
-    if (this.#local.has(address)) return
-    this.#local.add(address)
-    if (this.#file !== '' && address === canonical(this.#deps.settings.advertiseAddr))
-      replaceFileSync(this.#file, `${address}\n`)
+  /** The agent remembers the address that it has given up, until it is back on that interface. */
+  #choiceWith({ name, address }: NamedAddress): AddressChoice {
+    const { current, previous } = this.#choice ?? {}
+    if (current?.address === address || current?.name === name) return { current: { name, address }, previous }
+    const isBack = previous?.address === address || previous?.name === name
+    const isKnown = previous !== undefined && previous.address !== ''
+    const isGivenUp =
+      current !== undefined && (this.#lost.includes(current.address) || !this.#local.has(current.address))
+    return { current: { name, address }, previous: isBack ? undefined : isKnown || !isGivenUp ? previous : current }
+  }
+
+  #persist(choice: AddressChoice): void {
+    if (sameData(choice, this.#choice)) return
+    this.#choice = choice
+    try {
+      persistAddressChoice(this.#deps.settings.dataDir, choice)
+    } catch (error) {
+      this.#deps.log.warn('failed to persist the advertised address', { error: errorMessage(error) })
+    }
+  }
+
+  /** Moves to another address of the same interface, or back to the previous address. */
+  #chooseAgain(present: readonly NamedAddress[]): void {
+    const { current, previous } = this.#choice ?? {}
+    const isFamiliar = ({ name, address }: NamedAddress): boolean =>
+      name === current?.name || address === previous?.address
+    this.#moveTo(this.#deps.preview(this.#choice), present, isFamiliar)
+    if (this.#lost.length > 0 || previous !== undefined) this.#tryPeersAt = -Infinity
+  }
+
+  /** Any other interface may be a container bridge, so its address counts only if the peers are reached from it. */
+  async #tryPeers(present: readonly NamedAddress[]): Promise<void> {
+    const { preview, sourceAddress, clock } = this.#deps
+    this.#tryPeersAt = Infinity
+    const source = await sourceAddress()
+    const reaching = present.find(({ address }) => address === source)
+    const { current, previous } = this.#choice ?? {}
+    if (this.#isClosed || (this.#lost.length === 0 && previous === undefined)) return
+    // The routes may follow the address, and the servers may be down for now.
+    if (reaching === undefined) this.#tryPeersAt = Math.min(this.#tryPeersAt, clock.monotonic() + retryMs)
+    else if (reaching.address !== current?.address)
+      this.#moveTo(preview(this.#choiceWith(reaching)), present, ({ address }) => address === source)
+    else if (previous?.address === unknownAddress.address) this.#persist({ current, previous: undefined })
   }
 
   /** Restarts if that gives other addresses, unless a literal setting still needs a lost one. */
-  #chooseAgain(): void {
-    const { settings, preview, history, restart, log } = this.#deps
-    const next = preview()
+  #moveTo(
+    next: AddressSettings | undefined,
+    present: readonly NamedAddress[],
+    isAcceptable: (advertised: NamedAddress) => boolean,
+  ): void {
+    const { settings, history, restart, log } = this.#deps
     if (next === undefined || sameData(clusterAddresses(next), clusterAddresses(settings))) return
     const needed = [...clusterAddresses(next), ...Object.values(next.addresses).flat().map(canonical)]
     if (needed.some(address => this.#lost.includes(address))) return
+    if (next.advertiseAddr !== settings.advertiseAddr) {
+      const advertised = present.find(({ address }) => address === canonical(next.advertiseAddr))
+      if (advertised === undefined || !isAcceptable(advertised)) return
+      this.#persist(this.#choiceWith(advertised))
+    }
     log.warn("this machine's address has changed; restarting", { from: settings.advertiseAddr, to: next.advertiseAddr })
     history.hasChangedAddress = true
     this.close()

@@ -94,11 +94,12 @@ function localEntries(
 }
 
 function persistViews(
-  { settings: { dataDir, datacenter, ports }, nodeId, tokens, views, clock, log, closers }: RoleDeps,
+  { settings: { dataDir, datacenter, ports, enrollment }, nodeId, tokens, views, clock, log, closers }: RoleDeps,
   permissions: RemoteTokenResolver | undefined,
   open: (datacenter: string) => Views,
 ): PersistedViews | undefined {
-  if (dataDir === '' || ports.dns < 0) return undefined
+  // An agent that fails to enroll under a new host name returns to its previous enrollment, and needs the file then.
+  if (dataDir === '' || ports.dns < 0 || enrollment === 'pending') return undefined
   const persisted = new PersistedViews({
     dataDir,
     nodeId,

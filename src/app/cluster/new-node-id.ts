@@ -43,9 +43,10 @@ export async function replaceIdentity(
   dataDir: string,
   nodeId: string,
   persistence: NewNodeIdDeps['persistence'],
+  newId?: string,
 ): Promise<{ readonly id: string; readonly registrations?: number; readonly movedTo?: string }> {
   const file = path.join(dataDir, `inherited-${nodeId}.json`)
   const registrations = await persistence.moveInheritedTo(file)
   await rm(probeKeyFile(dataDir), { force: true })
-  return { id: replaceNodeId(dataDir), ...(registrations > 0 && { registrations, movedTo: file }) }
+  return { id: replaceNodeId(dataDir, newId), ...(registrations > 0 && { registrations, movedTo: file }) }
 }

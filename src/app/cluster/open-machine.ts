@@ -1,7 +1,8 @@
 import os from 'node:os'
 import { statusReport, type AgentApi } from '../../agent/index.js'
-import type { Machine } from '../../cluster/index.js'
-import { machineInterfaces } from '../../config/index.js'
+import type { Machine, Membership } from '../../cluster/index.js'
+import { machineInterfaces, type NamedAddress } from '../../config/index.js'
+import { sourceAddress } from '../../lib/net/source-address.js'
 import { platform } from '../../lib/platform/index.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { RoleDeps } from '../roles/role.js'
@@ -9,25 +10,24 @@ import { AddressWatch, type AddressWatchDeps } from './address-watch.js'
 
 interface MachineDeps
   extends Pick<RoleDeps, 'problems' | 'closers'>, Pick<AddressWatchDeps, 'history' | 'clock' | 'log'> {
-  /** Returns undefined until the agent exists. */
+  /** Returns undefined until the agent exists, as does `membership`. */
   readonly agent: () => AgentApi | undefined
+  readonly membership: () => Membership | undefined
   readonly restartAtNewAddress: () => void
   readonly config: Pick<StartConfig, 'settings' | 'preview'>
 }
 
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
-export function openMachine({ config, agent, problems, closers, ...deps }: MachineDeps): Machine {
+export function openMachine({ config, agent, membership, problems, closers, ...deps }: MachineDeps): Machine {
   const watch = new AddressWatch({
     ...deps,
     log: deps.log.child('cluster'),
     settings: config.settings,
     restart: deps.restartAtNewAddress,
-    addresses: isComplete =>
-      (isComplete ? machineInterfaces() : Object.values(os.networkInterfaces()).flatMap(one => one ?? [])).map(
-        ({ address }) => address,
-      ),
-    preview: () => {
-      const { mayStart, settings } = config.preview()
+    addresses: isComplete => (isComplete ? machineInterfaces() : runningAddresses()),
+    sourceAddress: () => addressTowardPeers(membership(), config.settings.nodeName),
+    preview: addressChoice => {
+      const { mayStart, settings } = config.preview({ addressChoice })
       return mayStart ? settings : undefined
     },
   })
@@ -48,6 +48,22 @@ export function openMachine({ config, agent, problems, closers, ...deps }: Machi
       return running === undefined ? [] : servicesOf(running, id)
     },
   }
+}
+
+const runningAddresses = (): readonly NamedAddress[] =>
+  Object.entries(os.networkInterfaces()).flatMap(([name, all = []]) => all.map(({ address }) => ({ name, address })))
+
+const maxPeers = 5
+
+/** A single server has only its client agents to try. For one without any, the default route decides. */
+async function addressTowardPeers(membership: Membership | undefined, self: string): Promise<string | undefined> {
+  if (membership === undefined) return undefined
+  const servers = membership.servers().map(({ name, address, ports }) => ({ name, address, port: ports.lan }))
+  const peers = [...servers, ...membership.members().filter(({ status }) => status !== 'left')]
+    .filter(({ name }) => name !== self)
+    .slice(0, maxPeers)
+  if (peers.length > 0) return sourceAddress(peers.map(({ address, port }) => ({ host: address, port })))
+  return machineInterfaces().find(({ isDefault }) => isDefault === true)?.address
 }
 
 /** The only list that another agent may request is that of the overrides. */

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import PQueue from 'p-queue'
 import { requestEnrollment, type EnrollmentTargets, type JoinFailure } from '../../cluster/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
@@ -10,6 +11,7 @@ import { readSmallFileBytes } from '../../lib/fs/small-files.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { decodeLeniently } from '../../lib/text/decode-text.js'
+import { sameName } from '../../lib/text/same-name.js'
 import type { AgentSecrets } from '../../model/acl/enrollment.js'
 import { parseJoinString, type JoinString } from '../../model/acl/join-string.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
@@ -19,7 +21,8 @@ import { hasSecretShape } from '../../lib/text/secret-shapes.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
-import { pendingSecrets, persistEnrollment, readEnrollment } from './enrollment-file.js'
+import { pendingEnrollment, persistEnrollment, persistPending, readEnrollment } from './enrollment-file.js'
+import { newName, renameProblem, returnToEnrollment } from './host-name-change.js'
 import { assertAddresses } from './join-arguments.js'
 import { preflight, settingsWith } from './preflight.js'
 
@@ -47,7 +50,6 @@ export class Enroller {
   readonly #closing = closingController()
   readonly #attempts = new PQueue({ concurrency: 1 })
   readonly #configured: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>
-  #nodeId: string
   #failure: (JoinFailure & { readonly since: number }) | undefined
   #hasEnrolled = false
 
@@ -56,7 +58,6 @@ export class Enroller {
     this.#deps = deps
     this.#role = role
     this.#log = deps.log.child('cluster')
-    this.#nodeId = deps.nodeId
     const { addresses, autoJoin } = openAutoJoin(deps, 'lan')
     this.#configured = { addresses: [...settings.cluster.startJoin, ...addresses], autoJoin }
     deps.problems.add(() => this.#problems())
@@ -68,7 +69,7 @@ export class Enroller {
 
   /** Why the agent is not enrolled, or is not accepted any more. It names no secret. */
   get failure(): JoinFailure | undefined {
-    return this.#failure
+    return newName(this.#deps.settings) === undefined ? this.#failure : undefined
   }
 
   start(): void {
@@ -90,7 +91,8 @@ export class Enroller {
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
       // A server without a catalog may have been removed, or may still be joining with its present secrets.
       const isCutOffServer = isEnrolled && settings.server && !this.#role.catalog.loaded
-      if (isEnrolled && !isCutOffServer && !(await this.#areTokensUnknown())) return false
+      const isRenamed = newName(settings) !== undefined
+      if (isEnrolled && !isCutOffServer && !isRenamed && !(await this.#areTokensUnknown())) return false
       const secrets = isCutOffServer ? readEnrollment(settings.dataDir)?.secrets : undefined
       await this.#enroll(token, addresses.length > 0 ? { addresses } : this.#configured, secrets)
       return true
@@ -111,26 +113,33 @@ export class Enroller {
         if (this.#closing.signal.aborted) return
         const [reason, hint] = [errorMessage(error), error instanceof MusterError ? error.hint : undefined]
         this.#failure = { reason, hint, since: this.#failure?.since ?? clock.now() }
-        failures.log('error', 'failed to enroll; retrying', reason, { error: reason, remedy: hint ?? '' })
+        const level = newName(settings) === undefined ? 'error' : 'warn'
+        const fields = { node: newName(settings) ?? settings.nodeName, error: reason, remedy: hint ?? '' }
+        failures.log(level, 'failed to enroll; retrying', reason, fields)
+        if (returnToEnrollment(this.#deps)) return
         await pause(clock, jittered(retryDelay(delays, ++failed), 0.5, random()), signal)
       }
     }
   }
 
   async #enrollIfNeeded(): Promise<void> {
-    const { enrollment: state, joinTokenFile, dataDir, nodeName } = this.#deps.settings
-    if (this.#hasEnrolled || (state === 'done' && !(await this.#areTokensUnknown()))) return
+    const { settings } = this.#deps
+    const { enrollment: state, joinTokenFile, dataDir, nodeName } = settings
+    const isOwn = state === 'done' && newName(settings) === undefined
+    if (this.#hasEnrolled || (isOwn && !(await this.#areTokensUnknown()))) return
     const enrollment = readEnrollment(dataDir)
     if (joinTokenFile === '') {
       const reason =
         state === 'done'
           ? "the servers do not know this agent's tokens: it was removed, or is newer than a restored snapshot"
-          : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
+          : enrollment?.isCopy === true
+            ? `this machine is a clone of ${enrollment.node}, and needs an enrollment of its own`
+            : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
       throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint })
     }
     const token = readTokenFile(joinTokenFile)
     // With the same secrets, a snapshot that has this agent's earlier tokens can still be restored.
-    const secrets = state === 'done' && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
+    const secrets = isOwn && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
     await this.#enroll(token, this.#configured, secrets)
   }
 
@@ -139,8 +148,9 @@ export class Enroller {
     targets: Pick<EnrollmentTargets, 'addresses' | 'autoJoin'>,
     previousSecrets?: AgentSecrets,
   ): Promise<void> {
-    const { settings, config, rpc, clock, random, restart } = this.#deps
-    const { dataDir, nodeName: node } = settings
+    const { settings, nodeId, config, rpc, clock, random, restart } = this.#deps
+    const { dataDir } = settings
+    const node = newName(settings) ?? settings.nodeName
     const { server, ca, secret } = token
     const addresses = [...new Set([...shuffled(targets.addresses, random), ...shuffled(token.addresses, random)])]
     if (addresses.length === 0 && targets.autoJoin === undefined)
@@ -149,19 +159,28 @@ export class Enroller {
         hint: 'set retry_join, or run "muster join TOKEN ADDRESS"',
       })
     const agent = { isOwnCluster: this.#hasKeyOf(token), isListening: rpc.server.ports.lan !== 0 }
-    const datacenter = await preflight(token, { config, ...this.#role, ...agent })
-    const secrets = previousSecrets ?? pendingSecrets(dataDir, node, ca)
-    const request = (): ReturnType<typeof requestEnrollment> =>
-      requestEnrollment(
-        { secret, server, node, nodeId: this.#nodeId, probeKey: openProbeKey(this.#deps), datacenter, secrets },
+    const datacenter = await preflight(token, { config, node, ...this.#role, ...agent })
+    let pending = { ...pendingEnrollment(dataDir, node, ca), ...(previousSecrets && { secrets: previousSecrets }) }
+    const { secrets } = pending
+    const request = (): ReturnType<typeof requestEnrollment> => {
+      persistPending(dataDir, pending)
+      return requestEnrollment(
+        {
+          secret,
+          server,
+          node,
+          nodeId: pending.nodeId ?? nodeId,
+          probeKey: openProbeKey(this.#deps),
+          datacenter,
+          secrets,
+        },
         { ...targets, addresses, port: settings.ports.serfLan || defaultLanPort, ca },
         { clock, signal: this.#closing.signal },
       )
-    const grant = await request().catch(async (error: unknown) => {
+    }
+    const grant = await request().catch((error: unknown) => {
       if (errorCode(error) !== 'ENROLL_ID_IN_USE' || settings.nodeId !== '' || settings.engine === 'etcd') throw error
-      const { id, ...moved } = await replaceIdentity(dataDir, this.#nodeId, config.persistence)
-      this.#log.warn('this machine is a clone; enrolling with a new node ID', { id, ...moved })
-      this.#nodeId = id
+      pending = { ...pending, nodeId: randomUUID() }
       return request()
     })
     // The operator's addresses may be names that outlast the servers.
@@ -169,11 +188,18 @@ export class Enroller {
     const enrollment = { ...grant, servers, node, server, secrets }
     // The cluster's settings may conflict with the files. Repeating the request afterward spends no second use.
     settingsWith(enrollment, config)
+    if (pending.nodeId !== undefined && pending.nodeId !== nodeId) {
+      const identity = await replaceIdentity(dataDir, nodeId, config.persistence, pending.nodeId)
+      this.#log.warn('this machine is a clone or was renamed; enrolled with a new node ID', { ...identity })
+    }
     removeForeignKeyring(settings, grant.key)
+    const previous = readEnrollment(dataDir)?.node
     persistEnrollment(dataDir, enrollment)
     this.#hasEnrolled = true
     this.#log.info(`enrolled; restarting as ${server ? 'a server' : 'a client agent'}`, {
       datacenter: grant.datacenter,
+      node,
+      ...(previous !== undefined && !sameName(previous, node) && { previous }),
     })
     restart()
   }
@@ -197,6 +223,7 @@ export class Enroller {
 
   #problems(): readonly Problem[] {
     if (this.#failure === undefined) return []
+    if (this.failure === undefined) return [renameProblem(this.#deps.settings, this.#failure)]
     const { reason: cause, hint = joinAgainHint, since } = this.#failure
     return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
   }

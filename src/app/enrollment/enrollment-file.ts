@@ -26,6 +26,8 @@ export function readEnrollment(dataDir: string): AgentEnrollment | undefined {
       server: saved.flag('server'),
       secrets: readAgentSecrets(saved.object('secrets')),
       address: saved.text('address'),
+      ...(saved.has('retainedFor') && { retainedFor: saved.text('retainedFor') }),
+      ...(saved.has('isCopy') && { isCopy: saved.flag('isCopy') }),
     }
   } catch (cause) {
     throw new MusterError('ENROLLMENT_FILE', `${file} cannot be read: ${errorMessage(cause)}`, {
@@ -40,22 +42,41 @@ export function persistEnrollment(dataDir: string, enrollment: AgentEnrollment):
   removeFileSync(pendingFile(dataDir))
 }
 
-/**
- * Returns the secrets to enroll with. They are persisted before any server sees them, so that a request whose response
- * was lost can be repeated. Another node name, as on a clone, or another cluster gets new ones.
- * @throws MusterError DATA_DIR
- */
-export function pendingSecrets(dataDir: string, node: string, ca: string): AgentSecrets {
+/** @throws MusterError DATA_DIR */
+export function updateEnrollment(dataDir: string, fields: Pick<AgentEnrollment, 'retainedFor' | 'isCopy'>): void {
+  const enrollment = readEnrollment(dataDir)
+  if (enrollment !== undefined) write(enrollmentFile(dataDir), { ...enrollment, ...fields })
+}
+
+/** What the agent requests. It is persisted before a server sees it, so that a request can be repeated. */
+export interface PendingEnrollment {
+  readonly node: string
+  readonly ca: string
+  readonly secrets: AgentSecrets
+  /** Replaces the agent's node ID once the enrollment has succeeded, because that ID is another node's. */
+  readonly nodeId?: string | undefined
+}
+
+/** Returns the previous request, or a new one for another node name, as on a clone, or for another cluster. */
+export function pendingEnrollment(dataDir: string, node: string, ca: string): PendingEnrollment {
   const file = pendingFile(dataDir)
   try {
     const saved = new MessageReader(tryParseJson(readSmallFile(file) ?? ''), file)
-    if (saved.text('node') === node && saved.text('ca') === ca) return readAgentSecrets(saved.object('secrets'))
+    if (saved.text('node') === node && saved.text('ca') === ca)
+      return { node, ca, secrets: readAgentSecrets(saved.object('secrets')), nodeId: saved.optionalText('nodeId') }
   } catch {
-    // There are none to reuse.
+    // There is none to repeat.
   }
-  const secrets = { agent: randomUUID(), config_file_service_registration: randomUUID(), dns: randomUUID() }
-  write(file, { node, ca, secrets })
-  return secrets
+  return {
+    node,
+    ca,
+    secrets: { agent: randomUUID(), config_file_service_registration: randomUUID(), dns: randomUUID() },
+  }
+}
+
+/** @throws MusterError DATA_DIR */
+export function persistPending(dataDir: string, pending: PendingEnrollment): void {
+  write(pendingFile(dataDir), pending)
 }
 
 function write(file: string, content: object): void {

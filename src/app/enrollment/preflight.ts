@@ -18,6 +18,8 @@ import { assertNoDataLoss } from '../roles/single-server-data.js'
 export interface PreflightDeps {
   readonly config: Pick<StartConfig, 'settings' | 'initial' | 'preview'>
   readonly catalog: Catalog
+  /** The name to enroll under. */
+  readonly node: string
   /** Whether the join token is for the cluster whose key this agent has. */
   readonly isOwnCluster: boolean
   /** Whether the agent has opened its cluster ports. */
@@ -43,7 +45,7 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
   if (readHistory(settings.dataDir).etcd && !isServerAgain)
     throw unfit('this agent has the data of a server in a cluster', 'stop it, and empty its data directory')
   if (settings.engine === 'lmdb') assertNoDataLoss(catalog, settings.nodeName)
-  const enrollment = provisional(token, settings)
+  const enrollment = provisional(token, deps.node, settings)
   const next = settingsWith(enrollment, config)
   if (next.server !== token.server || next.engine === 'lmdb')
     throw unfit(
@@ -91,8 +93,8 @@ function assertNoOtherCredentials(token: JoinString, next: Settings, { key, secr
     )
 }
 
-const provisional = ({ server }: JoinString, { nodeName, domain }: Settings): AgentEnrollment => ({
-  node: nodeName,
+const provisional = ({ server }: JoinString, node: string, { domain }: Settings): AgentEnrollment => ({
+  node,
   server,
   key: randomBytes(32).toString('base64'),
   secrets: { agent: randomUUID(), config_file_service_registration: randomUUID(), dns: randomUUID() },

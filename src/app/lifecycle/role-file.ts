@@ -8,7 +8,9 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { readSmallFile } from '../../lib/fs/small-files.js'
 import { legacyClientFile, legacyClientRole } from '../../compat/client-file.js'
 import type { AgentHistory, Settings } from '../../config/index.js'
-import { hasPersistedAgentToken } from '../acl/persisted-tokens.js'
+import { readBoundName } from '../acl/bound-name.js'
+import { hasPersistedAgentToken, persistedAgentToken } from '../acl/persisted-tokens.js'
+import { readAddressChoice } from '../cluster/address-file.js'
 import { readEnrollment } from '../enrollment/enrollment-file.js'
 import { storeFolder } from './data-dir.js'
 
@@ -32,6 +34,8 @@ export const readHistory = (dataDir: string): AgentHistory => ({
   role: readSavedRole(dataDir).role,
   enrollment: readEnrollment(dataDir),
   hasAgentToken: hasPersistedAgentToken(dataDir),
+  addressChoice: readAddressChoice(dataDir),
+  boundName: configuredToken => readBoundName(dataDir, persistedAgentToken(dataDir) ?? configuredToken),
 })
 
 /** Returns the addresses through which the agent joined as a client agent, if any. */

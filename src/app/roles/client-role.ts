@@ -21,6 +21,7 @@ import { openAutoJoin } from '../cluster/auto-join.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
 import { takeNewNodeId, type NewNodeIdDeps } from '../cluster/new-node-id.js'
+import { giveUpCopiedEnrollment } from '../enrollment/host-name-change.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { openClientDns } from '../cluster/client-dns.js'
 import type { AgentRole, RoleDeps } from './role.js'
@@ -173,6 +174,7 @@ function openMembership(
     onLeft,
     extendFailures: failures => withKeyringOverride(failures, deps),
     onCloned: takeNewNodeId(deps),
+    onDuplicated: giveUpCopiedEnrollment(deps),
     onJoinExhausted: onFatal,
     clock,
     random,

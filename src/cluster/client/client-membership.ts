@@ -52,6 +52,8 @@ export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps
   readonly onLeft?: () => void
   /** Called after each heartbeat that shows this node ID to belong to a running agent with another name. */
   readonly onCloned?: (reason: string) => void
+  /** The same if that agent has this one's name too. */
+  readonly onDuplicated?: (reason: string) => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
   readonly onJoinExhausted: (error: MusterError) => void
   readonly clock: Clock
@@ -131,6 +133,7 @@ export class ClientMembership implements Membership, ReadinessSource {
       onFailure: (failingMs, error) => {
         this.#leader = ''
         if (errorCode(error) === cloneCodes.renamed) options.onCloned?.(errorMessage(error))
+        if (errorCode(error) === cloneCodes.sameName) options.onDuplicated?.(errorMessage(error))
         if (failingMs >= pool.timings.searchMs && error !== this.#heartbeats.conflict) void search.run()
       },
     })

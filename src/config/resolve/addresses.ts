@@ -3,7 +3,7 @@ import { isIpv6Wildcard, isWildcard } from '../../lib/net/listen.js'
 import { alternatives, quote } from '../read/key-diagnostic.js'
 import type { ListenerKind, Settings } from '../settings.js'
 import { expandTemplates, privateAddresses, publicIpv6Addresses } from './address-template.js'
-import type { InterfaceAddress } from './interface-address.js'
+import type { AddressChoice, InterfaceAddress } from './interface-address.js'
 import type { SettingsReader } from './settings-reader.js'
 
 type Interfaces = (() => readonly InterfaceAddress[]) | undefined
@@ -18,6 +18,7 @@ export function resolveAddresses(
   reader: SettingsReader,
   singleServer: boolean,
   interfaces: Interfaces,
+  choice?: AddressChoice,
 ): Pick<
   Settings,
   | 'bindAddr'
@@ -29,7 +30,7 @@ export function resolveAddresses(
   | 'taggedAddresses'
 > {
   const bindAddr = resolveBind(reader, singleServer, interfaces)
-  const advertiseAddr = resolveAdvertise(reader, bindAddr, interfaces)
+  const advertiseAddr = resolveAdvertise(reader, bindAddr, interfaces, choice)
   const advertised = {
     advertiseAddr,
     advertiseAddrWan: singleAddress(reader, 'advertise_addr_wan', interfaces) ?? advertiseAddr,
@@ -102,7 +103,12 @@ function resolveBind(reader: SettingsReader, singleServer: boolean, interfaces: 
   )
 }
 
-function resolveAdvertise(reader: SettingsReader, bind: string, interfaces: Interfaces): string {
+function resolveAdvertise(
+  reader: SettingsReader,
+  bind: string,
+  interfaces: Interfaces,
+  choice?: AddressChoice,
+): string {
   const written = singleAddress(reader, 'advertise_addr', interfaces)
   if (written !== undefined) {
     if (!isWildcard(written)) return written
@@ -116,9 +122,32 @@ function resolveAdvertise(reader: SettingsReader, bind: string, interfaces: Inte
   if (!isWildcard(bind)) return bind
   if (interfaces === undefined) return loopback
   const running = interfaces().filter(({ isIdle }) => isIdle !== true)
-  return isIPv4(bind)
-    ? requireSingleAddress(reader, privateAddresses(running), 'private IPv4', 'advertise')
-    : requireSingleAddress(reader, publicIpv6Addresses(running), 'public IPv6', 'advertise')
+  const found = isIPv4(bind) ? privateAddresses(running) : publicIpv6Addresses(running)
+  return (
+    (choice && addressAfter(choice, found, running, bind))
+    ?? requireSingleAddress(reader, found, isIPv4(bind) ? 'private IPv4' : 'public IPv6', 'advertise')
+  )
+}
+
+/**
+ * Chooses for an agent that has run before. If only unfamiliar interfaces have an address, it may be a container
+ * bridge's. The agent then starts with the address that it has lost, until it reaches the servers from another.
+ */
+function addressAfter(
+  { current, previous }: AddressChoice,
+  found: readonly string[],
+  running: readonly InterfaceAddress[],
+  bind: string,
+): string | undefined {
+  const preferred = [
+    ...running.filter(({ address }) => address === previous?.address),
+    ...running.filter(({ address }) => address === current.address),
+    ...running.filter(({ name }) => name === current.name),
+    ...running.filter(({ isDefault }) => isDefault === true),
+  ]
+  const isLost = isIP(current.address) === isIP(bind) && !running.some(({ address }) => address === current.address)
+  const lost = found.length > 0 && isLost && current.name !== '' ? current.address : undefined
+  return preferred.find(({ address }) => found.includes(address))?.address ?? lost
 }
 
 function requireSingleAddress(reader: SettingsReader, found: readonly string[], kind: string, key: string): string {

@@ -26,7 +26,7 @@ export function applyEnrollment(
   merged: Merged,
   reader: SettingsReader,
   context: EnrollmentContext,
-): { readonly merged: Merged; readonly state: Settings['enrollment'] } {
+): { readonly merged: Merged; readonly state: Settings['enrollment']; readonly node?: string } {
   const { history } = context
   const hasFile = reader.text('join_token_file') !== ''
   const enrollment = ownEnrollment(reader, context)
@@ -51,19 +51,20 @@ export function applyEnrollment(
     ...merged,
     value: merge([{ value: defaults }, { value: merged.value }, { value: { acl: { ...acl, enabled: true } } }]).value,
   })
-  if (enrollment !== undefined) return { merged: layered(defaultsOf(enrollment, reader, context), {}), state: 'done' }
+  if (enrollment !== undefined)
+    return { merged: layered(defaultsOf(enrollment, reader, context), {}), state: 'done', node: enrollment.node }
   if (history === undefined) return { merged: layered({}, {}), state: 'none' }
   return { merged: layered({}, { default_policy: 'deny', down_policy: 'deny' }), state: 'pending' }
 }
 
 /**
- * Tokens are bound to a node name. An agent retains that name when the host name changes, unless it is a client agent
- * that can enroll again, as a clone must.
+ * Tokens are bound to a node name, which an agent retains when the host name changes. A client agent that can enroll
+ * again tries that first, since it may be a clone.
  */
 function ownEnrollment(reader: SettingsReader, { history, hostname }: EnrollmentContext): AgentEnrollment | undefined {
   const enrollment = history?.enrollment
-  if (enrollment === undefined) return undefined
-  const followsHost = !enrollment.server && reader.text('join_token_file') !== ''
+  if (enrollment === undefined || enrollment.isCopy === true) return undefined
+  const followsHost = !enrollment.server && reader.text('join_token_file') !== '' && enrollment.retainedFor !== hostname
   const name = reader.text('node_name') || (followsHost ? hostname : enrollment.node)
   // A member of a cluster cannot wait for an enrollment.
   return sameName(name, enrollment.node) || history?.etcd === true ? enrollment : undefined
@@ -76,7 +77,6 @@ function defaultsOf(enrollment: AgentEnrollment, reader: SettingsReader, { inter
   const advertises =
     isUnset('bind_addr', 'advertise_addr') && interfaces?.().some(({ address }) => address === enrollment.address)
   return {
-    node_name: enrollment.node,
     server: enrollment.server,
     encrypt: enrollment.key,
     datacenter: enrollment.datacenter,

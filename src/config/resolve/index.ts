@@ -58,11 +58,18 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   const reader = new SettingsReader(enrolled.merged, { partial: partial === true })
   const isPending = enrolled.state === 'pending'
   const mode = resolveMode(reader, { dev: environment.dev, history: history ?? unknownHistory, isPending })
-  const addresses = resolveAddresses(reader, isPending || isSingleServer(mode), environment.interfaces)
+  const addresses = resolveAddresses(
+    reader,
+    isPending || isSingleServer(mode),
+    environment.interfaces,
+    history?.addressChoice,
+  )
   const ports = resolvePorts(reader)
-  const identity = resolveIdentity(reader, environment.hostname)
+  const boundName = reader.flag('acl.enabled') ? history?.boundName?.(written.text('acl.tokens.agent')) : undefined
+  const identity = resolveIdentity(reader, enrolled.node ?? boundName ?? environment.hostname)
   const settings: Settings = {
     ...identity,
+    hostName: written.text('node_name') === '' ? environment.hostname : '',
     ...mode,
     ...addresses,
     ...resolveChecks(reader),

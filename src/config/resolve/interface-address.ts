@@ -11,3 +11,12 @@ export interface InterfaceAddress {
   /** The interface has no carrier. Templates see it; it is never advertised by default. */
   readonly isIdle?: boolean
 }
+
+export type NamedAddress = Pick<InterfaceAddress, 'name' | 'address'>
+
+/** The address that the agent advertised last. It decides if the machine has several. */
+export interface AddressChoice {
+  readonly current: NamedAddress
+  /** The address that the agent has had to give up for one on another interface, and returns to. */
+  readonly previous: NamedAddress | undefined
+}

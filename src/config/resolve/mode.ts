@@ -1,6 +1,7 @@
 import type { AgentEnrollment } from '../../model/acl/enrollment.js'
 import { quote } from '../read/key-diagnostic.js'
 import type { Settings } from '../settings.js'
+import type { AddressChoice } from './interface-address.js'
 import type { SettingsReader } from './settings-reader.js'
 
 /** The agent's previous state, according to its data directory. */
@@ -12,6 +13,9 @@ export interface AgentHistory {
   readonly enrollment?: AgentEnrollment | undefined
   /** Whether it has an agent token that was set through the API. */
   readonly hasAgentToken?: boolean
+  readonly addressChoice?: AddressChoice | undefined
+  /** Returns the node name to which the agent token was bound in an earlier run, given the token in the files. */
+  readonly boundName?: (configuredToken: string) => string | undefined
 }
 
 /** Inputs to the mode other than the configuration. */

@@ -28,4 +28,8 @@ export interface AgentEnrollment extends EnrollmentGrant {
   readonly secrets: AgentSecrets
   /** The local address from which it reached a server. */
   readonly address: string
+  /** A new host name under which the agent has failed to enroll, so that it still uses this enrollment. */
+  readonly retainedFor?: string | undefined
+  /** The servers have found the machine that this enrollment was copied from. */
+  readonly isCopy?: boolean | undefined
 }

@@ -147,6 +147,21 @@ void t.test('a clone gets a new node ID, unless the ID is configured or belongs 
   )
 })
 
+void t.test(
+  'an agent retains its node ID until an enrollment with a new one succeeds, and repeats that one',
+  async t => {
+    const machine = { tokenError: 'ACL_NOT_FOUND', rejection: 'ENROLL_ID_IN_USE', granted: { key: 'too short' } }
+    const { join, requests, dataDir } = await open(t, machine)
+    for (let attempt = 0; attempt < 2; attempt++) await t.rejects(join(), { code: 'ENROLL_UNFIT' })
+    const [, newId] = requests.map(request => request.nodeId)
+    t.strictSame(
+      requests.map(request => request.nodeId),
+      [nodeId, newId, newId],
+    )
+    t.notOk(fs.existsSync(path.join(dataDir, 'node-id')))
+  },
+)
+
 void t.test('an argument that is no address is rejected before a server is contacted', async t => {
   const { join, requests, dataDir } = await open(t, { tokenError: 'ACL_NOT_FOUND' })
   const invalid = ['-wait', 'https://10.0.0.1:8301', '10.0.0.1:99999', 'a,b', '', 'exec=/bin/true', 'muster1_client_x']

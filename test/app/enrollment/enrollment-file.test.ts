@@ -1,10 +1,21 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { pendingSecrets, persistEnrollment, readEnrollment } from '../../../src/app/enrollment/enrollment-file.js'
+import {
+  pendingEnrollment,
+  persistEnrollment,
+  persistPending,
+  readEnrollment,
+} from '../../../src/app/enrollment/enrollment-file.js'
 import { assertPrivateMode } from '../../support/file-mode.js'
 import { testKeys } from '../../support/identity.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
+
+function pendingSecrets(dataDir: string, node: string, ca: string) {
+  const pending = pendingEnrollment(dataDir, node, ca)
+  persistPending(dataDir, pending)
+  return pending.secrets
+}
 
 void t.test('pending secrets are reused only for the same node name and cluster', async t => {
   const dataDir = temporaryDirectory(t)

@@ -28,10 +28,10 @@ async function check(t: Test, { written = {}, data, stored, server = false, ...a
   const { catalog } = await openCatalog(t)
   if (stored !== undefined) await catalog.execute(stored)
   const config = startConfig(t, written, data)
-  return preflight({ server, ca, secret: '', addresses: [] }, { config, catalog, isOwnCluster, isListening }).then(
-    () => 'fit',
-    errorMessage,
-  )
+  return preflight(
+    { server, ca, secret: '', addresses: [] },
+    { config, catalog, node: 'web', isOwnCluster, isListening },
+  ).then(() => 'fit', errorMessage)
 }
 
 void t.test('a single server does not enroll if that would lose its keys, other nodes or queries', async t => {

@@ -33,6 +33,7 @@ export const settingsWith = (overrides: Partial<Settings> = {}): Settings => ({
   hasNoRole: true,
   enrollment: 'none',
   joinTokenFile: '',
+  hostName: '',
   bootstrap: true,
   bootstrapExpect: 1,
   domain: 'consul',

@@ -1,0 +1,71 @@
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
+import { errorMessage } from '../../lib/errors.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { initFileIn } from '../init/init-file.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
+import { persistBoundName, readBoundName } from './bound-name.js'
+
+interface RetainNameDeps extends Pick<RoleDeps, 'settings' | 'nodeId' | 'tokens' | 'load' | 'clock' | 'log'> {
+  /** Restarts the agent within the process. */
+  readonly restart: () => void
+}
+
+type Role = Pick<AgentRole, 'callers' | 'catalog' | 'membership'>
+
+const checkIntervalMs = 1000
+/** The delay after a token could not be resolved grows up to this. */
+const maxRetryMs = 30_000
+
+/** Logs if the node name is not the host name, and persists the name to which the agent token is bound. */
+export function retainName(deps: RetainNameDeps, role: Role): { close(): void } {
+  const { settings, tokens, clock } = deps
+  const { nodeName, hostName, dataDir, enrollment } = settings
+  const log = deps.log.child('agent')
+  if (hostName !== '' && !sameName(hostName, nodeName))
+    log.warn('the host name has changed; retaining the node name to which the tokens are bound', {
+      node: nodeName,
+      host: hostName,
+      remedy: `set node_name to "${nodeName}" to confirm it`,
+    })
+  return untilClosed(async closed => {
+    if (role.callers === undefined || dataDir === '' || enrollment !== 'none') return
+    let checked = ''
+    for (let delayMs = checkIntervalMs; !closed.aborted; await pause(clock, delayMs, closed)) {
+      // Without a server, the failure to resolve the token would be cached for the requests that carry it.
+      if (role.membership.leader() === '') continue
+      const token = tokens.agent
+      try {
+        if (token !== checked && token !== '' && readBoundName(dataDir, token) !== nodeName)
+          await check(deps, role, token)
+        checked = token
+        delayMs = checkIntervalMs
+      } catch (error) {
+        log.debug('failed to record the name of the agent token; retrying', { error: errorMessage(error) })
+        delayMs = Math.min(2 * delayMs, maxRetryMs)
+      }
+    }
+  })
+}
+
+async function check(deps: RetainNameDeps, { callers, catalog }: Role, token: string): Promise<void> {
+  const { settings, nodeId, load, restart, log } = deps
+  const caller = await callers?.of(token)
+  if (caller?.unresolved === true) throw new Error('no server has resolved the token')
+  const { binding } = caller?.authorizer ?? {}
+  if (binding?.isLocal !== true) return
+  if (sameName(binding.node, settings.nodeName)) {
+    persistBoundName(settings.dataDir, token, settings.nodeName)
+    return
+  }
+  // The tokens of `muster init` are this server's own, unless its file was copied from another member.
+  const isOtherMachine = catalog.members.named(binding.node).some(({ info }) => info.id !== nodeId)
+  const isRenamed = settings.server && settings.hostName !== '' && initFileIn(load) !== undefined && !isOtherMachine
+  if (!isRenamed || readBoundName(settings.dataDir, token) !== undefined) return
+  persistBoundName(settings.dataDir, token, binding.node)
+  log.child('agent').warn('restarting under the node name to which the tokens are bound', {
+    node: binding.node,
+    host: settings.hostName,
+  })
+  restart()
+}

@@ -1,0 +1,34 @@
+import path from 'node:path'
+import type { AddressChoice, NamedAddress } from '../../config/index.js'
+import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
+import { replaceFileSync } from '../../lib/fs/durable-files.js'
+import { tryReadFile } from '../../lib/fs/try-read-file.js'
+
+/** Has the advertised address, once the machine has had it. 0.4.0 reads it too. */
+const addressFile = (dataDir: string): string => path.join(dataDir, 'local-address')
+const choiceFile = (dataDir: string): string => path.join(dataDir, 'local-interface.json')
+
+/** Stands for the address that an agent of 0.4.0 may have left for a container bridge's. */
+export const unknownAddress: NamedAddress = { name: '', address: '' }
+
+/** Returns the address of this machine that the agent last advertised. */
+export function readAddressChoice(dataDir: string): AddressChoice | undefined {
+  const address = dataDir === '' ? undefined : tryReadFile(addressFile(dataDir))?.trim()
+  if (address === undefined) return undefined
+  const { current, previous } = fieldsOf(tryParseJson(tryReadFile(choiceFile(dataDir)) ?? ''))
+  const saved = namedAddress(current)
+  return saved?.address === address
+    ? { current: saved, previous: namedAddress(previous) }
+    : { current: { name: '', address }, previous: unknownAddress }
+}
+
+export function persistAddressChoice(dataDir: string, choice: AddressChoice): void {
+  if (dataDir === '') return
+  replaceFileSync(choiceFile(dataDir), `${JSON.stringify(choice)}\n`)
+  replaceFileSync(addressFile(dataDir), `${choice.current.address}\n`)
+}
+
+function namedAddress(value: unknown): NamedAddress | undefined {
+  const { name, address } = fieldsOf(value)
+  return typeof name === 'string' && typeof address === 'string' ? { name, address } : undefined
+}
