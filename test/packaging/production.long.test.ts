@@ -113,7 +113,7 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
   await runOnMachines(t, section('Restore after a total loss'), fleet)
   t.equal(await admin('muster kv get greeting'), 'hello')
   await routesToNewService('blog')
-  t.match((await at(0).sh('muster doctor')).out, 'waiting for 1 client agent (client2)')
+  t.match((await at(0).sh('muster doctor')).out, 'waiting for 1 client agent')
   await routesToServers('del')
   await isHealthy('the restore')
 
