@@ -12,7 +12,7 @@ void t.test('a client agent gets the whole member list if its revision may be fr
   const { revision: adopted } = await catalog.execute(initializeClusterId(uuid('a')))
   await catalog.execute(memberAlive({ info: agentInfo('c1', '1'), tags: {} }))
   t.strictSame(
-    [before, adopted, catalog.revision + 1].map(since => lists.respond({ since } as never).names),
+    [before, adopted, catalog.revision + 1].map(since => lists.respond({ since }).names),
     [undefined, ['c1'], undefined],
   )
 })
