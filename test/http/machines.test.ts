@@ -1,9 +1,15 @@
 import t, { type Test } from 'tap'
-import { memberAlive, memberRestarting, membersFailed, type AgentInfo } from '../../src/catalog/index.js'
+import {
+  initializeClusterId,
+  memberAlive,
+  memberRestarting,
+  membersFailed,
+  type AgentInfo,
+} from '../../src/catalog/index.js'
 import type { Settings } from '../../src/config/index.js'
 import { hours } from '../../src/lib/time/duration.js'
 import { addToken } from '../acl/store/requests.js'
-import { agentInfo, serverInfo } from '../cluster/membership/samples.js'
+import { agentInfo, serverInfo, uuid } from '../cluster/membership/samples.js'
 import { serveAcl } from './acl/served.js'
 import { settingsWith } from './support/settings.js'
 
@@ -42,4 +48,28 @@ void t.test('a running machine is removed only if it cannot return, and never th
   t.strictSame(await remove(t, server, {}), removed)
   t.strictSame(await remove(t, server, { hasToken: true, engine: 'external' }), rejected)
   t.strictSame(await remove(t, serverInfo('n1', '3'), {}), rejected)
+})
+
+void t.test('a server that has joined Raft again before its removal was recorded is removed once more', async t => {
+  const { catalog, membership, call } = await serveAcl(t, {
+    engine: 'etcd',
+    acl: { ...settingsWith().acl, enabled: true },
+  })
+  await catalog.execute(memberAlive({ info: server, tags: {} }))
+  const wasRecorded: boolean[] = []
+  const removePeer = async () => wasRecorded.push(catalog.enrollments.get(server.name)?.removeTime !== undefined)
+  Object.assign(membership, { operator: { removePeer } })
+  t.equal((await call('DELETE', `/v1/operator/machine/${server.name}`)).status, 200)
+  t.strictSame(wasRecorded, [false, true])
+})
+
+void t.test('removing a node of a restored snapshot ends the wait for it', async t => {
+  const { catalog: lost } = await serveAcl(t)
+  await lost.execute(initializeClusterId(uuid('a')))
+  await lost.execute(memberAlive({ info: client, tags: {} }))
+  const { catalog, call } = await serveAcl(t)
+  await catalog.restore((await lost.save()).entries)
+  t.equal(catalog.awaitedNodes.count, 1)
+  t.equal((await call('DELETE', `/v1/operator/machine/${client.name}`)).status, 200)
+  t.strictSame([catalog.awaitedNodes.count, catalog.nodes.find(client.name)], [0, undefined])
 })

@@ -194,6 +194,7 @@ function createRaftOperations(
   })
   const canPromote = (id: string): boolean => autopilot.canPromote(id)
   const learners = new Learners({
+    isRemoved: id => options.enrollmentOf?.(id)?.removeTime !== undefined,
     admin,
     clock,
     log,

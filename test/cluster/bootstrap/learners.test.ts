@@ -35,6 +35,7 @@ t.test(
         msSinceContact: () => 0,
         raftStatus: statuses[status],
         canPromote: () => isAllowed,
+        isRemoved: () => false,
       })
       const learner = { id: 'e2', name: '', peerUrls: [], learner: true }
       await learners.tick([learner])
@@ -44,3 +45,23 @@ t.test(
     }
   },
 )
+
+t.test('a learner that the operator has removed meanwhile is removed from Raft instead of promoted', async t => {
+  const calls: string[] = []
+  const admin: Pick<EtcdAdmin, 'promote' | 'remove'> = {
+    promote: id => Promise.resolve(void calls.push(`promote ${id}`)),
+    remove: id => Promise.resolve(void calls.push(`remove ${id}`)),
+  }
+  const learners = new Learners({
+    recordRaftChange: () => undefined,
+    admin: admin as EtcdAdmin,
+    clock: new FakeClock(),
+    log: new RecordingLog(),
+    msSinceContact: () => 0,
+    raftStatus: statuses['serves clients'],
+    canPromote: () => true,
+    isRemoved: id => id === 's2',
+  })
+  await learners.tick(['2', '3'].map(n => ({ id: `e${n}`, name: `s${n}`, peerUrls: [], learner: true })))
+  t.strictSame(calls, ['remove e2', 'promote e3'])
+})

@@ -22,6 +22,8 @@ export interface LearnersOptions {
   readonly raftStatus: (id: string) => Promise<{ readonly leader: string }>
   /** Whether autopilot allows the promotion of a learner yet. */
   readonly canPromote: (id: string) => boolean
+  /** Whether `muster remove` has removed a server, which may have been admitted again just before. */
+  readonly isRemoved: (id: string) => boolean
 }
 
 /**
@@ -61,6 +63,7 @@ export class Learners {
 
   #isAbandoned({ name }: EtcdMember, age: number): boolean {
     if (name === '') return age > timingMs.unstarted
+    if (this.#options.isRemoved(name)) return true
     return age > timingMs.silent && (this.#options.msSinceContact(name) ?? Infinity) > timingMs.silent
   }
 

@@ -43,13 +43,16 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
     })
   for (const member of members) assertWillStayAway(member, hasTokens, settings)
   // Raft may reject a removal that would cost the quorum, and the server then needs its tokens.
-  for (const { info } of members) if (info.server) await removeFromRaft(deps, info.id, cause())
+  const servers = members.flatMap(({ info }) => (info.server ? info.id : []))
+  for (const id of servers) await removeFromRaft(deps, id, cause())
   const { id = '', name = node } = (members.find(({ state }) => state !== 'left') ?? members[0])?.info ?? {}
   const machine = { node: name, datacenter, isSecondary: isSecondary(settings) }
   const wasServer = members.some(({ info }) => info.server) || catalog.enrollments.get(node)?.server === true
   const { deleted = [], remaining = [] } = settings.acl.enabled
     ? (await catalog.execute(revokeMachine(machine, id, clock.now()), cause)).result
     : {}
+  // A running server joins Raft again by itself, which it may have done before its removal was recorded.
+  for (const id of servers) await removeFromRaft(deps, id, cause())
   for (const { info } of catalog.members.named(node)) await catalog.execute(memberLeft(info.id, undefined), cause)
   if (awaited !== undefined) await catalog.execute(removeAwaitedNode(awaited.id), cause)
   deps.log.info('removed a machine', { node: name, deleted: deleted.map(({ accessor }) => accessor) })
