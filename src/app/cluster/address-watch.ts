@@ -42,6 +42,8 @@ const graceMs = { choose: 2000, fail: 8000 }
 export class AddressWatch {
   readonly #deps: AddressWatchDeps
   readonly #log: DeduplicatingLog
+  readonly #advertised: string
+  readonly #watched: readonly string[]
   /** Also records that the machine has had the advertised address, which it may lose while the agent is stopped. */
   #choice: AddressChoice | undefined
   readonly #local = new Set<string>()
@@ -60,13 +62,14 @@ export class AddressWatch {
     this.#deps = deps
     this.#log = new DeduplicatingLog(log, clock)
     this.#choice = readAddressChoice(settings.dataDir)
-    const advertised = canonical(settings.advertiseAddr)
-    if (this.#choice?.current.address === advertised) this.#local.add(advertised)
+    this.#advertised = canonical(settings.advertiseAddr)
+    this.#watched = clusterAddresses(settings)
+    if (this.#choice?.current.address === this.#advertised) this.#local.add(this.#advertised)
   }
 
   /** Whether the advertised address has been gone for too long to wait for it. */
   get isLost(): boolean {
-    return this.#goneMs >= graceMs.fail && this.#lost.includes(canonical(this.#deps.settings.advertiseAddr))
+    return this.#goneMs >= graceMs.fail && this.#lost.includes(this.#advertised)
   }
 
   readonly problems = (): readonly Problem[] =>
@@ -80,7 +83,7 @@ export class AddressWatch {
     }))
 
   start(): void {
-    if (clusterAddresses(this.#deps.settings).length > 0) this.#poll()
+    if (this.#watched.length > 0) this.#poll()
   }
 
   close(): void {
@@ -109,14 +112,14 @@ export class AddressWatch {
   }
 
   #update(): void {
-    const { settings, addresses, history, clock } = this.#deps
+    const { addresses, history, clock } = this.#deps
     const running = addresses(false)
     const isComplete = [...this.#local].every(one => running.some(({ address }) => address === one))
     const present = isComplete ? running : addresses(true)
     this.#lost = [...this.#local].filter(one => !present.some(({ address }) => address === one))
     if (this.#lost.length === 0) this.#completeAt = clock.monotonic()
-    for (const one of present) if (clusterAddresses(settings).includes(one.address)) this.#local.add(one.address)
-    const advertised = present.find(({ address }) => address === canonical(settings.advertiseAddr))
+    for (const one of present) if (this.#watched.includes(one.address)) this.#local.add(one.address)
+    const advertised = present.find(({ address }) => address === this.#advertised)
     if (advertised !== undefined && this.#local.has(advertised.address)) this.#persist(this.#choiceWith(advertised))
     const mayBeSecondChoice = history.hasChangedAddress || this.#choice?.previous !== undefined
     const shouldChoose = this.#lost.length === 0 ? mayBeSecondChoice : this.#goneMs >= graceMs.choose
@@ -135,7 +138,7 @@ export class AddressWatch {
     const { current, previous } = this.#choice ?? {}
     if (current?.address === address || current?.name === name) return { current: { name, address }, previous }
     const isBack = previous?.address === address || previous?.name === name
-    const isKnown = previous !== undefined && previous.address !== ''
+    const isKnown = previous !== undefined && previous.address !== unknownAddress.address
     const isGivenUp =
       current !== undefined && (this.#lost.includes(current.address) || !this.#local.has(current.address))
     return { current: { name, address }, previous: isBack ? undefined : isKnown || !isGivenUp ? previous : current }
@@ -182,7 +185,7 @@ export class AddressWatch {
     isAcceptable: (advertised: NamedAddress) => boolean,
   ): void {
     const { settings, history, restart, log } = this.#deps
-    if (next === undefined || sameData(clusterAddresses(next), clusterAddresses(settings))) return
+    if (next === undefined || sameData(clusterAddresses(next), this.#watched)) return
     const needed = [...clusterAddresses(next), ...Object.values(next.addresses).flat().map(canonical)]
     if (needed.some(address => this.#lost.includes(address))) return
     if (next.advertiseAddr !== settings.advertiseAddr) {
