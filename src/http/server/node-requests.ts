@@ -7,9 +7,9 @@ import { empty, headerText, hintHeaders, plainText, text, type ApiResponse } fro
 import type { RequestContext } from './request-context.js'
 
 /*
- * Requests for the agent of another node (`?node=`). That machine may be in hostile hands, so the request and the
- * response are built anew instead of being relayed. It gets no token or cookie, and cannot redirect the caller or make
- * a browser run a script.
+ * Requests for the agent of another node (`?node=`). That machine may be in hostile hands, so this agent builds
+ * its own request and response instead of relaying them. The other machine gets no token or cookie, and cannot redirect
+ * the caller or make a browser run a script.
  */
 
 /** @throws MusterError 404 if the node has no live agent, 500 if it is unreachable, and like `NodeAgent.credentials` */
