@@ -170,8 +170,7 @@ const sources: Readonly<Record<string, string>> = {
   'Questions with critical answers that the list of problems tracks': 'dns/critical-answers maxTracked',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
-  'Time that failures are held while the servers reach no client agent':
-    'cluster/membership/probes/suspects maxDeferralMs',
+  'Time that failures are held while the servers reach no client agent': 'cluster/timings maxIsolationHoldMs',
   'Members that a client agent persists': 'cluster/client/known-addresses maxAddresses',
   'Services and checks that a node reports in response to a probe': 'model/catalog/status-report maxReportedEntries',
   'File with the DNS cache of a client agent': 'cluster/client/views/views-file maxViewsFileBytes',

@@ -31,7 +31,7 @@ export class ServerSelector {
   /** When a busy server was first found that could replace the selected one. */
   #busyAlternativeAt: number | undefined
   /** Since when the selected server has been slow or stale without a check of the others. */
-  #graceFrom: number | undefined
+  #recoveryWaitFrom: number | undefined
   /** Whether a request waits because it has failed on all servers that are not marked as unreachable. */
   #isExhausted = false
   /** When the preferred server is tried again, if it is not the selected one. */
@@ -67,7 +67,7 @@ export class ServerSelector {
    */
   addresses(canWait = false): readonly string[] {
     const { rpc } = this.#deps
-    const isOnlySelected = this.#graceFrom !== undefined || (canWait && rpc.timings.graceMs > 0)
+    const isOnlySelected = this.#recoveryWaitFrom !== undefined || (canWait && rpc.timings.isLargeCluster)
     const all = this.#all().slice(0, isOnlySelected ? 1 : undefined)
     const usable = all.filter(address => rpc.health(address).state !== 'unreachable')
     const rank = (address: string): number => {
@@ -116,8 +116,8 @@ export class ServerSelector {
     do await pause(clock, backoffMs(rpc.timings, failures, random()), ended)
     while (!isUrgent && !ended.aborted && this.isDown)
     for (const source of [recovered, signal]) source.removeEventListener('abort', end)
-    if (!isUrgent && recovered.aborted && rpc.timings.graceMs > 0)
-      await pause(clock, random() * rpc.timings.graceMs, signal)
+    if (!isUrgent && recovered.aborted && rpc.timings.isLargeCluster)
+      await pause(clock, random() * rpc.timings.recoveryWaitMs, signal)
   }
 
   /** Starts the regular checks. */
@@ -179,7 +179,7 @@ export class ServerSelector {
     if (selected === undefined) return false
     const result = await checkServer(this.#deps, selected)
     if (result === 'current') {
-      this.#busyAlternativeAt = this.#graceFrom = undefined
+      this.#busyAlternativeAt = this.#recoveryWaitFrom = undefined
       // They may have restarted since they were last tried.
       const unreachable = others.filter(address => rpc.health(address).state === 'unreachable')
       await (this.#isExhausted ? findCurrentServer(this.#deps, unreachable) : this.#returnIfDue())
@@ -188,8 +188,9 @@ export class ServerSelector {
     // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
     const { isRedirecting, isCongested } = rpc.health(selected)
     const mayRecover = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
-    if (mayRecover && clock.monotonic() - (this.#graceFrom ??= clock.monotonic()) < rpc.timings.graceMs) return false
-    this.#graceFrom = undefined
+    if (mayRecover && clock.monotonic() - (this.#recoveryWaitFrom ??= clock.monotonic()) < rpc.timings.recoveryWaitMs)
+      return false
+    this.#recoveryWaitFrom = undefined
     const current = await findCurrentServer(this.#deps, others)
     const { state, silentMs } = rpc.health(selected)
     // A server without a quorum still serves stale reads, which a frozen one does not.

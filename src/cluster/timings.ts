@@ -1,8 +1,9 @@
 import { milliseconds, type Duration } from '../lib/time/duration.js'
 
 /*
- * Every duration that failure detection depends on, in milliseconds, derived from the lease: the time for which a
- * member counts as alive without a heartbeat. docs/architecture.md explains how they relate, and a test asserts it.
+ * Every duration that failure detection depends on, in milliseconds. Most are derived from the lease: the time for
+ * which a member counts as alive without a heartbeat. docs/architecture.md explains how they relate, and a test
+ * asserts it.
  */
 
 const shortestLeaseMs = 8000
@@ -47,9 +48,39 @@ export const fixedTimings = {
   wanPingRetryMs: step,
 } as const
 
+/** The catalog and the configuration need this limit too, and cannot import this folder. */
+export { maxAbsenceMs } from '../model/catalog/health.js'
+
+/** How long failures are held while the servers reach no client agent, because the servers may be the ones cut off. */
+export const maxIsolationHoldMs = 60_000
+
+/** How long an agent's address must be gone before the agent chooses another, and before its node fails. */
+export const lostAddressMs = { choose: 2 * step, fail: 8 * step }
+
+/** For the nodes of a restored snapshot. */
+export const awaitedNodeMs = {
+  /** The interval of the probes. */
+  probe: 2 * step,
+  /** A port must refuse connections for this long, since an agent cannot announce its restart while no server runs. */
+  portClosed: 6 * step,
+  /** After a restart, a server waits at least this long for a node, because the time of day may have jumped. */
+  minWait: 60 * step,
+}
+
+/**
+ * When a server counts as overloaded. `late`: the delay of one timer, at which heartbeats and probes start to time out.
+ * `lag`: the average delay of its timers. `accept`: how long connections have been waiting to be accepted.
+ */
+export const overloadMs = { late: 500, lag: 60, accept: 250 }
+
+/** Bounds on the time for which the callers of a busy server hold back the work that can wait. */
+export const busyRetryMs = { min: 250, max: 2000 }
+
 /** The durations that grow with the cluster. */
 export interface Timings {
   readonly leaseMs: number
+  /** Whether the cluster has more than {@link smallClusterSize} members, so that its agents can overload a server. */
+  readonly isLargeCluster: boolean
   /** The heartbeat interval, which tolerates two lost heartbeats. */
   readonly heartbeatMs: Duration
   /** How long a liveness marker lasts without a heartbeat. */
@@ -61,7 +92,7 @@ export interface Timings {
   /** How long after a renewal it accepts heartbeats without another, which a partitioned server cannot get. */
   readonly renewalValidMs: number
   /** How long after an overload the silence of an agent is excused. */
-  readonly holdMs: number
+  readonly overloadHoldMs: number
   /** The interval of the status lines of a view stream. */
   readonly statusMs: number
   /** What agents add to their timeouts and retry delays, because thousands may arrive at once; 0 in a small cluster. */
@@ -84,7 +115,7 @@ export interface Timings {
   /** How long an agent spares a busy server the work that can wait. */
   readonly deferMs: number
   /** How long an agent waits for a server that is busy or starting before it also connects to the others. */
-  readonly graceMs: number
+  readonly recoveryWaitMs: number
   /** How long heartbeats fail before an agent queries other agents for servers. */
   readonly searchMs: number
   /** How long a new connection may wait in a peer's accept queue. */
@@ -99,12 +130,13 @@ export function timings(leaseMs: number): Timings {
   const failoverMs = leaseMs / 2
   return {
     leaseMs,
+    isLargeCluster: leaseMs > shortestLeaseMs,
     heartbeatMs: milliseconds(leaseMs / 3),
     markerMs: milliseconds(leaseMs - fixedTimings.suspicionMs),
     groupLeaseMs: milliseconds(1.25 * leaseMs - fixedTimings.suspicionMs),
     renewalMs: leaseMs / 8,
     renewalValidMs: leaseMs / 4,
-    holdMs: leaseMs / 2,
+    overloadHoldMs: leaseMs / 2,
     statusMs: leaseMs / 8,
     slackMs,
     failoverMs,
@@ -117,7 +149,7 @@ export function timings(leaseMs: number): Timings {
     heartbeatTimeoutMs: 2.5 * step + slackMs,
     maxBackoffMs: leaseMs / 3,
     deferMs: leaseMs / 4,
-    graceMs: 4 * slackMs,
+    recoveryWaitMs: 4 * slackMs,
     searchMs: failoverMs + 8 * slackMs,
     patienceMs: leaseMs + 12 * step,
     silenceMs: leaseMs + 52 * step,

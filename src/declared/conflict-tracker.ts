@@ -5,7 +5,7 @@ import { firstDifference, outlineOf, parseOutline, sortedEntries, type Outline }
 import type { RoundLoop } from './round-loop.js'
 
 /** Files that differ are reported after this long, since they do not reach all servers at the same moment. */
-const graceMs = 3000
+const conflictReportDelayMs = 3000
 /** They are compared entry by entry after this long, which leaves time for that before the report. */
 const compareAfterMs = 1000
 
@@ -40,7 +40,7 @@ export class ConflictTracker {
   }
 
   /** How the files differ, if they have for at least `ms`. */
-  lasting(ms = graceMs): LastingConflict | undefined {
+  lasting(ms = conflictReportDelayMs): LastingConflict | undefined {
     const hasLasted = this.#deps.clock.monotonic() - this.#seenAt >= ms
     return this.#conflict !== undefined && hasLasted ? { ...this.#conflict, first: this.#first } : undefined
   }
@@ -51,7 +51,7 @@ export class ConflictTracker {
     const { clock } = this.#deps
     if (this.#conflict === undefined) this.#seenAt = clock.monotonic()
     this.#conflict = found && { ...found, since: this.#conflict?.since ?? clock.now() }
-    return found !== undefined && this.#loop.hasPassed(this.#seenAt + graceMs) ? found : undefined
+    return found !== undefined && this.#loop.hasPassed(this.#seenAt + conflictReportDelayMs) ? found : undefined
   }
 
   /** Takes the next step toward the first entry that differs, or withdraws the outline once the files agree. */

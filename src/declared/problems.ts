@@ -17,10 +17,10 @@ export function problemsOf(
   reconciler: Reconciler,
   failures: readonly Failure[],
   caller: Caller,
-  graceMs?: number,
+  conflictReportDelayMs?: number,
 ): readonly Problem[] {
   const { kind } = reconciler
-  const conflict = reconciler.conflict(graceMs)
+  const conflict = reconciler.conflict(conflictReportDelayMs)
   const problems = failureProblems(kind, failures, caller)
   if (conflict === undefined) return problems
   const { first, cause, ...rest } = conflict

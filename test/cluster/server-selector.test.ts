@@ -98,7 +98,7 @@ void t.test('in a large cluster, an agent waits for a starting server before it 
   await clock.advance(1000)
   set(['stale', 'current', 'current'])
   while (order() === '') await clock.advance(100)
-  await clock.advance(timingsOf(2500).graceMs - 200)
+  await clock.advance(timingsOf(2500).recoveryWaitMs - 200)
   t.equal(order(), 'a')
   await clock.advance(timingsOf(2500).maxBackoffMs)
   t.equal(order(), 'ba')

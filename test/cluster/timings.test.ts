@@ -37,7 +37,8 @@ void t.test('in a small cluster, an agent leaves a silent or stale server within
 for (const size of sizes)
   void t.test(`the timings for ${size} members let a healthy agent stay alive`, async t => {
     const { leaseMs, markerMs, groupLeaseMs, heartbeatMs, heartbeatTimeoutMs, ...timings } = timingsOf(size)
-    const { renewalMs, renewalValidMs, checkMs, slowMs, recheckMs, failoverMs, maxBackoffMs, holdMs, deferMs } = timings
+    const { renewalMs, renewalValidMs, checkMs, slowMs, recheckMs, failoverMs, maxBackoffMs, overloadHoldMs, deferMs } =
+      timings
     const beat = heartbeatMs * (1 + heartbeatJitter)
     t.equal(markerMs + fixedTimings.suspicionMs, leaseMs, 'probes do not delay a failure')
     t.ok(2 * beat < markerMs, 'a lost heartbeat raises no suspicion')
@@ -46,11 +47,14 @@ for (const size of sizes)
     t.strictSame(ascending({ renewalMs, renewalValidMs, heartbeatMs }), [])
     t.strictSame(ascending({ recheckMs, slowMs, heartbeatTimeoutMs, failoverMs }), [], 'the check decides first')
     t.ok(checkMs > 0 && checkMs + slowMs < failoverMs)
-    t.ok(Math.max(beat, maxBackoffMs) < holdMs, 'a hold lasts until every agent has tried again')
+    t.ok(Math.max(beat, maxBackoffMs) < overloadHoldMs, 'a hold lasts until every agent has tried again')
     t.ok(maxBackoffMs + 2 * deferMs < leaseMs, 'an agent that a busy server defers twice returns within a lease')
-    const { graceMs, searchMs, connectMs, patienceMs, silenceMs } = timings
-    t.ok(graceMs < failoverMs, 'waiting for one server at most doubles the time to leave it')
-    t.ok(failoverMs + graceMs <= searchMs, 'an agent checks the servers that it knows before it searches for others')
+    const { recoveryWaitMs, searchMs, connectMs, patienceMs, silenceMs } = timings
+    t.ok(recoveryWaitMs < failoverMs, 'waiting for one server at most doubles the time to leave it')
+    t.ok(
+      failoverMs + recoveryWaitMs <= searchMs,
+      'an agent checks the servers that it knows before it searches for others',
+    )
     t.strictSame(ascending({ connectMs, leaseMs, patienceMs, silenceMs }), [], 'a connection outlasts a lease')
   })
 

@@ -6,6 +6,7 @@ import { errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import { persistAddressChoice, readAddressChoice, unknownAddress } from './address-file.js'
+import { lostAddressMs } from '../../cluster/timings.js'
 
 type AddressSettings = Pick<Settings, 'advertiseAddr' | 'advertiseAddrWan' | 'addresses' | 'dataDir'> & {
   readonly cluster: Pick<Settings['cluster'], 'lanBind' | 'wanBind'>
@@ -32,8 +33,6 @@ export interface AddressWatchDeps {
 
 const pollMs = 1000
 const retryMs = 3000
-/** How long an address must be gone before the agent chooses another, and before its node fails, in ms. */
-const graceMs = { choose: 2000, fail: 8000 }
 
 /**
  * Notices when the machine loses an address that the agent advertises or binds for the cluster. An address that the
@@ -69,11 +68,11 @@ export class AddressWatch {
 
   /** Whether the advertised address has been gone for too long to wait for it. */
   get isLost(): boolean {
-    return this.#goneMs >= graceMs.fail && this.#lost.includes(this.#advertised)
+    return this.#goneMs >= lostAddressMs.fail && this.#lost.includes(this.#advertised)
   }
 
   readonly problems = (): readonly Problem[] =>
-    (this.#goneMs < graceMs.fail ? [] : this.#lost).map(address => ({
+    (this.#goneMs < lostAddressMs.fail ? [] : this.#lost).map(address => ({
       code: 'address-lost',
       subject: address,
       cause: `this machine no longer has the address ${address}${this.isLost ? ', so its node has failed' : ''}`,
@@ -122,7 +121,7 @@ export class AddressWatch {
     const advertised = present.find(({ address }) => address === this.#advertised)
     if (advertised !== undefined && this.#local.has(advertised.address)) this.#persist(this.#choiceWith(advertised))
     const mayBeSecondChoice = history.hasChangedAddress || this.#choice?.previous !== undefined
-    const shouldChoose = this.#lost.length === 0 ? mayBeSecondChoice : this.#goneMs >= graceMs.choose
+    const shouldChoose = this.#lost.length === 0 ? mayBeSecondChoice : this.#goneMs >= lostAddressMs.choose
     const names = present.map(({ address }) => address)
     if (shouldChoose && !sameData(names, this.#chosenFrom)) {
       this.#chosenFrom = names

@@ -56,8 +56,8 @@ export function openClientDns(
       return pool.isDown || pool.clusterChange.remainingMs > 0
     },
   }
-  pool.clusterChange.onStart(holdMs => {
-    for (const open of deps.views.all.values()) open.hold(holdMs)
+  pool.clusterChange.onStart(previousDataMs => {
+    for (const open of deps.views.all.values()) open.hold(previousDataMs)
   })
   return {
     persisted: persistViews(deps, permissions, datacenter => (datacenter === '' ? views : remote.open(datacenter))),

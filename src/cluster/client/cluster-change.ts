@@ -2,7 +2,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
 
 /** The other agents get 30 s to register, after the few that this one needs to connect. */
-const minHoldMs = 35_000
+const minPreviousDataMs = 35_000
 
 /**
  * The time after a client agent has moved to another cluster. That catalog may be new and still nearly empty, so the
@@ -10,7 +10,7 @@ const minHoldMs = 35_000
  */
 export class ClusterChange {
   readonly #clock: Clock
-  readonly #listeners: ((holdMs: number) => void)[] = []
+  readonly #listeners: ((previousDataMs: number) => void)[] = []
   #left: string | undefined
   #last: { readonly id: string; readonly since: number; readonly until: number } | undefined
 
@@ -23,7 +23,7 @@ export class ClusterChange {
     return this.#last === undefined ? 0 : Math.max(0, this.#last.until - this.#clock.monotonic())
   }
 
-  onStart(listener: (holdMs: number) => void): void {
+  onStart(listener: (previousDataMs: number) => void): void {
     this.#listeners.push(listener)
   }
 
@@ -33,10 +33,10 @@ export class ClusterChange {
    * @param from the ID of the cluster that the agent leaves
    */
   start(id: string, leaseMs: number, from?: string): void {
-    const holdMs = id === this.#left ? 0 : Math.max(minHoldMs, 2 * leaseMs)
+    const previousDataMs = id === this.#left ? 0 : Math.max(minPreviousDataMs, 2 * leaseMs)
     this.#left = from
-    this.#last = { id, since: this.#clock.now(), until: this.#clock.monotonic() + holdMs }
-    for (const listener of this.#listeners) listener(holdMs)
+    this.#last = { id, since: this.#clock.now(), until: this.#clock.monotonic() + previousDataMs }
+    for (const listener of this.#listeners) listener(previousDataMs)
   }
 
   problems(): readonly Problem[] {

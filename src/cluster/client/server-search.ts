@@ -52,7 +52,7 @@ export class ServerSearch {
       .map(({ address, port }) => hostPort(address, port))
     const remembered = [...new Set([...listed, ...(knownAddresses?.members ?? [])])]
     // After a restart, only the persisted lease shows that the cluster is large.
-    const isLarge = cache.isSample || (listed.length === 0 && pool.timings.slackMs > 0)
+    const isLarge = cache.isSample || (listed.length === 0 && pool.timings.isLargeCluster)
     const members = shuffled(remembered, random).slice(0, isLarge ? searchedMembers.sample : searchedMembers.all)
     const given = [...new Set([...startJoin, ...retryJoin, ...(knownAddresses?.joined ?? [])])]
     for (const outcome of await Promise.allSettled([join(given), joiner.queryRemembered(members)]))

@@ -5,7 +5,7 @@ import { untilClosed } from '../../lib/async/until-closed.js'
 import { chunks } from '../../lib/data/chunks.js'
 import { errorMessage } from '../../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import { maxAbsenceMs } from '../../model/catalog/health.js'
+import { awaitedNodeMs, maxAbsenceMs } from '../timings.js'
 import type { LeaderTask } from './types.js'
 
 export interface AwaitedTaskDeps {
@@ -18,11 +18,6 @@ export interface AwaitedTaskDeps {
   readonly log: Logger
 }
 
-const roundMs = 2000
-/** A port must refuse connections for this long, since an agent cannot announce its restart while no server runs. */
-const closedMs = 6000
-/** What remains of a wait after a restart at least, in ms, because the time of day may have jumped. */
-const minWaitMs = 60_000
 const maxConnections = 128
 
 /** Times are monotonic milliseconds. */
@@ -48,7 +43,7 @@ export const awaitedTask =
           const reason = errorMessage(error)
           failures.log('warn', 'failed to remove a node of the restored snapshot; retrying', reason, { error: reason })
         }
-        await pause(clock, roundMs, closed)
+        await pause(clock, awaitedNodeMs.probe, closed)
       }
     })
 
@@ -72,12 +67,12 @@ async function checkAll(deps: AwaitedTaskDeps, waits: WeakMap<AwaitedNode, Wait>
 }
 
 const newWait = ({ until }: AwaitedNode, now: number, monotonic: number): Wait => ({
-  deadline: monotonic + Math.min(maxAbsenceMs, Math.max(minWaitMs, until - now)),
+  deadline: monotonic + Math.min(maxAbsenceMs, Math.max(awaitedNodeMs.minWait, until - now)),
   closedSince: undefined,
 })
 
 function reasonToRemove({ deadline, closedSince }: Wait, now: number): string | undefined {
-  if (closedSince !== undefined && now - closedSince >= closedMs) return 'its port refuses connections'
+  if (closedSince !== undefined && now - closedSince >= awaitedNodeMs.portClosed) return 'its port refuses connections'
   return now >= deadline ? 'its agent has not returned within ten minutes of the restore' : undefined
 }
 

@@ -1,16 +1,9 @@
 import type { Clock } from '../../lib/async/clock.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
-import { shortestTimings } from '../timings.js'
+import { busyRetryMs, overloadMs, shortestTimings } from '../timings.js'
 
-/**
- * Limits in ms. `late`: the delay of one timer at which heartbeats and probes start to time out. `lag`: the average
- * delay at which the server is busy. `accept`: how long connections may queue up before it is.
- */
-const limitMs = { late: 500, lag: 60, accept: 250 }
 /** The weight of a new sample in the average. One pause of the garbage collector stays below the limit. */
 const sampleWeight = 1 / 4
-/** Bounds on the time for which a busy server defers work, in ms. */
-const retryAfterMs = { min: 250, max: 2000 }
 
 export interface OverloadMonitorDeps {
   readonly stalls: StallClock
@@ -47,7 +40,7 @@ export class OverloadMonitor {
   /** How long the current overload has lasted, in milliseconds; 0 if there is none. */
   get durationMs(): number {
     const { since, at } = this.#overload
-    return this.#deps.clock.monotonic() - at < shortestTimings.holdMs ? at - since : 0
+    return this.#deps.clock.monotonic() - at < shortestTimings.overloadHoldMs ? at - since : 0
   }
 
   wasOverloadedWithin(ms: number): boolean {
@@ -59,13 +52,13 @@ export class OverloadMonitor {
   #sample(lateMs: number): void {
     const { acceptDelayMs, isLoaded, clock } = this.#deps
     const now = clock.monotonic()
-    this.#lagMs += sampleWeight * (Math.min(lateMs, limitMs.late) - this.#lagMs)
-    const isBusy = this.#lagMs >= limitMs.lag || acceptDelayMs() >= limitMs.accept
-    const { min, max } = retryAfterMs
+    this.#lagMs += sampleWeight * (Math.min(lateMs, overloadMs.late) - this.#lagMs)
+    const isBusy = this.#lagMs >= overloadMs.lag || acceptDelayMs() >= overloadMs.accept
+    const { min, max } = busyRetryMs
     this.#retryAfterMs = isBusy ? Math.round(Math.min(max, Math.max(min, 4 * this.#lagMs, acceptDelayMs()))) : 0
     if (!isLoaded()) this.#loadingAt = now
-    if (!isBusy && lateMs < limitMs.late) return
-    const continues = now - lateMs - this.#overload.at < shortestTimings.holdMs
+    if (!isBusy && lateMs < overloadMs.late) return
+    const continues = now - lateMs - this.#overload.at < shortestTimings.overloadHoldMs
     this.#overload = { since: continues ? this.#overload.since : now - lateMs, at: now }
   }
 }

@@ -89,7 +89,7 @@ class PooledRpcClient implements RpcClient {
       anyCluster: options.anyCluster === true,
       deferMs: mayDefer === true ? Math.min(this.timings.deferMs, timeout / 2) : 0,
       // A timeout closes the connection of a poll, which may have been deferred or have waited for that connection.
-      timeout: isContinuous && timeout > 0 ? timeout + this.timings.deferMs + this.timings.graceMs : timeout,
+      timeout: isContinuous && timeout > 0 ? timeout + this.timings.deferMs + this.timings.recoveryWaitMs : timeout,
       signal,
     })
     checkProtocol(response.header(headers.protocol), `the agent at ${address}`)

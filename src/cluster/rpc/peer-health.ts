@@ -53,8 +53,8 @@ export class PeerHealth {
 
   /** Whether it is busy, or has dropped a connection so recently that thousands of agents may be reconnecting. */
   get isCongested(): boolean {
-    const { slackMs, leaseMs } = this.#timings()
-    return this.isBusy || (slackMs > 0 && this.#clock.monotonic() - this.#disconnectedAt < leaseMs)
+    const { isLargeCluster, leaseMs } = this.#timings()
+    return this.isBusy || (isLargeCluster && this.#clock.monotonic() - this.#disconnectedAt < leaseMs)
   }
 
   /** Whether it has just sent a request to the other servers, because it is stopping or has lost its etcd. */

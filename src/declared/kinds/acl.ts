@@ -15,7 +15,7 @@ import { withoutRevoked, type RevocationFacts } from './acl-revocations.js'
 import { readJoinTokenFile, readSecretFile } from './secret-file.js'
 
 /** Grace period for the leader, whose files may be updated slightly later than this server's. */
-const graceMs = 10_000
+const leaderCatchUpMs = 10_000
 
 /**
  * `acl.declared`. The leader's files apply at once, so that a revocation is not held up. Only what was revoked before
@@ -123,7 +123,7 @@ export class DeclaredAcls implements DeclaredKind {
   /** The objects that only this server declares, or that the leader rejects. */
   failures(): readonly Failure[] {
     const { catalog, clock } = this.#deps
-    if (!catalog.loaded || clock.monotonic() - this.#changedAt < graceMs) return []
+    if (!catalog.loaded || clock.monotonic() - this.#changedAt < leaderCatchUpMs) return []
     return this.#entries
       .filter(({ definition }) => declaredLocation(catalog, definition.kind, declaredId(definition)) === undefined)
       .map(({ definition: { kind, name }, origin }) => ({

@@ -4,7 +4,7 @@ import type { RouteDeps } from '../deps.js'
 import { plainText } from '../response/api-response.js'
 
 /** How long, and how often, a request checks whether the agent has settled before it fails, in milliseconds. */
-const holdMs = { limit: 5000, poll: 50 }
+const settleWaitMs = { limit: 5000, poll: 50 }
 
 const settledParameter = /[?&]settled(?:[=&]|$)/
 
@@ -31,12 +31,12 @@ export function withSettledReads(
     } else if (state.ending === true || clock.monotonic() >= deadline) {
       response.writeHead(503, { 'Content-Type': plainText, 'Retry-After': '1' }).end(state.reason)
     } else
-      void pause(clock, holdMs.poll).then(() => {
+      void pause(clock, settleWaitMs.poll).then(() => {
         serve(request, response, deadline)
       })
   }
   return (request, response) => {
-    if (settledParameter.test(request.url ?? '')) serve(request, response, clock.monotonic() + holdMs.limit)
+    if (settledParameter.test(request.url ?? '')) serve(request, response, clock.monotonic() + settleWaitMs.limit)
     else handle(request, response)
   }
 }

@@ -55,7 +55,7 @@ export class StreamWatchdog {
     stream.isOverdue = silentMs >= overdueMs
     const isSuspect = stream.isOverdue && isInContact
     // In a large cluster, a new stream may be waiting for its connection.
-    const mayBeQueued = isBusy || (statusCount === 0 && rpc.timings.slackMs > 0)
+    const mayBeQueued = isBusy || (statusCount === 0 && rpc.timings.isLargeCluster)
     if (wasSuspect && isSuspect && (!mayBeQueued || silentMs >= overdueMs + rpc.timings.patienceMs)) {
       if (statusCount <= 3) this.#silenceLimit = Math.min(silenceLimit.max, 2 * this.#silenceLimit)
       stream.controller.abort()

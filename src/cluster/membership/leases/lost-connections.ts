@@ -42,7 +42,7 @@ export class LostConnections {
     if (lastHeartbeatAt === undefined || ttl <= shortestTimings.leaseMs) return
     const timer = clock.after(shortestTimings.markerMs, () => {
       this.#heartbeatTimers.delete(agent.id)
-      if (overload.wasOverloadedWithin(timings(ttl).holdMs)) return
+      if (overload.wasOverloadedWithin(timings(ttl).overloadHoldMs)) return
       if (leaseGroups.lastHeartbeatAt(agent.id) === lastHeartbeatAt) leaseGroups.expireEarly(agent.id)
     })
     this.#heartbeatTimers.set(agent.id, timer)

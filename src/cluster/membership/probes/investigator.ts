@@ -120,8 +120,8 @@ export class Investigator {
       id => agents.receivesHeartbeats(id) && (agents.lastHeartbeatAt(id) ?? Infinity) >= clock.monotonic() - recentMs,
     )
     const silent = ids.filter(id => !heartbeating.includes(id)).flatMap(id => catalog.members.get(id) ?? [])
-    const { holdMs, heartbeatMs } = timingsOf(catalog.members.count)
-    const wasOverloaded = (): boolean => overload.wasOverloadedWithin(holdMs)
+    const { overloadHoldMs, heartbeatMs } = timingsOf(catalog.members.count)
+    const wasOverloaded = (): boolean => overload.wasOverloadedWithin(overloadHoldMs)
     if (silent.length === 0)
       return {
         heartbeating,

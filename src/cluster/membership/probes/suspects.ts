@@ -1,6 +1,5 @@
 import type { Absence } from '../../../catalog/index.js'
-import { maxAbsenceMs } from '../../../model/catalog/health.js'
-import { fixedTimings, type Timings } from '../../timings.js'
+import { maxAbsenceMs, maxIsolationHoldMs, fixedTimings, type Timings } from '../../timings.js'
 
 /*
  * The leader's rules for suspects. `withFinding` applies the result of an investigation, and `nextStatus` decides on
@@ -19,8 +18,6 @@ export type Finding = 'heartbeating' | 'reached' | 'closed' | 'overloaded' | 'in
 export const isSilence = (finding: Finding): boolean => finding === 'dead' || finding === 'inconclusive'
 
 const { suspicionMs } = fixedTimings
-/** How long `inconclusive` findings can defer a failure, in milliseconds. */
-const maxDeferralMs = 60_000
 /** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
 const silentAfterMs = 2 * suspicionMs
 
@@ -41,7 +38,7 @@ export interface Suspect {
 export const newSuspect = (since: number): Suspect => ({
   since,
   deadline: since + suspicionMs,
-  maxDeadline: since + maxDeferralMs,
+  maxDeadline: since + maxIsolationHoldMs,
   finding: undefined,
   dueAt: since,
 })
@@ -62,7 +59,7 @@ export function withFinding(
     finding,
     dueAt: at + (finding === 'heartbeating' ? suspicionMs / 2 : heartbeatMs),
   }
-  if (finding === 'reached') return { ...next, deadline: at + leaseMs, maxDeadline: at + leaseMs + maxDeferralMs }
+  if (finding === 'reached') return { ...next, deadline: at + leaseMs, maxDeadline: at + leaseMs + maxIsolationHoldMs }
   if (finding !== 'inconclusive') return next
   return { ...next, deadline: Math.max(suspect.deadline, Math.min(at + leaseMs, suspect.maxDeadline)) }
 }
