@@ -1,31 +1,22 @@
-import {
-  applyStatusReport,
-  deregister,
-  memberLeft,
-  memberRestarting,
-  startSessionReaper,
-  type Catalog,
-} from '../../catalog/index.js'
+import { startSessionReaper, type Catalog } from '../../catalog/index.js'
 import { startTokenReaper } from '../../acl/store/index.js'
-import { errorMessage, MusterError } from '../../lib/errors.js'
-import { maxAbsenceMs } from '../../model/catalog/health.js'
-import type { StatusReport } from '../../model/catalog/status-report.js'
+import type { MusterError } from '../../lib/errors.js'
 import type { RpcServer } from '../rpc/index.js'
 import { raftAddress } from '../addresses.js'
 import type { JoinFailure } from '../join-failure.js'
 import type { ClusterOperator, Member, Membership, MemberStatus, RestartPlan, ServerInfo } from '../types.js'
-import { Investigator } from './probes/investigator.js'
+import { openInvestigator } from './open-investigator.js'
 import { registerProbeHandler } from './probes/probe.js'
 import { isCloneError } from '../clone-error.js'
 import { replacedAgent } from './clone-guard.js'
 import { registerMembershipHandlers } from './rpc-handlers.js'
 import { catalogAutopilotStore } from './autopilot-configuration.js'
-import { LeaseElection, singleServerElection, raftElection, type Election } from './election.js'
+import { electionOf, type Election } from './election.js'
 import { HeartbeatProcessor } from './leases/heartbeats.js'
-import { joinMembers, singleServerJoinError, externalEtcdJoinError } from './lan-join.js'
+import { joinLan, joinWan } from './server-join.js'
 import { livenessTask } from './liveness-task.js'
 import { NoRaftOperator } from './no-raft-operator.js'
-import { byName, preferredRecord, wanMember } from '../member-entries.js'
+import { byName, wanMember } from '../member-entries.js'
 import { machineFields } from './machine-fields.js'
 import { serverTags } from '../member-tags.js'
 import { MemberLists } from './member-lists.js'
@@ -33,14 +24,12 @@ import { OverloadMonitor } from './overload-monitor.js'
 import { removePreviousIds } from './previous-ids.js'
 import { membershipStats } from './membership-stats.js'
 import { LocalHeartbeat } from './leases/local-heartbeat.js'
-import { leftMemberTtl, reconcileTask } from './reconcile-task.js'
-import { RefutedLeaves } from './refuted-leaves.js'
+import { reconcileTask } from './reconcile-task.js'
+import { Departures } from './departures.js'
 import { renewAtLeader } from './session-renewals.js'
 import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 import type { Cause } from '../../model/changes.js'
-
-const agentLeft: Cause = { reason: 'its agent left the cluster' }
 
 /**
  * A server's side of cluster membership. Members are catalog records, alive while heartbeats renew their leases. One
@@ -58,8 +47,7 @@ export class ClusterMembership implements Membership {
   readonly #localHeartbeat: LocalHeartbeat
   readonly #lists: MemberLists
   readonly #overload: OverloadMonitor
-  /** Live members that briefly show as `leaving` after a force-leave. */
-  readonly #refuted: RefutedLeaves
+  readonly #departures: Departures
   /** When this server started accepting heartbeats, in monotonic milliseconds. */
   #startedAt = 0
   #status: Extract<MemberStatus, 'alive' | 'leaving' | 'left'> = 'alive'
@@ -69,7 +57,7 @@ export class ClusterMembership implements Membership {
     this.#options = options
     this.#catalog = catalog
     this.#lists = new MemberLists(options, () => this.#status)
-    this.#refuted = new RefutedLeaves(clock)
+    this.#departures = new Departures(options)
     this.#overload = new OverloadMonitor({
       stalls,
       acceptDelayMs: () => options.calls?.server.acceptDelayMs ?? 0,
@@ -91,7 +79,7 @@ export class ClusterMembership implements Membership {
       random,
       replacedAgent: beat => replacedAgent(guard, beat),
     })
-    const investigate = this.#setUpInvestigator()
+    const investigate = openInvestigator(options, this.#lists, { agents: this.#heartbeats.agents, overload })
     const guard = { ...deps, investigate, agentRpc: options.calls?.agentRpc ?? options.calls?.client }
     this.#localHeartbeat = new LocalHeartbeat({ beat: () => this.#beat(), clock, random, log })
     this.#leaderTasks = new LeaderTasks({
@@ -151,7 +139,7 @@ export class ClusterMembership implements Membership {
   }
 
   members(): readonly Member[] {
-    return this.#refuted.apply(this.#lists.all())
+    return this.#departures.refuted.apply(this.#lists.all())
   }
 
   /** Returns the status of the server with this node ID. */
@@ -204,40 +192,12 @@ export class ClusterMembership implements Membership {
     })
   }
 
-  async join(addresses: readonly string[], wan: boolean): Promise<number> {
-    const { formation, self, calls, store } = this.#options
-    if (wan) return this.#joinWan(addresses)
-    if (formation !== undefined) return formation.join(addresses)
-    return joinMembers(addresses, {
-      self: self(),
-      client: calls?.agentRpc ?? calls?.client,
-      isMember: id => this.#catalog.members.get(id) !== undefined,
-      acceptsServers: store === 'single-server',
-      rejection: store === 'single-server' ? singleServerJoinError() : externalEtcdJoinError(),
-    })
+  join(addresses: readonly string[], wan: boolean): Promise<number> {
+    return (wan ? joinWan : joinLan)(this.#options, addresses)
   }
 
-  async forceLeave(name: string, prune: boolean, _token?: string, cause: Cause = {}): Promise<void> {
-    if (!this.#catalog.loaded) await this.#catalog.barrier()
-    const { self, formation } = this.#options
-    const record = preferredRecord(this.#catalog.members.named(bareName(name, self().datacenter)))
-    if (record === undefined) {
-      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', `agent: No node found with name '${name}'`, {
-        hint: '`muster members` lists the names of all members',
-      })
-    }
-    const { info, state, absence } = record
-    // As in Consul, a member that sends heartbeats refutes a forced leave. A client agent briefly shows as leaving.
-    if (info.id === self().id || state === 'leaving') return
-    if (state === 'alive' && absence === undefined) {
-      // Do not change a server's status, since other datacenters use it to choose servers.
-      if (!info.server) this.#refuted.add(info.id)
-      return
-    }
-    if (info.server) await formation?.remove(info.id, cause)
-    if (state === 'left' && !prune) return
-    // Without a TTL, the member is removed at once instead of being listed as left.
-    await this.#catalog.execute(memberLeft(info.id, prune ? undefined : leftMemberTtl), cause)
+  forceLeave(name: string, prune: boolean, _token?: string, cause: Cause = {}): Promise<void> {
+    return this.#departures.forceLeave(name, prune, cause)
   }
 
   async start(): Promise<void> {
@@ -252,15 +212,12 @@ export class ClusterMembership implements Membership {
   }
 
   async leave(): Promise<void> {
-    const { formation, self } = this.#options
+    const { formation } = this.#options
     this.#status = 'leaving'
     await this.#localHeartbeat.close()
     if (this.conflict !== undefined) return
     this.#leaderTasks.close()
-    if (this.#catalog.loaded || formation === undefined) {
-      await this.#catalog.execute(memberLeft(self().id, leftMemberTtl), agentLeft)
-      await this.#catalog.execute(deregister({ node: self().name }), agentLeft)
-    }
+    if (this.#catalog.loaded || formation === undefined) await this.#departures.removeSelf()
     this.#status = 'left'
     await formation?.leave()
   }
@@ -270,7 +227,7 @@ export class ClusterMembership implements Membership {
     if (this.#options.store === 'single-server' || !this.#catalog.loaded) return
     await this.#localHeartbeat.close()
     if (this.conflict !== undefined) return
-    await this.#markRestarting(this.#options.self().id, { grace, leaves: false })
+    await this.#departures.markRestarting(this.#options.self().id, { grace, leaves: false })
   }
 
   async close(): Promise<void> {
@@ -296,38 +253,6 @@ export class ClusterMembership implements Membership {
     )
   }
 
-  /** Returns the function that probes members whose leases have expired, to find out whether they are really dead. */
-  #setUpInvestigator(): Investigator['investigate'] {
-    const { calls, self, catalog, hostResponds, clock, log } = this.#options
-    if (calls === undefined) return members => Promise.resolve(members.map(() => 'dead'))
-    const { server, client, agentRpc = client } = calls
-    const otherServers = (): readonly ServerInfo[] =>
-      this.#lists.servers().flatMap(({ info, status }) => (status === 'alive' && info.id !== self().id ? info : []))
-    // The next probe brings a new report.
-    const onStatusReport = (id: string, report: StatusReport): void => {
-      catalog
-        .execute(applyStatusReport(id, report, clock.now()), {
-          reason: 'its agent reported this in response to a probe',
-        })
-        .catch((error: unknown) => {
-          log.debug('failed to apply the status report of a member', { id, error: errorMessage(error) })
-        })
-    }
-    const local = { catalog, agents: this.#heartbeats.agents, overload: this.#overload, onStatusReport }
-    const investigator = new Investigator({ ...local, otherServers, client, agentRpc, hostResponds, clock })
-    investigator.register(server)
-    return (members, recentMs) => investigator.investigate(members, recentMs)
-  }
-
-  /** Records an announced restart. With `leaves`, a member that does not return is marked as left instead of failed. */
-  async #markRestarting(id: string, { grace, leaves }: RestartPlan): Promise<void> {
-    const since = this.#options.clock.now()
-    const until = since + Math.min(grace, maxAbsenceMs)
-    await this.#catalog.execute(memberRestarting(id, { reason: 'restarting', since, until, leaves }), {
-      reason: 'its agent announced a restart',
-    })
-  }
-
   #registerHandlers(server: RpcServer): void {
     const { self, formation, probeKey, machine, log } = this.#options
     server.setLoad(() => this.#overload.retryAfterMs)
@@ -344,8 +269,8 @@ export class ClusterMembership implements Membership {
       isTaskLeader: () => this.#leaderTasks.active,
       hasLeft: () => this.#status === 'left',
       self,
-      leave: id => this.#removeMember(id),
-      restart: (id, plan) => this.#markRestarting(id, plan),
+      leave: id => this.#departures.markLeft(id),
+      restart: (id, plan) => this.#departures.markRestarting(id, plan),
       handlesHello: formation === undefined,
       log,
     })
@@ -363,37 +288,4 @@ export class ClusterMembership implements Membership {
     const isClone = isCloneError(this.conflict)
     return { info: self(), tags: serverTags(self(), expect), probeKey, isClone, ...machineFields(machine) }
   }
-
-  #joinWan(addresses: readonly string[]): Promise<number> {
-    const { wan, self } = this.#options
-    if (wan !== undefined) return wan.join(addresses)
-    const { wanAddress, ports } = self()
-    return joinMembers(addresses, {
-      self: { ...self(), address: wanAddress, ports: { ...ports, lan: ports.wan } },
-      client: undefined,
-      isMember: () => false,
-      rejection: new MusterError('CLUSTER_JOIN_FAILED', 'this agent is not part of a WAN pool', {
-        hint: 'the WAN port (ports.serf_wan) is disabled',
-      }),
-    })
-  }
-
-  async #removeMember(id: string): Promise<void> {
-    if (id === this.#options.self().id)
-      throw new MusterError('CLUSTER_UNKNOWN_MEMBER', 'a server cannot be made to leave by another agent', {
-        status: 400,
-      })
-    await this.#catalog.execute(memberLeft(id, leftMemberTtl), agentLeft)
-  }
 }
-
-function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
-  if (store === 'single-server') return singleServerElection(self)
-  if (store === 'external-etcd') return new LeaseElection({ self, catalog, clock, log })
-  if (formation === undefined) throw new TypeError('the raft store requires a formation')
-  return raftElection(formation, catalog, self)
-}
-
-/** Strips the datacenter suffix from a WAN member name. */
-const bareName = (name: string, datacenter: string): string =>
-  name.endsWith(`.${datacenter}`) ? name.slice(0, -datacenter.length - 1) : name

@@ -12,6 +12,7 @@ import type { Formation } from '../bootstrap/types.js'
 import { shortestTimings } from '../timings.js'
 import type { ServerInfo } from '../types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
+import type { MembershipOptions } from './types.js'
 
 /**
  * Elects the server that runs the leader tasks: work that one server does for all, such as marking members as failed
@@ -30,7 +31,7 @@ export interface Election {
 }
 
 /** A single server is always the leader. */
-export const singleServerElection = (self: () => ServerInfo): Election => ({
+const singleServerElection = (self: () => ServerInfo): Election => ({
   isLeader: true,
   isPermanent: true,
   leaderAddress: () => lanAddress(self()),
@@ -89,7 +90,7 @@ export interface LeaseElectionDeps {
  * An election among servers that share an external etcd. The first server to write the leased leader key
  * is the leader until its lease expires.
  */
-export class LeaseElection implements Election {
+class LeaseElection implements Election {
   readonly isPermanent = false
   readonly #deps: LeaseElectionDeps
   readonly #closed = closingController()
@@ -184,4 +185,12 @@ export class LeaseElection implements Election {
     if (await catalog.keepAlive(lease, leaderTtl)) this.#expiresAt = requestedAt + leaderTtl
     else this.#lease = undefined
   }
+}
+
+/** Returns the kind of election that a server's store requires. */
+export function electionOf({ store, self, formation, catalog, clock, log }: MembershipOptions): Election {
+  if (store === 'single-server') return singleServerElection(self)
+  if (store === 'external-etcd') return new LeaseElection({ self, catalog, clock, log })
+  if (formation === undefined) throw new TypeError('the raft store requires a formation')
+  return raftElection(formation, catalog, self)
 }

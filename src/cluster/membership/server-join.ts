@@ -4,9 +4,10 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { joinAddresses } from '../join.js'
 import { methods, readHelloResponse, type Hello } from '../server-messages.js'
 import type { AgentInfo } from '../types.js'
+import type { MembershipOptions } from './types.js'
 
 /** Dependencies for joining when the servers do not form their own Raft cluster. */
-export interface LanJoinDeps {
+interface LanJoinDeps {
   readonly self: AgentInfo
   readonly isMember: (id: string) => boolean
   /** If undefined, every address but this server's own is rejected. */
@@ -22,7 +23,7 @@ export interface LanJoinDeps {
  * join another. It may contact only itself, other members and agents without a cluster, which learn of this server that
  * way. Rejects with CLUSTER_JOIN_FAILED.
  */
-export function joinMembers(
+function joinMembers(
   addresses: readonly string[],
   { self, isMember, client, rejection, acceptsServers = false }: LanJoinDeps,
 ): Promise<number> {
@@ -52,13 +53,41 @@ export function joinMembers(
 }
 
 /** The join error of a single server, whose catalog cannot be merged with another. */
-export const singleServerJoinError = (): MusterError =>
+const singleServerJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it has its own catalog or belongs to another cluster', {
     hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
   })
 
 /** The join error of servers on an external etcd, where sharing that etcd defines the cluster. */
-export const externalEtcdJoinError = (): MusterError =>
+const externalEtcdJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it is not a member of this cluster', {
     hint: 'servers in a cluster must use the same etcd and prefix (store.etcd); client agents join a server, not the reverse',
   })
+
+/** Runs `muster join` on a server, and resolves to the number of agents that it joined. */
+export async function joinLan(options: MembershipOptions, addresses: readonly string[]): Promise<number> {
+  const { formation, self, calls, store } = options
+  if (formation !== undefined) return formation.join(addresses)
+  return joinMembers(addresses, {
+    self: self(),
+    client: calls?.agentRpc ?? calls?.client,
+    isMember: id => options.catalog.members.get(id) !== undefined,
+    acceptsServers: store === 'single-server',
+    rejection: store === 'single-server' ? singleServerJoinError() : externalEtcdJoinError(),
+  })
+}
+
+/** Like {@link joinLan}, for `muster join -wan`. */
+export async function joinWan(options: MembershipOptions, addresses: readonly string[]): Promise<number> {
+  const { wan, self } = options
+  if (wan !== undefined) return wan.join(addresses)
+  const { wanAddress, ports } = self()
+  return joinMembers(addresses, {
+    self: { ...self(), address: wanAddress, ports: { ...ports, lan: ports.wan } },
+    client: undefined,
+    isMember: () => false,
+    rejection: new MusterError('CLUSTER_JOIN_FAILED', 'this agent is not part of a WAN pool', {
+      hint: 'the WAN port (ports.serf_wan) is disabled',
+    }),
+  })
+}
