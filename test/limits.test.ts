@@ -10,7 +10,7 @@ import { readText } from './support/read-text.js'
  */
 const sources: Readonly<Record<string, string>> = {
   'URL and headers': 'config/resolve/http defaultHeaderBytes',
-  'URL and headers of a forwarded request': 'cluster/rpc/server maxHeaderBytes',
+  'URL and headers of a forwarded request': 'cluster/rpc/protocol maxHeaderBytes',
   'Path of a Unix socket': 'config/resolve/listeners maxSocketPathBytes',
   'Pipelined requests on a connection': 'http/server/pipeline-queue maxInFlight',
   'Request body, unless listed below': 'http/route defaultBodyLimit',
@@ -180,7 +180,12 @@ const sources: Readonly<Record<string, string>> = {
   'Agents that forward one request': 'cluster/rpc/protocol maxHops',
   "Response to an agent's own request to a server, as for a watch": 'cluster/rpc/client maxResponseBytes',
   'Client agents whose cache one server updates': 'cluster/client/views/view-hub maxStreams',
-  'Results in the cache of one client agent': 'cluster/client/views/view-messages maxViews',
+  '[Blocking queries](../sizing.md#when-there-are-too-many) that an agent forwards at once; one caller gets at most half':
+    'http/limits/watch-limit maxWatches',
+  'Blocking queries that an agent forwards to a server of 0.4.0 or earlier': 'compat/http1-pool maxBlocking.shared',
+  "Percentage of a server's JavaScript heap for the open requests of other agents, at 10 KiB each plus their size":
+    'cluster/rpc/server requestHeapPercent',
+  'Results that a server updates for one client agent': 'cluster/client/views/view-messages maxViews',
   'Keys in the keyring': 'lib/tls/keyring maxKeys',
   'Join tokens': 'acl/store/commands/join-token maxJoinTokens',
   'Services of a join token': 'model/acl/join-scope maxJoinServices',

@@ -244,7 +244,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
   problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates }))
-  rpc.server.serveApi(http.serve, http.serveBatched)
+  rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 
   // Reloads and new tokens reach every component.

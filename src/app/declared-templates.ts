@@ -90,7 +90,8 @@ export class DeclaredTemplates {
     const { agent, clock, lastGood, baselines, log } = this.#deps
     const persisted = new Map(baselines.all().map(({ path, text }) => [path, text]))
     return (this.#templates = new Templates({
-      api: (path, token, signal) => this.#get(withToken(path, token), signal),
+      api: (path, token, signal, destination = '') =>
+        this.#get(withToken(path, token), signal, `the template for ${destination}`),
       clock,
       lastGood,
       baselines: {
@@ -115,21 +116,21 @@ export class DeclaredTemplates {
    * The catalog lacks this node's own services and tags until the agent has settled, and while it leaves. Templates
    * must not see that, or every restart would shorten their files.
    */
-  async #get(path: string, signal: AbortSignal): ReturnType<HttpServer['get']> {
+  async #get(path: string, signal: AbortSignal, callerName: string): ReturnType<HttpServer['get']> {
     const { agent, api, clusterChange, clock } = this.#deps
     const current = (): Readiness => (listsInstances(path) ? agent.settled() : agent.readiness())
     if (!current().ready) await (this.#syncWait ??= this.#waitForSync())
-    const response = current().ready ? await api().get(path, signal) : undefined
+    const response = current().ready ? await api().get(path, signal, callerName) : undefined
     if (clusterChange !== undefined && clusterChange.remainingMs > 0) {
       await pause(clock, clusterChange.remainingMs, signal)
       signal.throwIfAborted()
-      return this.#get(path, signal)
+      return this.#get(path, signal, callerName)
     }
     const readiness = current()
-    if (readiness.ready) return response ?? this.#get(path, signal)
+    if (readiness.ready) return response ?? this.#get(path, signal, callerName)
     // A leave may fail, in which case the agent continues to run.
     if (readiness.ending === true) await pause(clock, syncWaitMs.limit, signal)
-    if (readiness.ending === true && !signal.aborted) return this.#get(path, signal)
+    if (readiness.ending === true && !signal.aborted) return this.#get(path, signal, callerName)
     throw new MusterError('NOT_READY', readiness.reason, { status: 503 })
   }
 

@@ -39,6 +39,8 @@ export const fixedTimings = {
   etcdTimeoutMs: 0.7 * step,
   /** How long a server may be silent before autopilot counts it as failed. */
   serverFailedMs: 15 * step,
+  /** When a connection is pinged: after a request that no input has followed, and else after its last input. */
+  pingAfterMs: { request: 0.5 * step, input: 15 * step },
   minBackoffMs: 0.1 * step,
   /** When an agent returns to its preferred server. The time is random, so that agents return one by one. */
   returnMs: { min: 30 * step, max: 120 * step },

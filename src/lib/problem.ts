@@ -26,6 +26,7 @@ export const problemSeverities = {
   'dns-serving-critical': 'warning',
   'request-flood': 'warning',
   'rate-limited': 'warning',
+  'watch-limit': 'error',
   'server-overloaded': 'warning',
   'not-enrolled': 'error',
   'no-servers': 'error',

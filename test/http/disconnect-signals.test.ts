@@ -1,11 +1,12 @@
 import { getEventListeners } from 'node:events'
 import t from 'tap'
 import { DisconnectSignals } from '../../src/http/server/disconnect-signals.js'
+import { systemClock } from '../../src/lib/async/clock.js'
 
 void t.test('in-process requests share one listener on the closing signal, which aborts them', async t => {
   const closing = new AbortController()
-  const signals = new DisconnectSignals(closing.signal)
-  const start = (): AbortSignal => signals.inProcess(new AbortController().signal).abortSignal
+  const signals = new DisconnectSignals(closing.signal, systemClock)
+  const start = () => signals.inProcess(new AbortController().signal).abortSignal
   const running = [start(), start()]
   t.equal(getEventListeners(closing.signal, 'abort').length, 1)
   t.notOk(running.some(({ aborted }) => aborted))
@@ -16,7 +17,7 @@ void t.test('in-process requests share one listener on the closing signal, which
 
 void t.test('a released in-process request is retained by neither its caller nor the server', async t => {
   const [closing, caller] = [new AbortController(), new AbortController()]
-  const { abortSignal, release } = new DisconnectSignals(closing.signal).inProcess(caller.signal)
+  const { abortSignal, release } = new DisconnectSignals(closing.signal, systemClock).inProcess(caller.signal)
   release()
   caller.abort()
   closing.abort()

@@ -21,7 +21,7 @@ async function server(
 ): Promise<Served & { readonly address: string; readonly stop: () => Promise<void> }> {
   const served = await serve(t, parts, options)
   const rpc = testRpcServer()
-  rpc.serveApi(served.server.serve, served.server.serveBatched)
+  rpc.serveApi(served.server.serve)
   await rpc.start()
   t.teardown(() => rpc.close())
   return { ...served, address: `127.0.0.1:${rpc.ports.lan}`, stop: () => rpc.close() }
@@ -425,3 +425,28 @@ void t.test('before the catalog loads, a cluster server reports no leader and a 
   loaded = true
   t.equal((await waiting).status, 200, 'the request is held until the catalog loads')
 })
+
+void t.test(
+  'a caller with too many blocking queries gets a 429 and is a problem, and others do not notice',
+  async t => {
+    const s1 = await server(t)
+    const client = await serve(t, clientSettings, { forward: { servers: to(calls(t), s1.address) }, maxWatches: 8 })
+    for (const value of ['first', 'second']) {
+      const target = `/v1/kv/a?raw&index=${String((await client.get('/v1/kv/a')).headers['x-consul-index'])}`
+      const watch = (caller: string) => client.server.get(target, new AbortController().signal, caller)
+      const heavy = Array.from({ length: 5 }, () => client.get(target))
+      t.match(await Promise.race(heavy), {
+        status: 429,
+        body: 'too many blocking queries',
+        headers: { 'retry-after': '5' },
+      })
+      const light = watch('a template')
+      t.equal((await client.put('/v1/kv/a', value)).body, 'true')
+      t.equal((await Promise.all([...heavy, light])).filter(({ body }) => body === value).length, 5)
+    }
+    t.strictSame(
+      client.server.problems().map(({ code, subject }) => [code, subject]),
+      [['watch-limit', '127.0.0.1']],
+    )
+  },
+)

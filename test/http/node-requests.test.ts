@@ -1,4 +1,4 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { ServedRequest, ServedResponse } from '../../src/lib/http/messages.js'
 import t, { type Test } from 'tap'
 import { upstreamRoute } from '../../src/cluster/index.js'
 import { createRpcClient } from '../../src/cluster/rpc/index.js'
@@ -7,8 +7,8 @@ import { testRpcServer } from '../support/rpc-server.js'
 import { serve } from './support/serve.js'
 
 /** An agent that forwards to one that records the requests, and responds as given. */
-async function open(t: Test, respond: (response: ServerResponse) => void) {
-  const received: IncomingMessage[] = []
+async function open(t: Test, respond: (response: ServedResponse) => void) {
+  const received: ServedRequest[] = []
   const other = testRpcServer()
   other.serveApi((request, response) => {
     received.push(request)
@@ -42,9 +42,10 @@ void t.test('a request for another node carries nothing that identifies the call
   t.match(received, [
     {
       url: '/v1/agent/service/maintenance/a%20b?node=c1&enable=true&reason=a%26b',
-      headers: { 'muster-decision': 'number 1', 'x-forwarded-for': '127.0.0.1', 'content-length': '0' },
+      headers: { 'muster-decision': 'number 1', 'x-forwarded-for': '127.0.0.1' },
     },
   ])
+  t.match(received, [{ complete: true, readableLength: 0 }], 'it has no body')
   t.notMatch(received[0]?.rawHeaders.join(), 'hush')
 })
 

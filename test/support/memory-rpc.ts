@@ -90,7 +90,7 @@ export class MemoryNetwork {
       return peer
     }
     const recordError = (to: string, error: unknown): never => {
-      if (isUnreachable(error) && !isTimeout(error)) health(to).recordFailure(new Error('connection refused'))
+      if (isUnreachable(error) && !isTimeout(error)) health(to).recordFailure((error.cause as Error).cause as Error)
       else if (!isUnreachable(error) && errorCode(error) !== 'CLUSTER_ABORTED') health(to).recordContact()
       throw error
     }
@@ -136,7 +136,7 @@ export class MemoryNetwork {
   ): Promise<unknown> {
     return new Promise((resolve, reject) => {
       if (signal?.aborted === true) {
-        reject(canceledError())
+        reject(canceledError)
         return
       }
       let sent = false
@@ -151,7 +151,7 @@ export class MemoryNetwork {
         })
       }
       const onAbort = (): void => {
-        fail(canceledError())
+        fail(canceledError)
       }
       const timer =
         timeout === 0
@@ -214,7 +214,7 @@ export class MemoryNetwork {
         reject(error)
       }
       signal.addEventListener('abort', () => {
-        fail(canceledError())
+        fail(canceledError)
       })
       this.#transmit(from, to, () => {
         const endpoint = this.#endpoints.get(to)

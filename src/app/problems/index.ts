@@ -50,6 +50,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     viewProblems(deps.views.all, settings.datacenter, clock),
     dnsProblems(deps.dns),
     () => deps.http.problems(),
+    () => deps.rpc.server.problems(),
     unusedCatalogProblems(deps.previousStore),
     moveProblems(deps.moveFailures, settings.nodeName),
   ]

@@ -35,6 +35,7 @@ const topics: ReadonlyMap<string, string> = new Map(
     'sync': 'sync',
     'template': 'template',
     'views': 'cache',
+    'watch': 'requests',
   } satisfies Record<TopicKey<ProblemCode>, string>),
 )
 

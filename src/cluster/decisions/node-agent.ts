@@ -81,7 +81,10 @@ export const decideRemotely =
   (pool: Pick<ServerPool, 'call'>): NodeAgentDeps['decide'] =>
   async (secret, request) => {
     try {
-      return longText(await pool.call(decisionMethods.decide, request, { token: secret, mayRetry: true }), 'decision')
+      return longText(
+        await pool.call(decisionMethods.decide, request, { token: secret, mayRetry: true, isForApplication: true }),
+        'decision',
+      )
     } catch (error) {
       if (isUnreachable(error) || errorCode(error) === 'CLUSTER_NO_SERVERS')
         throw new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', {

@@ -1,14 +1,12 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
-import { laneOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
+import { findHeader, kindOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
 import type { PeerHealth } from './peer-health.js'
-import { RequestBatcher } from './request-batcher.js'
-import { Pools, type PoolsDeps } from './pools.js'
+import { Peers, type PeersDeps } from './peers.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
 import { proxy } from './proxy.js'
 import { readLines } from './read-lines.js'
@@ -20,13 +18,15 @@ import type {
   ProxyOptions,
   RpcClient,
 } from './types.js'
-import { canceledError, unreachable } from './unreachable.js'
+import { canceledError, exceedsLimit, unreachable } from './unreachable.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 
 /*
  * The client for RPCs (JSON over HTTP) and forwarded HTTP API requests to other agents.
  */
 
-export interface RpcClientOptions extends PoolsDeps {
+export interface RpcClientOptions extends PeersDeps {
   /**
    * Returns the proof (an HMAC) that an RPC comes from a server of this cluster, or '' for none. Absent unless this
    * agent is a server.
@@ -35,13 +35,13 @@ export interface RpcClientOptions extends PoolsDeps {
 }
 
 const defaultTimeout = 5000
-/** RPCs with a longer timeout use the lane for long requests. */
+/** RPCs with a longer timeout do not share the connection of the heartbeats. */
 const longTimeoutThresholdMs = 10_000
 /** Maximum RPC response size; enough for a node with tens of thousands of entries. */
 const maxResponseBytes = 64 * 1024 * 1024
 
 /** Creates an RPC client that connects to other agents on demand. */
-export const createRpcClient = (options: RpcClientOptions): RpcClient => new PooledRpcClient(options)
+export const createRpcClient = (options: RpcClientOptions): RpcClient => new PeerRpcClient(options)
 
 interface BufferedRequest extends OutgoingRequest {
   readonly address: string
@@ -49,7 +49,7 @@ interface BufferedRequest extends OutgoingRequest {
   readonly reserve?: InternalRequest['reserve']
   /** Milliseconds; 0 means no timeout. */
   readonly timeout: number
-  readonly signal: AbortSignal | undefined
+  readonly signal: AbortSignalLike | undefined
 }
 
 interface BufferedResponse {
@@ -58,10 +58,8 @@ interface BufferedResponse {
   readonly body: string
 }
 
-class PooledRpcClient implements RpcClient {
-  readonly #pools: Pools
-  readonly #reads: RequestBatcher
-  readonly #writes: RequestBatcher
+class PeerRpcClient implements RpcClient {
+  readonly #peers: Peers
   readonly #clock: Clock
   readonly #prove: RpcClientOptions['prove']
   readonly #guard: RpcClientOptions['guard']
@@ -70,25 +68,24 @@ class PooledRpcClient implements RpcClient {
     this.#clock = deps.clock
     this.#prove = prove
     this.#guard = deps.guard
-    this.#pools = new Pools(deps)
-    this.#reads = new RequestBatcher(this.#pools, deps.clock, 'reads')
-    this.#writes = new RequestBatcher(this.#pools, deps.clock, 'writes')
+    this.#peers = new Peers(deps)
   }
 
   /** Sends an RPC and resolves with its parsed response. */
   async call(address: string, method: string, body: unknown, options: RpcCallOptions = {}): Promise<unknown> {
     const { signal, timeout = defaultTimeout, token = '', isContinuous = false, mayRetry = false, mayDefer } = options
+    const isLong = options.isForApplication === true || timeout === 0 || timeout > longTimeoutThresholdMs
     const response = await this.#request({
       address,
       method: 'POST',
       path: methodPath + method,
       body: body === undefined ? '' : JSON.stringify(body),
       headers: [...protocolHeader, 'content-type', 'application/json', ...this.#credentials(method, body, token)],
-      lane: isContinuous ? 'continuous' : timeout === 0 || timeout > longTimeoutThresholdMs ? 'long' : 'short',
+      kind: isContinuous ? 'continuous' : isLong ? 'long' : 'short',
       isRepeatable: mayRetry,
       anyCluster: options.anyCluster === true,
       deferMs: mayDefer === true ? Math.min(this.timings.deferMs, timeout / 2) : 0,
-      // A timeout closes the connection of a poll, which may have been deferred or have waited for that connection.
+      // A poll may have been deferred, or have waited for its connection.
       timeout: isContinuous && timeout > 0 ? timeout + this.timings.deferMs + this.timings.recoveryWaitMs : timeout,
       signal,
     })
@@ -103,26 +100,18 @@ class PooledRpcClient implements RpcClient {
   /** Forwards a client's HTTP API request and writes the response. Resolves to false if the agent is unreachable. */
   proxy(
     address: string,
-    request: IncomingMessage,
-    response: ServerResponse,
+    request: ServedRequest,
+    response: ServedResponse,
     options: ProxyOptions = {},
   ): Promise<boolean> {
-    const sendUnbatched = (): Promise<boolean> => proxy(this.#pools, address, request, response, options)
-    if (options.mayBatch !== true) return sendUnbatched()
-    return (request.method === 'GET' ? this.#reads : this.#writes).send(
-      address,
-      request,
-      response,
-      options,
-      sendUnbatched,
-    )
+    return proxy(this.#peers, address, request, response, options)
   }
 
   /** Sends an HTTP API request that this agent makes itself, and buffers the response. */
   async request(
     address: string,
-    { method, target, body, headers: extraHeaders = [], reserve, mayDefer }: InternalRequest,
-    signal: AbortSignal,
+    { method, target, body, headers: extraHeaders = [], reserve, mayDefer, hasFewWatches = false }: InternalRequest,
+    signal: AbortSignalLike,
   ): Promise<InternalResponse> {
     const response = await this.#request({
       address,
@@ -130,9 +119,10 @@ class PooledRpcClient implements RpcClient {
       path: target,
       body: body ?? null,
       headers: [...protocolHeader, headers.hops, '1', ...extraHeaders],
-      lane: laneOf(method, target),
+      kind: kindOf(method, target),
       isRepeatable: method === 'GET',
       deferMs: mayDefer === true ? this.timings.deferMs : 0,
+      hasFewWatches,
       reserve,
       timeout: 0,
       signal,
@@ -165,10 +155,10 @@ class PooledRpcClient implements RpcClient {
     { token = '', mayRetry = false, mayDefer }: RpcStreamOptions = {},
   ): Promise<void> {
     return readLines(
-      this.#pools,
+      this.#peers,
       address,
       {
-        lane: 'continuous',
+        kind: 'continuous',
         isRepeatable: mayRetry,
         deferMs: mayDefer === true ? this.timings.deferMs : 0,
         method: 'POST',
@@ -182,26 +172,26 @@ class PooledRpcClient implements RpcClient {
   }
 
   longPollAddresses(): readonly string[] {
-    return this.#pools.longPollAddresses()
+    return this.#peers.longPollAddresses()
   }
 
   interrupt(address: string, all: boolean): void {
-    this.#pools.interrupt(address, all)
+    this.#peers.interrupt(address, all)
   }
 
   health(address: string): PeerHealth {
-    return this.#pools.health(address)
+    return this.#peers.health(address)
   }
 
   get timings(): Timings {
-    return this.#pools.timings
+    return this.#peers.timings
   }
   set timings(timings: Timings) {
-    this.#pools.timings = timings
+    this.#peers.timings = timings
   }
 
   close(): void {
-    this.#pools.close()
+    this.#peers.close()
   }
 
   /** Returns the headers that identify the caller. */
@@ -214,7 +204,7 @@ class PooledRpcClient implements RpcClient {
   }
 
   #request(request: BufferedRequest): Promise<BufferedResponse> {
-    const { address, lane, timeout, signal } = request
+    const { address, kind, timeout, signal } = request
     return new Promise((resolve, reject) => {
       const finish = (): void => {
         timer?.cancel()
@@ -227,13 +217,13 @@ class PooledRpcClient implements RpcClient {
         reject(error)
       }
       const onAbort = (): void => {
-        fail(canceledError(), lane === 'short')
+        fail(canceledError, kind === 'short')
       }
       const onTimeout = (): void => {
         const reason = new MusterError('CLUSTER_TIMEOUT', `no answer within ${timeout} ms`)
-        fail(unreachable(address, inFlight.hasConnection, reason), lane !== 'continuous')
+        fail(unreachable(address, inFlight.hasConnection, reason), kind !== 'continuous')
       }
-      if (signal?.aborted === true) throw canceledError()
+      if (signal?.aborted === true) throw canceledError
       const timer = timeout === 0 ? undefined : afterInput(this.#clock, timeout, onTimeout)
       signal?.addEventListener('abort', onAbort)
       const collector = new ResponseCollector(
@@ -242,18 +232,16 @@ class PooledRpcClient implements RpcClient {
           resolve(response)
         },
         (error, mayHaveBeenSent) => {
-          fail(isTooLarge(error) ? error : unreachable(address, mayHaveBeenSent, error), !isTooLarge(error))
+          fail(exceedsLimit(error) ? error : unreachable(address, mayHaveBeenSent, error), !exceedsLimit(error))
         },
         request.reserve,
       )
-      const inFlight = this.#pools.send(address, request, collector)
+      const inFlight = this.#peers.send(address, request, collector)
     })
   }
 }
 
 const protocolHeader = [headers.protocol, protocolRange]
-
-const isTooLarge = (error: Error): boolean => error instanceof MusterError && error.code.endsWith('_TOO_LARGE')
 
 class ResponseCollector implements ResponseListener {
   readonly #done: (response: BufferedResponse) => void
@@ -295,10 +283,7 @@ class ResponseCollector implements ResponseListener {
     this.#done({ status: this.#status, header: this.#header, body: Buffer.concat(this.#chunks).toString() })
   }
 
-  readonly #header = (name: string): string | undefined => {
-    const at = this.#headers.findIndex((one, i) => i % 2 === 0 && one.toLowerCase() === name)
-    return at < 0 ? undefined : this.#headers[at + 1]
-  }
+  readonly #header = (name: string): string | undefined => findHeader(this.#headers, name)
 
   failed(error: Error, mayHaveBeenSent: boolean): void {
     this.#failed(error, mayHaveBeenSent)

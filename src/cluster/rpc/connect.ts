@@ -3,10 +3,12 @@ import { afterInput } from '../../lib/async/after-input.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { dial, startTls, type DialTls } from '../../lib/net/dial.js'
-import { parseHostPort, type HostPort } from '../../lib/net/host-port.js'
+import { hostPort, parseHostPort, type HostPort } from '../../lib/net/host-port.js'
 import type { AgentIdentity, Trusted } from '../../lib/tls/index.js'
 import type { Timings } from '../timings.js'
 import { unpinned } from './pinned-address.js'
+import { requestUpgrade } from './multiplex/upgrade.js'
+import { multiplexProtocol } from './protocol.js'
 
 /** This agent's identity and the peers it accepts, so that requests for servers reach only servers. */
 export interface RpcSecurity {
@@ -22,14 +24,20 @@ export interface ConnectDeps {
 
 type Timeouts = Pick<Timings, 'connectMs' | 'patienceMs'>
 
+export interface NewConnection {
+  readonly socket: Socket
+  /** False if the peer runs an earlier release, which speaks only HTTP/1.1. */
+  readonly isMultiplexed: boolean
+}
+
 /** @param isAccepted whether the peer's host has accepted the TCP connection */
-type Connected = (outcome: Socket | Error, isAccepted: boolean) => void
+type Connected = (outcome: NewConnection | Error, isAccepted: boolean) => void
 
 /**
  * Opens a connection to another agent, with mutual TLS if `secured`. Calls `done` once, unless the returned function
  * cancels the attempt first.
- * @param timeouts `connectMs` is for TCP's handshake. That of TLS may take `patienceMs`: the connection then waits in
- * the peer's accept queue, and another attempt would only join the end of it.
+ * @param timeouts `connectMs` is for TCP's handshake. That of the agents may take `patienceMs`: the connection then
+ * waits in the peer's accept queue, and another attempt would only join the end of it.
  */
 export function connect(deps: ConnectDeps, address: string, timeouts: Timeouts, done: Connected): () => void {
   const attempt = new ConnectionAttempt(deps, timeouts, done)
@@ -63,7 +71,7 @@ class ConnectionAttempt {
       this.#failAfter(this.#timeouts.connectMs, 'connection')
       this.#hangUp = dial(to, outcome => {
         if (outcome instanceof Error) this.#finish(outcome)
-        else this.#secure(outcome.setKeepAlive(true, keepAliveMs), to)
+        else this.#handshake(outcome.setNoDelay().setKeepAlive(true, keepAliveMs), to)
       })
     } catch (error) {
       this.#finish(asError(error))
@@ -77,15 +85,22 @@ class ConnectionAttempt {
     this.#hangUp?.()
   }
 
-  #secure(socket: Socket, to: HostPort): void {
+  #handshake(socket: Socket, to: HostPort): void {
     const { secured } = this.#deps
     this.#isAccepted = true
+    this.#failAfter(this.#timeouts.patienceMs, 'handshake')
     if (secured === undefined) {
-      this.#finish(socket)
+      requestUpgrade(socket, hostPort(to.host, to.port)).then(
+        isMultiplexed => {
+          this.#finish({ socket, isMultiplexed })
+        },
+        (error: unknown) => {
+          this.#finish(asError(error))
+        },
+      )
       return
     }
     const { identity, trusted } = secured
-    this.#failAfter(this.#timeouts.patienceMs, 'handshake')
     try {
       const secure = startTls(socket, to.host, tlsOptions(identity, trusted))
       secure.on('error', (error: Error) => {
@@ -99,7 +114,7 @@ class ConnectionAttempt {
           this.#hangUp = () => secure.end(() => secure.destroy())
           this.#finish(asError(error))
         }
-        this.#finish(secure)
+        this.#finish({ socket: secure, isMultiplexed: secure.alpnProtocol === multiplexProtocol })
       })
     } catch (error) {
       this.#finish(asError(error))
@@ -113,7 +128,7 @@ class ConnectionAttempt {
     })
   }
 
-  #finish(outcome: Socket | Error): void {
+  #finish(outcome: NewConnection | Error): void {
     const done = this.#done
     if (!(outcome instanceof Error)) this.#hangUp = undefined
     this.cancel()
@@ -126,6 +141,7 @@ const keepAliveMs = 60_000
 
 const tlsOptions = (identity: AgentIdentity, trusted: Trusted): DialTls => ({
   secureContext: identity.context(trusted),
+  ALPNProtocols: [multiplexProtocol, 'http/1.1'],
   // Without SNI, the peer presents the certificate that it derives from the encryption key.
   serverName: identity.serverName,
   sendsName: identity.serverName !== undefined,
@@ -149,7 +165,7 @@ const noTls = (cause: Error, { serverName }: AgentIdentity): MusterError =>
   serverName === undefined
     ? new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no encryption key', {
         cause,
-        hint: 'configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
+        hint: 'check that this is its cluster port (8301, WAN 8302), and configure it with the same "encrypt" key as this agent; until all agents have the key, set encrypt_verify_incoming and encrypt_verify_outgoing to false',
       })
     : new MusterError('PEER_CLEAR_TEXT', 'it ended the handshake: it may have no certificate', {
         cause,

@@ -1,8 +1,8 @@
-import type { IncomingMessage } from 'node:http'
 import { localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenHeader } from '../../model/acl/token-header.js'
 import { headers, protocolRange } from './protocol.js'
 import { peerAddress } from '../../lib/net/listen.js'
+import type { ServedRequest } from '../../lib/http/messages.js'
 
 /*
  * Builds the headers of an HTTP API request that one agent forwards to another.
@@ -68,27 +68,16 @@ export function endToEndHeaders(raw: readonly string[], replaced: readonly strin
   return forwarded
 }
 
-/**
- * Like {@link forwardedHeaders}, for a batched request: names are unique and lowercase, and transport headers
- * are omitted.
- */
-export function batchedHeaders(request: IncomingMessage, added: readonly string[]): string[] {
-  const flat: string[] = []
-  for (const [name, value = ''] of Object.entries(request.headers))
-    if (name !== forwardedFor) flat.push(name, typeof value === 'string' ? value : value.join(', '))
-  return [...endToEndHeaders(flat, added), forwardedFor, forwardedForChain(request), ...added]
-}
-
 const forwardedFor = 'x-forwarded-for'
 
 /** Number of agents that the request passed through before this one. */
-const hopsOf = (request: IncomingMessage): number => Number(request.headers[headers.hops] ?? 0) || 0
+const hopsOf = (request: ServedRequest): number => Number(request.headers[headers.hops] ?? 0) || 0
 
 /**
  * Returns the headers to forward. Adds the client's address to X-Forwarded-For and increments the hop count.
  * @param added a flat list of headers that this agent adds, replacing the client's
  */
-export function forwardedHeaders(request: IncomingMessage, added: readonly string[]): string[] {
+export function forwardedHeaders(request: ServedRequest, added: readonly string[]): string[] {
   const forwarded = endToEndHeaders(request.rawHeaders, added)
   const chain = forwardedForChain(request)
   const plain: string[] = []
@@ -100,7 +89,7 @@ export function forwardedHeaders(request: IncomingMessage, added: readonly strin
 }
 
 /** Returns the X-Forwarded-For value, client first; '' if no address is known. */
-function forwardedForChain(request: IncomingMessage): string {
+function forwardedForChain(request: ServedRequest): string {
   const before = request.headers[forwardedFor]
   const client = peerAddress(request.socket)
   return [

@@ -1,14 +1,11 @@
 export type {
   InternalResponse,
   ApiListener,
-  BatchHandler,
   EnrollmentHandler,
   RpcAuthorizer,
   RpcCallOptions,
   RpcRequirements,
   Failover,
-  BatchSource,
-  BatchedRequest,
   IncomingCall,
   InternalRequest,
   ProxyOptions,
@@ -19,7 +16,6 @@ export type {
   RpcPort,
   RpcServer,
   RpcSink,
-  CompleteResponse,
 } from './types.js'
 export { createRpcServer, streamsPerConnection, type RpcServerOptions } from './server.js'
 export { ClusterGuard } from './cluster-guard.js'
@@ -29,3 +25,4 @@ export { isPortClosed, isTimeout, isUnreachable, unreachable, wasNotSent } from 
 export { asMessageText, invalidMessage, MessageReader } from './message-reader.js'
 export { callEnrollment } from './enrollment-channel.js'
 export { fetchCertificate, registerCertificateHandler } from './agent-certificates.js'
+export { isBlockingQuery } from './outgoing-request.js'

@@ -1,19 +1,34 @@
-import type { Dispatcher } from 'undici'
-
 /**
  * The kinds of requests, from the most urgent: `short` for quick RPCs, `long` for slow RPCs and API requests,
- * `continuous` for streams and polls that last as long as the agent, and `blocking` for blocking queries. Each has its
- * own queue and limit, so a thousand blocking queries delay neither heartbeats nor writes.
+ * `continuous` for streams and polls that last as long as the agent, and `blocking` for blocking queries.
  */
-export const lanes = ['short', 'long', 'continuous', 'blocking'] as const
-export type Lane = (typeof lanes)[number]
+export const requestKinds = ['short', 'long', 'continuous', 'blocking'] as const
+export type RequestKind = (typeof requestKinds)[number]
 
-export const laneOf = (method: string, target: string): Lane =>
-  method === 'GET' && /[?&]index=/.test(target) ? 'blocking' : 'long'
+export const byKind = <Value>(create: () => Value): Record<RequestKind, Value> => ({
+  short: create(),
+  long: create(),
+  continuous: create(),
+  blocking: create(),
+})
+
+/** A query with the index 0 does not wait. */
+export const isBlockingQuery = (method: string, target: string): boolean =>
+  method === 'GET' && /[?&]index=(?!0*(?:&|$))/.test(target)
+
+export const kindOf = (method: string, target: string): RequestKind =>
+  isBlockingQuery(method, target) ? 'blocking' : 'long'
+
+/** Returns the first value of a header in a flat list of names and values. `name` is in lowercase. */
+export function findHeader(headers: readonly string[], name: string): string | undefined {
+  for (let i = 0; i < headers.length; i += 2)
+    if (headers[i]?.length === name.length && headers[i]?.toLowerCase() === name) return headers[i + 1]
+  return undefined
+}
 
 /** A request to another agent. Its body is not read until there is a connection. */
 export interface OutgoingRequest {
-  readonly lane: Lane
+  readonly kind: RequestKind
   readonly method: string
   readonly path: string
   readonly headers: readonly string[]
@@ -22,14 +37,23 @@ export interface OutgoingRequest {
   readonly isRepeatable: boolean
   /** For how many milliseconds a busy peer may defer it. Default: not at all. */
   readonly deferMs?: number
+  /** Whether its caller has only a few blocking queries, and so may use the connections that are reserved for them. */
+  readonly hasFewWatches?: boolean
   /** Whether an agent of another cluster may serve it. */
   readonly anyCluster?: boolean
 }
 
+/** Lets a listener slow down a response. */
+export interface FlowControl {
+  readonly paused: boolean
+  pause(): void
+  resume(): void
+}
+
 /** Receives the response to an outgoing request. */
 export interface ResponseListener {
-  head?(status: number, rawHeaders: readonly string[], control: Dispatcher.DispatchController): void
-  data(chunk: Buffer, control: Dispatcher.DispatchController): void
+  head?(status: number, rawHeaders: readonly string[], control: FlowControl): void
+  data(chunk: Buffer, control: FlowControl): void
   end(): void
   /** @param mayHaveBeenSent false if the request never got a connection and so had no effect */
   failed(error: Error, mayHaveBeenSent: boolean): void
@@ -37,9 +61,9 @@ export interface ResponseListener {
 
 /** A pending request. After either method, its listener is not called any more. */
 export interface InFlightRequest {
-  /** Closes the request's connection, if it has one, so that the peer stops working on it. */
+  /** Makes the peer stop working on the request. */
   cancel(): void
-  /** Discards the response when it arrives, and retains the connection. */
+  /** Like `cancel`, but never at the price of a connection, so an earlier release finishes the request. */
   abandon(): void
   readonly hasConnection: boolean
 }

@@ -7,6 +7,7 @@ import { TlsAcceptor, type AgentIdentity, type TlsPeer, type Trusted } from '../
 import { peerAddress } from '../../lib/net/listen.js'
 import { enrollmentProtocol, serveEnrollment } from './enrollment-channel.js'
 import type { EnrollmentHandler } from './types.js'
+import { multiplexProtocol } from './protocol.js'
 
 /*
  * TLS termination on the cluster ports. A key here is an encryption key of the keyring, from which agents derive their
@@ -21,6 +22,8 @@ export interface PeerAcceptorDeps {
   readonly handshakeMs: number
   /** Runs first for each connection and resets it if it exceeds the limit. */
   readonly admit: (socket: Socket) => void
+  /** Receives the authenticated connections that carry frames instead of HTTP/1.1. */
+  readonly onMultiplexed: (socket: Socket) => void
   /** Called for each connection that fails authentication. */
   readonly onRejected: (reason: MusterError, caller: string) => void
   /** Serves machines that enroll, which are not authenticated. Without one, their connections are closed. */
@@ -67,7 +70,7 @@ export class PeerAcceptor {
       },
       handshakeMs,
       onException: deps.onException,
-      protocols: [enrollmentProtocol],
+      protocols: [multiplexProtocol, enrollmentProtocol],
       onConnection: socket => {
         if (socket.alpnProtocol === enrollmentProtocol) this.#acceptEnrollment(socket)
         else this.#acceptTls(socket)
@@ -136,7 +139,8 @@ export class PeerAcceptor {
       socket.destroy()
       return
     }
-    this.#serve(socket)
+    if (socket.alpnProtocol === multiplexProtocol) this.#deps.onMultiplexed(socket)
+    else this.#serve(socket)
   }
 
   #acceptPlaintext(socket: Socket): void {

@@ -24,6 +24,8 @@ export const headers = {
   proof: 'muster-proof',
   /** The agent is stopping or has lost its etcd. It has done nothing, so the request can go to another one. */
   elsewhere: 'muster-elsewhere',
+  /** The agent has closed its port, and has done nothing. Sent only on a multiplexed connection. */
+  closing: 'muster-closing',
   /** On every response of an overloaded server: the milliseconds for which it does not want work that can wait. */
   busy: 'muster-busy',
   /** Marks a request that can wait. No other request gets `deferred`, which older agents do not understand. */
@@ -44,10 +46,31 @@ export const headers = {
 /** This agent's value for {@link headers.protocol}. */
 export const protocolRange = `${supported.lowest}-${supported.highest}`
 
-/** Paths for RPCs (`POST /rpc/<area>/<verb>`), the liveness ping (204) and batched API requests. */
+/** Paths for RPCs (`POST /rpc/<area>/<verb>`) and the liveness ping (204). */
 export const methodPath = '/rpc/'
 export const pingPath = '/rpc/ping'
-export const batchPaths = { reads: '/rpc/reads', writes: '/rpc/writes' } as const
+
+/** The name of the multiplexed protocol, for ALPN and the Upgrade header. */
+export const multiplexProtocol = 'muster-multiplex'
+
+/** A caller closes an idle connection before the server does, so it never uses one that is closing. In milliseconds. */
+export const clientIdleMs = 30_000
+export const serverTimeoutMs = { headers: 10_000, request: 120_000, idle: 90_000 }
+
+/** The HTTP API's default, since its requests are forwarded, plus room for the headers that agents add. */
+export const maxHeaderBytes = 1024 * 1024 + 16 * 1024
+
+/** Returns the error for a request whose URL and headers exceed the limit. */
+export const oversizeError = (target: string, list: readonly string[]): MusterError | undefined =>
+  list.reduce((sum, text) => sum + text.length, target.length) > maxHeaderBytes
+    ? new MusterError(
+        'CLUSTER_HEADERS',
+        `Request URL and headers too large, max size: ${maxHeaderBytes} bytes (requests between agents).`,
+        {
+          status: 431,
+        },
+      )
+    : undefined
 
 /**
  * A request may pass through a client agent, a server, a server of another datacenter and the agent that owns the node.
@@ -59,13 +82,9 @@ export const maxHops = 4
  * @throws MusterError CLUSTER_PROTOCOL with both ranges
  */
 export function checkProtocol(range: string | undefined, who: string): void {
+  if (range === protocolRange) return
   const [, lowest, highest] = /^(\d{1,6})-(\d{1,6})$/.exec(range ?? '') ?? []
-  if (lowest === undefined || highest === undefined) {
-    throw new MusterError('CLUSTER_PROTOCOL', `${who} does not speak muster's protocol`, {
-      status: 400,
-      hint: 'the cluster port (8301, WAN 8302) is for muster agents only; the HTTP API is on port 8500',
-    })
-  }
+  if (lowest === undefined || highest === undefined) throw notMusterError(who)
   if (Number(lowest) <= supported.highest && Number(highest) >= supported.lowest) return
   throw new MusterError(
     'CLUSTER_PROTOCOL',
@@ -76,6 +95,12 @@ export function checkProtocol(range: string | undefined, who: string): void {
     },
   )
 }
+
+export const notMusterError = (who: string): MusterError =>
+  new MusterError('CLUSTER_PROTOCOL', `${who} does not speak muster's protocol`, {
+    status: 400,
+    hint: 'the cluster port (8301, WAN 8302) is for muster agents only; the HTTP API is on port 8500',
+  })
 
 interface WireError {
   readonly code: string

@@ -1,28 +1,29 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Dispatcher } from 'undici'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
-import { laneOf, type ResponseListener } from './outgoing-request.js'
+import { findHeader, kindOf, type FlowControl, type ResponseListener } from './outgoing-request.js'
 import { unpinned } from './pinned-address.js'
-import type { Pools } from './pools.js'
+import type { Peers } from './peers.js'
 import { headers as names } from './protocol.js'
 import type { ProxyOptions } from './types.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import { exceedsLimit } from './unreachable.js'
 
 /**
  * Forwards an HTTP API request to another agent and streams the response back. Resolves to false if it is safe to try
  * another agent: nothing was written, and the request was not sent, has no effect (a GET without a body), or was
  * rejected by an agent that is stopping or has lost its etcd. Resolves to true if a response was written or the client
  * connection was closed.
+ * @throws MusterError if the request exceeds a limit
  */
 export function proxy(
-  pools: Pools,
+  peers: Peers,
   address: string,
-  request: IncomingMessage,
-  response: ServerResponse,
+  request: ServedRequest,
+  response: ServedResponse,
   options: ProxyOptions,
 ): Promise<boolean> {
-  return new Promise(resolve => {
+  return new Promise((resolve, reject) => {
     const body = options.body === undefined && hasBody(request) ? bodyOf(request) : undefined
     const onClientClose = (): void => {
       inFlight.cancel()
@@ -37,12 +38,16 @@ export function proxy(
       return
     }
     response.once('close', onClientClose)
-    const relay = new Relay(response, options, (outcome, error) => {
+    const relay = new Relay(response, options, (outcome, failure) => {
+      if (failure !== undefined && exceedsLimit(failure.error)) {
+        reject(failure.error)
+        return
+      }
       if (outcome === 'ended' || (outcome === 'redirected' && body?.isTooLargeToReplay !== true)) {
         settle(outcome === 'ended')
         return
       }
-      const hadNoEffect = error?.sent === false && body?.isTooLargeToReplay !== true
+      const hadNoEffect = failure?.sent === false && body?.isTooLargeToReplay !== true
       const isSafeToRetry = hadNoEffect || (body === undefined ? request.method === 'GET' : !body.wasRead)
       if (!response.headersSent && isSafeToRetry) {
         settle(false)
@@ -55,41 +60,42 @@ export function proxy(
     const path = options.target ?? request.url ?? '/'
     const { method = 'GET' } = request
     const isRepeatable = method === 'GET' && body === undefined
-    const inFlight = pools.send(
+    const inFlight = peers.send(
       address,
       {
-        lane: laneOf(method, path),
+        kind: kindOf(method, path),
         path,
         method,
         headers: forwardedHeaders(request, options.requestHeaders ?? []),
         body: body?.read() ?? options.body ?? null,
         isRepeatable,
-        deferMs: isRepeatable && options.mayDefer === true ? pools.timings.deferMs : 0,
+        hasFewWatches: options.hasFewWatches === true,
+        deferMs: isRepeatable && options.mayDefer === true ? peers.timings.deferMs : 0,
       },
       relay,
     )
   })
 }
 
-const hasBody = (request: IncomingMessage): boolean =>
+const hasBody = (request: ServedRequest): boolean =>
   request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
 
 /** Maximum body bytes buffered for a retry at another agent. */
 const maxReplayBytes = 1024 * 1024
 
 /** Request bodies that have been partly sent. */
-const startedBodies = new WeakMap<IncomingMessage, ReplayableBody>()
+const startedBodies = new WeakMap<ServedRequest, ReplayableBody>()
 
-const bodyOf = (request: IncomingMessage): ReplayableBody => startedBodies.get(request) ?? new ReplayableBody(request)
+const bodyOf = (request: ServedRequest): ReplayableBody => startedBodies.get(request) ?? new ReplayableBody(request)
 
 /** A replayable request body that is not read until there is a connection. */
 class ReplayableBody {
-  readonly #request: IncomingMessage
+  readonly #request: ServedRequest
   readonly #buffered: Buffer[] = []
   #size = 0
   wasRead = false
 
-  constructor(request: IncomingMessage) {
+  constructor(request: ServedRequest) {
     this.#request = request
   }
 
@@ -112,11 +118,14 @@ class ReplayableBody {
 }
 
 /** `redirected` means that the other agent is shutting down or has lost its etcd, and did not process the request. */
-type RelayCallback = (outcome: 'ended' | 'failed' | 'redirected', failure?: { readonly sent: boolean }) => void
+type RelayCallback = (
+  outcome: 'ended' | 'failed' | 'redirected',
+  failure?: { readonly error: Error; readonly sent: boolean },
+) => void
 
 /** Relays the response to the client, with backpressure. */
 class Relay implements ResponseListener {
-  readonly #response: ServerResponse
+  readonly #response: ServedResponse
   readonly #options: ProxyOptions
   readonly #done: RelayCallback
   #isRedirected = false
@@ -124,32 +133,32 @@ class Relay implements ResponseListener {
   #size: number | undefined
   #singleChunk: Buffer | undefined
 
-  constructor(response: ServerResponse, options: ProxyOptions, done: RelayCallback) {
+  constructor(response: ServedResponse, options: ProxyOptions, done: RelayCallback) {
     this.#response = response
     this.#options = options
     this.#done = done
   }
 
   head(status: number, rawHeaders: readonly string[]): void {
-    if (status === 503 && rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === names.elsewhere)) {
+    if (status === 503 && findHeader(rawHeaders, names.elsewhere) !== undefined) {
       this.#isRedirected = true
       return
     }
     const headers = [...(this.#options.responseHeaders ?? []), ...endToEndHeaders(rawHeaders)]
     this.#response.writeHead(status, headers)
-    const length = headers.findIndex((name, i) => i % 2 === 0 && name.toLowerCase() === 'content-length')
+    const length = findHeader(headers, 'content-length')
     // A response without a length is a stream, whose first bytes may be delayed.
-    if (length < 0) this.#response.flushHeaders()
-    else this.#size = Number(headers[length + 1])
+    if (length === undefined) this.#response.flushHeaders()
+    else this.#size = Number(length)
   }
 
-  data(chunk: Buffer, control: Dispatcher.DispatchController): void {
+  data(chunk: Buffer, control: FlowControl): void {
     if (chunk.length === this.#size && chunk.length <= maxSingleWriteBytes) {
       this.#singleChunk = chunk
       return
     }
     this.#size = undefined
-    if (this.#response.write(chunk)) return
+    if (this.#response.write(chunk) || control.paused) return
     control.pause()
     this.#response.once('drain', () => {
       control.resume()
@@ -169,12 +178,12 @@ class Relay implements ResponseListener {
     this.#done('ended')
   }
 
-  failed(_error: Error, sent: boolean): void {
-    this.#done('failed', { sent })
+  failed(error: Error, sent: boolean): void {
+    this.#done('failed', { error, sent })
   }
 }
 
-export function respondConnectionLost(response: ServerResponse, address: string): void {
+function respondConnectionLost(response: ServedResponse, address: string): void {
   const text = `lost the connection to server ${unpinned(address)} before it responded\nthe request may or may not have been applied; check before retrying`
   response.writeHead(500, { 'Content-Type': 'text/plain; charset=utf-8', 'Content-Length': Buffer.byteLength(text) })
   response.end(text)

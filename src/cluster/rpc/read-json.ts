@@ -1,13 +1,13 @@
-import type { IncomingMessage } from 'node:http'
 import { declaredContentLength, takeBufferedBody } from '../../lib/http/buffered-body.js'
 import { MusterError } from '../../lib/errors.js'
 import { readAtMost } from '../../lib/data/read-at-most.js'
+import type { ServedRequest } from '../../lib/http/messages.js'
 
 /**
  * Reads an RPC's JSON body of at most `limit` bytes. Returns undefined if it is empty.
  * @throws MusterError 413 CLUSTER_TOO_LARGE, 400 CLUSTER_BAD_CALL, or CLUSTER_ABORTED if the caller disconnects
  */
-export async function readJson(request: IncomingMessage, limit: number): Promise<unknown> {
+export async function readJson(request: ServedRequest, limit: number): Promise<unknown> {
   // A short body sent with the headers has arrived by the next microtask.
   await Promise.resolve()
   const body =
@@ -21,7 +21,7 @@ export async function readJson(request: IncomingMessage, limit: number): Promise
   }
 }
 
-async function readChunks(request: IncomingMessage, limit: number): Promise<Buffer> {
+async function readChunks(request: ServedRequest, limit: number): Promise<Buffer> {
   const tooLarge = (): Error =>
     new MusterError('CLUSTER_TOO_LARGE', `the RPC body is larger than ${limit} bytes`, { status: 413 })
   try {

@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
-import type { OutgoingRequest, ResponseListener } from './outgoing-request.js'
-import type { Pools } from './pools.js'
+import { findHeader, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
+import type { Peers } from './peers.js'
 import { decodeError, headers } from './protocol.js'
 import { canceledError, unreachable } from './unreachable.js'
 
@@ -12,14 +12,14 @@ const maxLineLength = 64 * 1024 * 1024
  * and a line that starts with `!` is an error. Resolves when the peer ends the stream without one.
  */
 export function readLines(
-  pools: Pools,
+  peers: Peers,
   address: string,
   request: OutgoingRequest,
   onValue: (value: unknown) => void,
   signal: AbortSignal,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    if (signal.aborted) throw canceledError()
+    if (signal.aborted) throw canceledError
     let isSettled = false
     const finish = (error?: Error): void => {
       if (isSettled) return
@@ -30,13 +30,13 @@ export function readLines(
       else reject(error)
     }
     const onAbort = (): void => {
-      finish(canceledError())
+      finish(canceledError)
     }
     const receive = (value: unknown): void => {
       if (!isSettled) onValue(value)
     }
     signal.addEventListener('abort', onAbort)
-    const inFlight = pools.send(address, request, new LineReader(address, receive, finish))
+    const inFlight = peers.send(address, request, new LineReader(address, receive, finish))
   })
 }
 
@@ -57,7 +57,7 @@ class LineReader implements ResponseListener {
 
   head(status: number, rawHeaders: readonly string[]): void {
     this.#status = status
-    if (!rawHeaders.some((name, i) => i % 2 === 0 && name.toLowerCase() === headers.protocol)) {
+    if (findHeader(rawHeaders, headers.protocol) === undefined) {
       this.#finish(
         new MusterError('CLUSTER_PROTOCOL', `the server at ${this.#address} does not speak muster's protocol`, {
           status: 400,

@@ -1,15 +1,16 @@
-import type { ServerResponse } from 'node:http'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ClusterGuard } from './cluster-guard.js'
 import { encodeError, headers, methodPath } from './protocol.js'
 import type { RpcPort } from './types.js'
+import type { ServedResponse } from '../../lib/http/messages.js'
+import { isBatch } from '../../compat/request-batches.js'
 
 /*
  * Writes responses on the cluster ports: JSON for RPCs, and plain-text errors for forwarded HTTP API requests.
  */
 
-export function respond(response: ServerResponse, status: number, json?: string): void {
+export function respond(response: ServedResponse, status: number, json?: string): void {
   if (response.destroyed || response.headersSent) return
   if (json === undefined) response.writeHead(status).end()
   else {
@@ -21,7 +22,7 @@ export function respond(response: ServerResponse, status: number, json?: string)
   }
 }
 
-export function respondError(response: ServerResponse, error: unknown): void {
+export function respondError(response: ServedResponse, error: unknown): void {
   if (response.destroyed || response.headersSent) return
   const { status, json } = encodeError(error)
   response.setHeader(headers.error, '1')
@@ -31,7 +32,7 @@ export function respondError(response: ServerResponse, error: unknown): void {
 }
 
 /** Writes an error in the HTTP API's format, since it reaches the original client. */
-export function respondTextError(response: ServerResponse, error: unknown): void {
+function respondTextError(response: ServedResponse, error: unknown): void {
   const { status, hint } = error instanceof MusterError ? error : { status: 500, hint: undefined }
   const bytes = Buffer.from(hint === undefined ? errorMessage(error) : `${errorMessage(error)}\n${hint}`)
   if (!response.req.complete) response.setHeader('connection', 'close')
@@ -39,8 +40,17 @@ export function respondTextError(response: ServerResponse, error: unknown): void
   response.end(bytes)
 }
 
+/** Whether a request on a cluster port is for the HTTP API. */
+export const isForApi = (path = ''): boolean => path.startsWith('/v1/') || isBatch(path)
+
+/** Writes an error in the format that the sender of the request expects. */
+export function respondFailure(response: ServedResponse, error: unknown): void {
+  if (isForApi(response.req.url)) respondTextError(response, error)
+  else respondError(response, error)
+}
+
 /** Reports this agent's cluster ID, and rejects a request that is meant for another cluster. Returns whether it did. */
-export function rejectOtherCluster(response: ServerResponse, guard: ClusterGuard, port: RpcPort): boolean {
+export function rejectOtherCluster(response: ServedResponse, guard: ClusterGuard, port: RpcPort): boolean {
   const { headers: received, url = '' } = response.req
   const isRejected = !guard.admits(received[port === 'lan' ? headers.cluster : headers.wanCluster]?.toString())
   const { id } = guard
@@ -54,7 +64,7 @@ export function rejectOtherCluster(response: ServerResponse, guard: ClusterGuard
  * Responds that the request has had no effect, for the reason that `header` names. Waits for the end of the request,
  * since its sender reads no response until then.
  */
-export function respondUnprocessed(response: ServerResponse, header: string): void {
+export function respondUnprocessed(response: ServedResponse, header: string): void {
   response.req.resume().once('end', () => {
     response.writeHead(503, { [header]: '1', 'content-length': 0 }).end()
   })

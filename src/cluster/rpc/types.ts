@@ -1,8 +1,10 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Caller, Requirements, ResultFilter } from '../../model/acl/access.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 import type { Timings } from '../timings.js'
 import type { PeerHealth } from './peer-health.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import type { Problem } from '../../lib/problem.js'
+import type { OutgoingRequest } from './outgoing-request.js'
 
 /*
  * The interfaces of the transport between agents, which carries RPCs (JSON over HTTP) and forwarded HTTP API requests.
@@ -80,38 +82,7 @@ export interface RpcAuthorizer {
 export type RpcPort = 'lan' | 'wan'
 
 /** Handles an API request on a cluster port. The sender may be any process that speaks the protocol. */
-export type ApiListener = (request: IncomingMessage, response: ServerResponse, port: RpcPort) => void
-
-/** One request of a forwarded batch. `headers` is a flat list of lowercase names and values. */
-export interface BatchedRequest {
-  readonly method: string
-  readonly body: Buffer
-  readonly target: string
-  readonly headers: readonly string[]
-}
-
-/** The sender of a batch: the port it called, its address and the response shared by all its requests. */
-export interface BatchSource {
-  readonly port: RpcPort
-  readonly address: string | undefined
-  readonly response: ServerResponse
-}
-
-/** A fully buffered API response, ready for the client. */
-export interface CompleteResponse {
-  readonly status: number
-  readonly headers: readonly string[]
-  readonly bytes: Buffer
-}
-
-/**
- * Handles a batched request as {@link ApiListener} would. Returns undefined if it must be resent separately, for
- * example because it needs further forwarding. A write must then have had no effect.
- */
-export type BatchHandler = (
-  request: BatchedRequest,
-  from: BatchSource,
-) => CompleteResponse | undefined | Promise<CompleteResponse | undefined>
+export type ApiListener = (request: ServedRequest, response: ServedResponse, port: RpcPort) => void
 
 /** Handles one method. A thrown MusterError reaches the caller with its code, status, message and hint. */
 export type RpcHandler = (body: unknown, caller: RpcCaller) => Promise<unknown>
@@ -140,15 +111,12 @@ export interface RpcServer {
   handleStream(method: string, requirements: RpcRequirements, handler: RpcStreamHandler): void
   /** Accepts enrollments on the LAN port. Without a handler, their connections are closed. */
   handleEnrollments(handler: EnrollmentHandler): void
-  /**
-   * Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed.
-   * `batchHandler` handles batched requests; without it they are resent one by one.
-   */
-  serveApi(listener: ApiListener, batchHandler?: BatchHandler): void
+  /** Passes requests under /v1/ on either port to `listener`, unread; the listener decides what is allowed. */
+  serveApi(listener: ApiListener): void
   /** While the failover is active, rejects forwarded requests and RPCs with `rejectDuringFailover`. */
   setFailover(failover: Failover): void
   /**
-   * Makes this server report an overload to its callers, and defer the requests that can wait.
+   * Makes this server report an overload to its callers, and defer the requests that can wait if they are many.
    * @param retryAfterMs returns for how long it is busy; 0 if it is not
    */
   setLoad(retryAfterMs: () => number): void
@@ -166,6 +134,8 @@ export interface RpcServer {
    * @throws MusterError CLUSTER_LISTEN with the port, the address and a hint
    */
   start(): Promise<void>
+  /** The agents whose requests were recently rejected because they would take too much memory. */
+  problems(): readonly Problem[]
   /** The bound ports; 0 if not listening. */
   readonly ports: { readonly lan: number; readonly wan: number }
   close(): Promise<void>
@@ -184,6 +154,8 @@ export interface RpcCallOptions extends RpcStreamOptions {
   readonly signal?: AbortSignal
   /** In milliseconds. Default: 5000. The peer may still run the RPC afterward. */
   readonly timeout?: number
+  /** Marks an RPC whose number an application can drive up. It does not use the connection of the heartbeats. */
+  readonly isForApplication?: boolean
   /** Marks a long poll that is repeated for the life of the agent. */
   readonly isContinuous?: boolean
   /** For an address that the operator gave, which may be in another cluster. */
@@ -194,11 +166,9 @@ export interface RpcCallOptions extends RpcStreamOptions {
 
 /**
  * Options for forwarding an API request. `target` replaces the original target, and `body` is a body that was already
- * read. Headers are flat lists of names and values, added to the request and prepended to the response. `mayBatch`
- * marks a non-blocking request with a small response.
+ * read. Headers are flat lists of names and values, added to the request and prepended to the response.
  */
-export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'> {
-  readonly mayBatch?: boolean
+export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'>, Pick<OutgoingRequest, 'hasFewWatches'> {
   readonly target?: string
   readonly body?: Buffer
   readonly requestHeaders?: readonly string[]
@@ -209,12 +179,14 @@ export interface ProxyOptions extends Pick<RpcStreamOptions, 'mayDefer'> {
  * An API request that the agent itself makes. It may be retried at a second agent if the first fails, so a PUT must be
  * idempotent.
  */
-export interface InternalRequest extends Pick<RpcStreamOptions, 'mayDefer'> {
+export interface InternalRequest extends Pick<RpcStreamOptions, 'mayDefer'>, Pick<OutgoingRequest, 'hasFewWatches'> {
   readonly method: 'GET' | 'PUT'
   readonly target: string
   readonly body?: Buffer
   /** A flat list of names and values. */
   readonly headers?: readonly string[]
+  /** The part of the agent that sends it, if that has its own share of the limits. Problems show this name. */
+  readonly callerName?: string | undefined
   /** Reserves memory for the response body before it is copied. Throws HTTP_TOO_LARGE if it exceeds the budget. */
   readonly reserve?: ((bytes: number) => void) | undefined
 }
@@ -244,14 +216,14 @@ export interface RequestRoute {
    * Resolves to false if no agent is reachable. Nothing was written and the body is intact, so the request may go
    * elsewhere.
    */
-  proxy(request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
+  proxy(request: ServedRequest, response: ServedResponse, options?: ProxyOptions): Promise<boolean>
   /**
    * Sends this agent's own request. Resolves to undefined if no agent is reachable; rejects when `signal` is aborted.
    */
-  request(request: InternalRequest, signal: AbortSignal): Promise<InternalResponse | undefined>
+  request(request: InternalRequest, signal: AbortSignalLike): Promise<InternalResponse | undefined>
 }
 
-/** Pooled connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
+/** Connections to other agents' cluster ports. Addresses are `ip:port`, IPv6 in brackets. */
 export interface RpcClient {
   /**
    * Rejects with the peer's error, or with CLUSTER_UNREACHABLE if there is no response. That error's `cause` indicates
@@ -262,9 +234,9 @@ export interface RpcClient {
    * Forwards an HTTP API request and streams the response back, unbuffered in both directions. A client disconnect
    * cancels it. Resolves to false, with nothing written and the body untouched, if the agent is unreachable.
    */
-  proxy(address: string, request: IncomingMessage, response: ServerResponse, options?: ProxyOptions): Promise<boolean>
+  proxy(address: string, request: ServedRequest, response: ServedResponse, options?: ProxyOptions): Promise<boolean>
   /** Sends an API request to another agent. */
-  request(address: string, request: InternalRequest, signal: AbortSignal): Promise<InternalResponse>
+  request(address: string, request: InternalRequest, signal: AbortSignalLike): Promise<InternalResponse>
   /**
    * Calls a streaming method and passes each JSON value to `on`. Resolves when the peer ends the stream. Rejects as
    * {@link call} does, with CLUSTER_UNREACHABLE if the stream breaks, or with CLUSTER_ABORTED when `signal` is aborted.

@@ -7,7 +7,7 @@ import { unpinned } from './pinned-address.js'
  */
 export function unreachable(address: string, mayHaveBeenSent: boolean, reason: unknown): MusterError {
   const known = reason instanceof MusterError ? reason : undefined
-  const hungUp = mayHaveBeenSent && errorCode(reason) === 'UND_ERR_SOCKET'
+  const hungUp = ['CLUSTER_HUNG_UP', 'UND_ERR_SOCKET'].includes(errorCode(reason) ?? '')
   const detail = hungUp ? 'it closed the connection' : (known?.message ?? errorCode(reason) ?? errorMessage(reason))
   return new MusterError(
     'CLUSTER_UNREACHABLE',
@@ -16,7 +16,7 @@ export function unreachable(address: string, mayHaveBeenSent: boolean, reason: u
       hint:
         known?.hint
         ?? (hungUp
-          ? 'the outcome is unknown; if this recurs, that agent is rejecting this one: check its log, and note that both need the same "encrypt"'
+          ? `${mayHaveBeenSent ? 'the outcome is unknown; ' : ''}if this recurs, that agent is rejecting this one: check its log, and note that both need the same "encrypt"`
           : mayHaveBeenSent
             ? 'the outcome is unknown'
             : 'check that an agent is running there and that its cluster port is reachable'),
@@ -32,7 +32,17 @@ export function wasNotSent(thrown: unknown): boolean {
   return isUnreachable(thrown) && thrown.cause instanceof MusterError && thrown.cause.code === 'CLUSTER_NOT_SENT'
 }
 
-export const canceledError = (): MusterError => new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
+export const hungUpError = (): MusterError => new MusterError('CLUSTER_HUNG_UP', 'it closed the connection')
+
+export const goneError = (address: string): MusterError =>
+  new MusterError('CLUSTER_GONE', `${address} stopped responding`)
+
+/** Whether a request failed because it exceeds a limit. Its caller gets that error, and no other agent is tried. */
+export const exceedsLimit = (error: Error): boolean =>
+  error instanceof MusterError && (error.code.endsWith('_TOO_LARGE') || error.status === 429 || error.status === 431)
+
+/** Shared, because thousands of requests may be canceled at once. */
+export const canceledError = new MusterError('CLUSTER_ABORTED', 'the RPC was canceled')
 
 /** Whether this agent gave up waiting for a connection or a response. */
 export const isTimeout = (thrown: unknown): boolean => reasonCode(thrown) === 'CLUSTER_TIMEOUT'

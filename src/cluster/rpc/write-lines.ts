@@ -1,6 +1,6 @@
-import type { ServerResponse } from 'node:http'
 import { encodeError } from './protocol.js'
 import type { RpcCaller, RpcStreamHandler } from './types.js'
+import type { ServedResponse } from '../../lib/http/messages.js'
 
 /** Interval of the empty keepalive lines, in milliseconds. */
 const keepaliveMs = 5000
@@ -10,7 +10,7 @@ const keepaliveMs = 5000
  * before the first line is thrown; a later one ends the stream with a line that starts with `!`.
  */
 export async function writeLines(
-  response: ServerResponse,
+  response: ServedResponse,
   handler: RpcStreamHandler,
   body: unknown,
   caller: RpcCaller,

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto'
 import { crc32 } from 'node:zlib'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { List, Struct } from '../../lib/go-template/index.js'
-import type { TemplateQueryResult } from './inputs.js'
+import type { TemplateQueryResult } from './input.js'
 
 /** Characters that are persisted for one template: about five for each entry, and twenty for each query. */
 const maxPersistedLength = 4 * 1024 * 1024

@@ -8,7 +8,8 @@ import type { Baseline, QueryResults } from './baseline.js'
 import type { Compiled } from './compile.js'
 import type { RenderContext } from './functions/context.js'
 import { createScratch } from './functions/scratch.js'
-import type { Input, Inputs, QueryFailure } from './inputs.js'
+import type { Input, QueryFailure } from './input.js'
+import type { Inputs } from './inputs.js'
 import type { TemplateQuery } from './queries/query.js'
 import { describeIterations } from './range-elements.js'
 
@@ -133,8 +134,10 @@ export class Renderer {
 
   #inputOf(query: TemplateQuery): Input {
     const key = keyOf(query)
+    const { token, destination } = this.#definition
     const subscription =
-      this.#subscriptions.get(key) ?? this.#deps.inputs.subscribe(query, this.#definition.token, this.#onChange)
+      this.#subscriptions.get(key)
+      ?? this.#deps.inputs.subscribe(query, { token, destination, position: this.#subscriptions.size }, this.#onChange)
     this.#subscriptions.set(key, subscription)
     return subscription.input
   }

@@ -6,6 +6,7 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import type { WatchQuery, WatchSource } from './types.js'
 import { isAborted } from '../../lib/async/light-signal.js'
+import { retryDelay } from '../../lib/async/retry-delay.js'
 
 /** A catalog query that watches for changes, on a server or through the views of a client agent. */
 export interface LiveQuery<Result> {
@@ -25,8 +26,11 @@ export interface WatchResult {
 interface LiveQueryDeps {
   readonly source: WatchSource
   readonly clock: Clock
-  /** Called before a failed query is retried, with the number of consecutive failures. Throw to end the results. */
-  readonly onError: (error: unknown, failures: number) => void
+  /**
+   * Called before a failed query is retried, with the number of consecutive failures. Throw to end the results.
+   * @param isRejected whether a limit has rejected a blocking request, so that the query is polled
+   */
+  readonly onError: (error: unknown, failures: number, isRejected: boolean) => void
   readonly onResponse?: () => void
   /** Returns the milliseconds before a retry, instead of the schedule of watches. */
   readonly retryDelay?: (failures: number) => number
@@ -39,6 +43,8 @@ type Cursor = readonly [parameter: 'index' | 'hash', value: string]
 
 /** The delay after a failure is `base` times the square of the failure count, in milliseconds. */
 const retry = { base: 5000, max: 10_000 }
+/** While a limit rejects the blocking requests, the query is polled. Thousands may be, so this interval grows. */
+const rejectedRetry = { min: 2000, max: 30_000 }
 
 /** Watches a query with blocking requests to the HTTP API. */
 export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<WatchResult> => ({
@@ -46,19 +52,24 @@ export const liveQuery = (query: WatchQuery, deps: LiveQueryDeps): LiveQuery<Wat
     const pacer = new PollPacer(deps.clock, deps.pollInterval)
     let cursor: Cursor | undefined
     let previous: string | undefined
+    let rejections = 0
     for (let failures = 0; !isAborted(signal);) {
+      const isBlocking = cursor !== undefined
       let data: unknown
       try {
         await pacer.next(cursor?.[1] ?? '', signal)
         ;({ data, cursor } = await request(query, cursor, deps.source, signal))
       } catch (error) {
         if (isAborted(signal)) return
-        deps.onError(error, ++failures)
+        const isRejected = isBlocking && error instanceof MusterError && error.status === 429
+        deps.onError(error, ++failures, isRejected)
         cursor = undefined
-        await pause(deps.clock, deps.retryDelay?.(failures) ?? Math.min(retry.base * failures ** 2, retry.max), signal)
+        const delay = deps.retryDelay?.(failures) ?? Math.min(retry.base * failures ** 2, retry.max)
+        await pause(deps.clock, Math.max(delay, isRejected ? retryDelay(rejectedRetry, ++rejections) : 0), signal)
         continue
       }
       failures = 0
+      if (isBlocking) rejections = 0
       deps.onResponse?.()
       const text = jsonText(data)
       if (text === previous) continue
@@ -81,7 +92,7 @@ async function request(
   const wait = after && new URLSearchParams({ [after[0]]: after[1], wait: '5m' }).toString()
   const path = wait === undefined ? query.path : `${query.path}${query.path.includes('?') ? '&' : '?'}${wait}`
   const { status, index, body } = await source.get(path, signal)
-  if (!isResult(query, status)) throw new MusterError('WATCH_QUERY', `unexpected status ${status}: ${body}`)
+  if (!isResult(query, status)) throw new MusterError('WATCH_QUERY', `unexpected status ${status}: ${body}`, { status })
   const parsed: unknown = status === 404 || body === '' ? null : (query.read ?? JSON.parse)(body)
   const value = query.byHash === true ? fieldsOf(parsed).ContentHash : index
   const parameter = query.byHash === true ? 'hash' : 'index'

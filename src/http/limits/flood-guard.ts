@@ -1,15 +1,13 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { BatchHandler } from '../../cluster/rpc/index.js'
 import { callerKeyOf } from './caller-key.js'
 import { isEssential } from './essential-requests.js'
 import { FloodDetector, type Flood, type FloodDetectorDeps } from './flood-detector.js'
 import { Throttle } from './throttle.js'
 import { peerAddress } from '../../lib/net/listen.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import { isBlockingQuery } from '../../cluster/rpc/index.js'
 
 /** The share of its time above which the event loop counts as saturated. Waiting for it then doubles a latency. */
 const saturation = 0.5
-
-const blockingQuery = /[?&]index=/
 
 /** Makes the requests of a caller that floods the agent wait, so that those of the others do not. Rejects nothing. */
 export class FloodGuard {
@@ -29,34 +27,23 @@ export class FloodGuard {
   }
 
   /** Calls `serve` now or later, unless the client has disconnected by then. */
-  admit({ socket, url = '', rawHeaders }: IncomingMessage, response: ServerResponse, serve: () => void): void {
+  admit(
+    { socket, method = '', url = '', rawHeaders }: ServedRequest,
+    response: ServedResponse,
+    serve: () => void,
+  ): void {
     if (!this.#detector.count(callerKeyOf(peerAddress(socket), url, rawHeaders))) {
       serve()
       return
     }
+    const isBlocking = isBlockingQuery(method, url)
+    const kind = isEssential(url) ? 'essential' : isBlocking ? 'blocking' : 'other'
     this.throttled++
     this.#throttle.add(done => {
-      if (response.destroyed || blockingQuery.test(url)) done()
+      if (response.destroyed || isBlocking) done()
       else response.once('close', done)
       if (!response.destroyed) serve()
-    }, isEssential(url))
-  }
-
-  /** Like {@link admit}, for the requests of forwarded batches. */
-  guardBatches(serve: BatchHandler): BatchHandler {
-    return (request, from) => {
-      if (!this.#detector.count(callerKeyOf(from.address, request.target, request.headers))) return serve(request, from)
-      this.throttled++
-      return new Promise<() => void>(start => {
-        this.#throttle.add(start, isEssential(request.target))
-      }).then(async done => {
-        try {
-          return from.response.destroyed ? undefined : await serve(request, from)
-        } finally {
-          done()
-        }
-      })
-    }
+    }, kind)
   }
 
   readonly #isSaturated = (): boolean => {

@@ -51,7 +51,7 @@ export class RequestLimiter {
     const hint = `this server allows ${rate} ${kind}s per second; see limits.request_limits.${kind}_rate`
     this.#record(kind, { mode, hint })
     if (mode === 'permissive') return undefined
-    return rejection('rate limit exceeded, try again later or against a different server', wait, hint)
+    return tooManyRequests('rate limit exceeded, try again later or against a different server', wait, hint)
   }
 
   checkForwarded(path: string, caller: () => string): ApiResponse | undefined {
@@ -60,7 +60,7 @@ export class RequestLimiter {
     if (wait === 0) return undefined
     const hint = `this agent sends ${limit?.rate ?? 0} requests per second to the servers; see limits.rpc_rate`
     this.#record('rpc', { hint })
-    return rejection('RPC rate limit exceeded', wait, hint)
+    return tooManyRequests('RPC rate limit exceeded', wait, hint)
   }
 
   exceededLimits(): readonly ExceededLimit[] {
@@ -77,5 +77,5 @@ export class RequestLimiter {
   }
 }
 
-const rejection = (message: string, waitMs: number, hint: string): ApiResponse =>
+export const tooManyRequests = (message: string, waitMs: number, hint: string): ApiResponse =>
   text(message, 429, ['Retry-After', String(Math.min(maxRetryAfter, Math.ceil(waitMs / 1000))), ...hintHeaders(hint)])

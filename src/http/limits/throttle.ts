@@ -15,7 +15,11 @@ export type ThrottledRequest = (done: () => void) => void
  */
 export class Throttle {
   readonly #clock: Clock
-  readonly #queues = { essential: new Set<ThrottledRequest>(), other: new Set<ThrottledRequest>() }
+  readonly #queues = {
+    essential: new Set<ThrottledRequest>(),
+    blocking: new Set<ThrottledRequest>(),
+    other: new Set<ThrottledRequest>(),
+  }
   #inProgress = 0
   #finished: Deferred<void> | undefined
   #isRunning = false
@@ -25,21 +29,22 @@ export class Throttle {
   }
 
   get waiting(): number {
-    return this.#queues.essential.size + this.#queues.other.size
+    return this.#queues.essential.size + this.#queues.blocking.size + this.#queues.other.size
   }
 
-  /** @param isEssential whether the request goes ahead of those that are not */
-  add(request: ThrottledRequest, isEssential: boolean): void {
-    this.#queues[isEssential ? 'essential' : 'other'].add(request)
+  /** Essential requests go first. The other kinds alternate, since a caller may send thousands of blocking queries. */
+  add(request: ThrottledRequest, kind: 'essential' | 'blocking' | 'other'): void {
+    this.#queues[kind].add(request)
     if (!this.#isRunning) void this.#run()
   }
 
   async #run(): Promise<void> {
-    const { essential, other } = this.#queues
+    const { essential, blocking, other } = this.#queues
+    const alternating = [blocking, other]
     this.#isRunning = true
     while (this.waiting > 0) {
       while (this.#inProgress >= maxInProgress) await (this.#finished = deferred()).promise
-      const queue = essential.size > 0 ? essential : other
+      const queue = [essential, ...alternating.reverse()].find(({ size }) => size > 0) ?? other
       const [request] = queue
       if (request !== undefined && queue.delete(request)) this.#start(request)
       await nextTurn()

@@ -186,20 +186,6 @@ export const notForwardableError = (port: RpcPort): MusterError =>
     hint: `the ${port === 'lan' ? 'cluster' : 'WAN'} port only accepts requests forwarded by agents; use the HTTP port`,
   })
 
-/** Path prefixes whose non-blocking reads are simple lookups on a server. */
-const readPaths = ['/v1/kv/', '/v1/health/', '/v1/catalog/', '/v1/session/', '/v1/coordinate/']
-/** Path prefixes whose writes have small responses. A write cannot be resent because its response is too large. */
-const writePaths = ['/v1/kv/', '/v1/catalog/', '/v1/session/']
-const batchablePaths = new Map([
-  ['GET', readPaths],
-  ['PUT', writePaths],
-  ['DELETE', writePaths],
-])
-
-/** Whether a request may be forwarded as part of a batch. */
-export const isBatchable = (method: string, { path, query }: Pick<ApiRequest, 'path' | 'query'>): boolean =>
-  !query.has('index') && batchablePaths.get(method)?.some(prefix => path.startsWith(prefix)) === true
-
 /** Returns the address translation that applies when this client reads from `datacenter`. */
 export function addressTranslationFor(
   { query, header }: Pick<ApiRequest, 'query' | 'header'>,

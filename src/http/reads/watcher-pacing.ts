@@ -1,10 +1,15 @@
 import type { Topic } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { FanOutPacer, minPacedReceivers } from '../../lib/async/fan-out-pacer.js'
+import { TurnQueue } from '../../lib/async/turn-queue.js'
 
-/** Paces the responses to the blocking queries of a topic that has many of them. */
+/** For the queries of different topics, which one write can end together, as when it deletes a prefix. */
+const responsesPerTurn = 128
+
+/** Paces the responses to blocking queries if many of them end at once. */
 export class WatcherPacing {
   readonly #clock: Clock
+  readonly #turns = new TurnQueue(responsesPerTurn)
   readonly #topics = new Map<Topic, { count: number; pacer: FanOutPacer<() => void> | undefined }>()
 
   constructor(clock: Clock) {
@@ -20,7 +25,10 @@ export class WatcherPacing {
     if (watchers.count++ === 0) this.#topics.set(topic, watchers)
     try {
       if (blocking !== undefined) await blocking
-      if (watchers.count < minPacedReceivers || topic.index <= index) return
+      if (watchers.count < minPacedReceivers || topic.index <= index) {
+        await this.#turns.wait()
+        return
+      }
       const pacer = (watchers.pacer ??= new FanOutPacer(this.#clock, call))
       await new Promise<void>(resolve => {
         pacer.add(resolve)

@@ -1,13 +1,13 @@
-import type { IncomingMessage } from 'node:http'
 import { declaredContentLength, takeBufferedBody } from '../../lib/http/buffered-body.js'
 import { MusterError } from '../../lib/errors.js'
 import { aborted } from './aborted.js'
+import type { ServedRequest } from '../../lib/http/messages.js'
 
 /**
  * Reads a request body of at most `limit` bytes.
  * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects
  */
-export function readBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+export function readBody(request: ServedRequest, limit: number): Promise<Buffer> {
   const declared = declaredContentLength(request)
   if (declared > limit) throw tooLarge(declared, limit)
   return headIsRead.then(() => takeBufferedBody(request) ?? collectBody(request, limit))
@@ -16,7 +16,7 @@ export function readBody(request: IncomingMessage, limit: number): Promise<Buffe
 /** A small body has arrived by the next microtask. */
 const headIsRead = Promise.resolve()
 
-function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
+function collectBody(request: ServedRequest, limit: number): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []
     let size = 0
@@ -53,7 +53,7 @@ function collectBody(request: IncomingMessage, limit: number): Promise<Buffer> {
  * Streams a request body of at most `limit` bytes, reading each chunk only after the previous one was consumed.
  * @throws MusterError as {@link readBody}
  */
-export async function* readBodyChunks(request: IncomingMessage, limit: number): AsyncGenerator<Buffer> {
+export async function* readBodyChunks(request: ServedRequest, limit: number): AsyncGenerator<Buffer> {
   const declared = declaredContentLength(request)
   if (declared > limit) throw tooLarge(declared, limit)
   let size = 0
@@ -74,7 +74,7 @@ export async function* readBodyChunks(request: IncomingMessage, limit: number): 
 
 const incomplete = (): MusterError => aborted('the client disconnected before its request was complete')
 
-export const tooLarge = (size: number, limit: number): MusterError =>
+const tooLarge = (size: number, limit: number): MusterError =>
   new MusterError('HTTP_TOO_LARGE', `Request body(${size} bytes) too large, max size: ${limit} bytes.`, {
     status: 413,
     hint: 'limits.kv_max_value_size and limits.txn_max_req_len set this for keys and transactions; other routes have fixed limits',

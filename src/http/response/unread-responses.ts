@@ -1,4 +1,4 @@
-import type { ServerResponse } from 'node:http'
+import type { ServedResponse } from '../../lib/http/messages.js'
 
 /** Limits on responses that clients have not read yet. */
 export interface UnreadLimits {
@@ -43,7 +43,7 @@ export class UnreadResponses {
   }
 
   /** Counts a response until it closes, unless it has ended and the kernel already has all of it. */
-  track(response: ServerResponse, content: object, size: number): void {
+  track(response: ServedResponse, content: object, size: number): void {
     if (size <= this.#limits.small || response.destroyed || response.writableFinished) return
     const entry = this.#entries.get(content) ?? { size, readers: 0 }
     if (entry.readers++ === 0) {

@@ -3,23 +3,14 @@ import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { acceptsLocalCredential, localCredentialHeader } from '../../model/acl/local-credential.js'
 import { tokenForHeader, tokenHeader } from '../../model/acl/token-header.js'
 import { unrestrictedCaller, checkAccessRequirements } from '../../policy/index.js'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { consulVersions, type ConsulVersion } from '../../consul-version.js'
-import type {
-  InternalResponse,
-  BatchSource,
-  BatchedRequest,
-  InternalRequest,
-  RpcPort,
-  CompleteResponse,
-} from '../../cluster/rpc/index.js'
+import { isBlockingQuery, type InternalResponse, type InternalRequest, type RpcPort } from '../../cluster/rpc/index.js'
 import { decisionHeader } from '../../cluster/index.js'
 import type { Distribution } from '../../lib/telemetry/index.js'
 import { isAbortError } from '../request/aborted.js'
 import { checkAgentWrite } from '../access/bound-tokens.js'
 import { type Callers, secretOf } from '../access/caller.js'
 import { empty, headerText, text, type ApiResponse } from '../response/api-response.js'
-import { acceptsGzip } from '../response/prepared-body.js'
 import { headerValue } from '../header-list.js'
 import { DisconnectSignals } from './disconnect-signals.js'
 import type { RouteDeps } from '../deps.js'
@@ -29,7 +20,6 @@ import {
   consulVersionHeader,
   homeDestination,
   destination,
-  isBatchable,
   isForOtherAgent,
   isOwnNode,
   notForwardableError,
@@ -39,7 +29,7 @@ import {
 } from '../middleware/forwarding.js'
 import { requestFromNode } from './node-requests.js'
 import type { Prepared } from './prepared.js'
-import { exchangeOf, batchedExchange, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
+import { exchangeOf, inProcessExchange, noBody, type ApiExchange } from './exchange.js'
 import { RequestQuery } from '../request/query.js'
 import { callerKey } from '../limits/caller-key.js'
 import { isEssential } from '../limits/essential-requests.js'
@@ -48,22 +38,21 @@ import { ReadinessGate } from '../middleware/readiness.js'
 import type { RequestLimiter } from '../limits/request-limits.js'
 import { ErrorResponses, type ErrorResponseDeps } from './error-responses.js'
 import type { ViewReads } from './view-reads.js'
-import { startRequestLog, logRequest } from './request-log.js'
+import { logRequest } from './request-log.js'
 import { defaultBodyLimit, allowHeader, endpointAt, operationOf, isAcceptedOn } from '../route.js'
 import type { Router } from './router.js'
-import { finalizeResponse, flatten, send, type FlatResponse, type SendOptions } from './send.js'
+import { flatten, send, type FlatResponse, type SendOptions } from './send.js'
 import { rejectForeignScope, rejectTenancy } from '../middleware/tenancy.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
+import { errorMessage } from '../../lib/errors.js'
 import { requestOf, type ParsedTarget, type RequestContext } from './request-context.js'
-
-/** A larger body would not fit in a batch even when compressed, so it is not worth compressing. */
-const maxBatchedBytes = 1024 * 1024
-const notBatchable = new MusterError('HTTP_TOO_LARGE', 'the response does not fit in a batch')
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import type { WatchLimit } from '../limits/watch-limit.js'
 
 export interface EndpointDeps extends ErrorResponseDeps, Pick<RouteDeps, 'closing' | 'forwarding' | 'unread'> {
   readonly agent: Pick<RouteDeps['agent'], 'readiness'>
   readonly catalog: Pick<RouteDeps['catalog'], 'loaded'>
   readonly limiter: RequestLimiter
+  readonly watchLimit: WatchLimit
   /** Records response times in seconds, excluding blocking queries and streams. */
   readonly requestDuration?: Distribution
 }
@@ -93,12 +82,12 @@ export class Endpoints {
     this.#router = router
     this.#prepared = prepared
     this.#readiness = new ReadinessGate(deps)
-    this.#disconnects = new DisconnectSignals(deps.closing)
+    this.#disconnects = new DisconnectSignals(deps.closing, deps.clock)
     this.#errors = new ErrorResponses(deps, callers)
   }
 
   /** Handles one request. `clusterPort` is where it arrived, if another agent forwarded it. */
-  async run(request: IncomingMessage, response: ServerResponse, clusterPort: RpcPort | undefined): Promise<void> {
+  async run(request: ServedRequest, response: ServedResponse, clusterPort: RpcPort | undefined): Promise<void> {
     const startedAt = this.#deps.clock.monotonic()
     if (clusterPort === undefined) dropAgentHeaders(request)
     const requested = this.#parseTarget(
@@ -111,7 +100,9 @@ export class Endpoints {
     try {
       result =
         requested.earlyResponse
-        ?? this.#errors.masked(await this.#dispatch(exchangeOf(request, response, clusterPort, this.#deps), requested))
+        ?? this.#errors.masked(
+          await this.#dispatch(exchangeOf(request, response, clusterPort, this.#disconnects), requested),
+        )
     } catch (error) {
       if (isAbortError(error)) response.destroy()
       else result = this.#errors.of(request.method ?? 'GET', error, requested)
@@ -127,43 +118,16 @@ export class Endpoints {
     }
   }
 
-  /** Handles one request of a forwarded batch. See `BatchHandler`. */
-  async batched(request: BatchedRequest, from: BatchSource): Promise<CompleteResponse | undefined> {
-    const startedAt = this.#deps.clock.monotonic()
-    const requested = this.#parseTarget(
-      request.target,
-      this.#disconnects.of(from.response),
-      consulOf(headerValue(request.headers, consulVersionHeader)),
-    )
-    if (requested.earlyResponse !== undefined) return undefined
-    const finishLog = this.#deps.log.isDebugEnabled
-      ? startRequestLog(request, from.response.req.socket, this.#deps, requested.route)
-      : undefined
-    const exchange = batchedExchange(request, from)
-    let response: ApiResponse | undefined
-    try {
-      response = this.#errors.masked(await this.#dispatch(exchange, requested))
-    } catch (error) {
-      if (isAbortError(error)) throw error
-      response = this.#errors.of(request.method, error, requested)
-    }
-    if (response === undefined) return undefined
-    if (response.kind === 'stream') throw notBatchable
-    const flat = flatten(response, requested.pretty)
-    if (flat.bytes.length > maxBatchedBytes) throw notBatchable
-    const complete = finalizeResponse(response, flat, [], acceptsGzip(exchange.header('accept-encoding')))
-    this.#observeDuration(startedAt)
-    finishLog?.(flat.status)
-    return complete
-  }
-
   /**
    * Handles an in-process request with the same rules and endpoints, without a socket.
    * @throws the abort reason of `signal`
    */
   async local(own: InternalRequest, signal: AbortSignal): Promise<InternalResponse> {
     const { abortSignal, release } = this.#disconnects.inProcess(signal)
-    const parsed = { ...this.#parseTarget(own.target, () => abortSignal), pretty: false }
+    const parsed = Object.assign(
+      this.#parseTarget(own.target, () => abortSignal),
+      { pretty: false },
+    )
     let flat: FlatResponse
     try {
       const response =
@@ -171,7 +135,8 @@ export class Endpoints {
       flat = flatten(response.kind === 'stream' ? streamNotAllowed : response, false)
       own.reserve?.(flat.bytes.length)
     } catch (error) {
-      flat = flatten(this.#errors.of(own.method, error, parsed), false)
+      signal.throwIfAborted()
+      flat = flatten(abortSignal.aborted ? stopping : this.#errors.of(own.method, error, parsed), false)
     } finally {
       release()
     }
@@ -357,9 +322,8 @@ export class Endpoints {
     const isFirstHop = exchange.clusterPort === undefined
     const own = isFirstHop ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
-    const response = await exchange.forward(upstreams, {
+    const options = {
       target: forwardedTarget(url, settings, !isFirstHop, home),
-      mayBatch: isFirstHop && isBatchable(exchange.method, parsed),
       mayDefer: upstreams === this.#deps.forwarding.servers && exchange.method === 'GET' && !isEssential(parsed.path),
       requestHeaders: [
         ...(isFirstHop
@@ -369,14 +333,18 @@ export class Endpoints {
       ],
       responseHeaders: isFirstHop ? common : [],
       ...(body && { body }),
-    })
+    }
+    const forward = (hasFewWatches = false) => exchange.forward(upstreams, Object.assign(options, { hasFewWatches }))
+    const response = await (isBlockingQuery(exchange.method, url)
+      ? this.#deps.watchLimit.run(callerOf(exchange, query), forward)
+      : forward())
     if (response === 'unreachable') throw unreachable()
     return response
   }
 }
 
-const callerOf = ({ client, header }: ApiExchange, query: RequestQuery): string =>
-  callerKey(client, secretOf(query, header))
+const callerOf = ({ client, callerName, header }: ApiExchange, query: RequestQuery): string =>
+  callerName ?? callerKey(client, secretOf(query, header))
 
 function unknownPath({ consul, path }: ParsedTarget): ApiResponse {
   const body = consul.unknownPath(path)
@@ -384,4 +352,5 @@ function unknownPath({ consul, path }: ParsedTarget): ApiResponse {
 }
 
 const streamNotAllowed = text('this endpoint streams its response; request it separately', 400)
+const stopping = text('the agent is stopping', 503)
 const noEndpoint = { endpoint: undefined, rest: '' }

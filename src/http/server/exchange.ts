@@ -1,15 +1,16 @@
 import { takeBufferedBody } from '../../lib/http/buffered-body.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import type { SocketEnds } from '../../model/acl/local-credential.js'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { Readable } from 'node:stream'
-import type { BatchSource, BatchedRequest, InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
-import type { Clock } from '../../lib/async/clock.js'
+import type { InternalRequest, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
 import { peerAddress } from '../../lib/net/listen.js'
 import { hintHeaders, text, type ApiResponse } from '../response/api-response.js'
 import type { ResolvedProxyOptions } from '../middleware/forwarding.js'
-import { readBody, readBodyChunks, tooLarge } from '../request/read-body.js'
+import { readBody, readBodyChunks } from '../request/read-body.js'
 import { headerValue } from '../header-list.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+import type { DisconnectSignals } from './disconnect-signals.js'
+import type { AbortSignalLike } from '../../lib/async/light-signal.js'
 
 /** Abstracts the source of a request: a socket or this process. */
 export interface ApiExchange {
@@ -17,7 +18,8 @@ export interface ApiExchange {
   /** The cluster port where a forwarded request arrived; undefined for a direct client request. */
   readonly clusterPort: RpcPort | undefined
   readonly client: string | undefined
-  /** Absent for a batched or in-process request. */
+  readonly callerName?: InternalRequest['callerName']
+  /** Absent for an in-process request. */
   readonly socket?: SocketEnds
   readonly header: (name: string) => string | undefined
   readonly body: (limit: number) => Promise<Buffer>
@@ -29,15 +31,12 @@ export interface ApiExchange {
   ) => Promise<ApiResponse | 'unreachable' | undefined>
 }
 
-/** Time that forwarded blocking queries get to finish when this agent shuts down, in milliseconds. */
-const shutdownGraceMs = 500
-
 /** Wraps a request that arrived over a socket. */
 export function exchangeOf(
-  request: IncomingMessage,
-  response: ServerResponse,
+  request: ServedRequest,
+  response: ServedResponse,
   clusterPort: RpcPort | undefined,
-  { clock, closing }: { readonly clock: Clock; readonly closing: AbortSignal },
+  { forwarded }: DisconnectSignals,
 ): ApiExchange {
   return {
     method: request.method ?? 'GET',
@@ -48,12 +47,7 @@ export function exchangeOf(
     body: limit => readBody(request, limit),
     upload: limit => readBodyChunks(request, limit),
     forward: async (upstreams, options) => {
-      const onClosing = (): void => {
-        clock.after(shutdownGraceMs, () => {
-          response.destroy()
-        })
-      }
-      closing.addEventListener('abort', onClosing, { once: true })
+      const id = forwarded.add(response)
       try {
         // A small body has arrived by the next microtask.
         await Promise.resolve()
@@ -62,7 +56,7 @@ export function exchangeOf(
           ? undefined
           : 'unreachable'
       } finally {
-        closing.removeEventListener('abort', onClosing)
+        forwarded.delete(id)
       }
     },
   }
@@ -70,34 +64,29 @@ export function exchangeOf(
 
 export const noBody = Buffer.alloc(0)
 
-/** Wraps one request of a forwarded batch. One that needs further forwarding must be resent separately. */
-export const batchedExchange = (
-  { method, headers, body }: BatchedRequest,
-  { port, address }: BatchSource,
-): ApiExchange => ({
-  method,
-  clusterPort: port,
-  client: address,
-  header: name => headerValue(headers, name),
-  body: limit => (body.length > limit ? Promise.reject(tooLarge(body.length, limit)) : Promise.resolve(body)),
-  upload: () => Readable.from([body]),
-  forward: () => Promise.resolve(undefined),
-})
-
 /** Wraps an in-process request, which `signal` cancels. */
 export const inProcessExchange = (
-  { method, body = noBody, headers: callerHeaders = [], reserve }: InternalRequest,
-  signal: AbortSignal,
+  { method, body = noBody, headers: callerHeaders = [], reserve, callerName }: InternalRequest,
+  signal: AbortSignalLike,
 ): ApiExchange => ({
   method,
   clusterPort: undefined,
   client: undefined,
+  callerName,
   header: name => headerValue(callerHeaders, name),
   body: () => Promise.resolve(body),
   upload: () => Readable.from([body]),
-  forward: async (upstreams, { target, mayDefer, requestHeaders: headers }) => {
+  forward: async (upstreams, { target, mayDefer, hasFewWatches, requestHeaders: headers }) => {
     const response = await upstreams.request(
-      { method, target, mayDefer, headers: [...callerHeaders, ...headers], reserve, ...(method === 'PUT' && { body }) },
+      {
+        method,
+        target,
+        mayDefer,
+        hasFewWatches,
+        headers: [...callerHeaders, ...headers],
+        reserve,
+        ...(method === 'PUT' && { body }),
+      },
       signal,
     )
     return response === undefined
@@ -116,7 +105,7 @@ export const inProcessExchange = (
   },
 })
 
-function headerOf(request: IncomingMessage, name: string): string | undefined {
+function headerOf(request: ServedRequest, name: string): string | undefined {
   const value = request.headers[name]
   return Array.isArray(value) ? value.join(', ') : value
 }

@@ -1,17 +1,18 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import { ServerResponse } from 'node:http'
 import { localCredentialHeader } from '../../model/acl/local-credential.js'
 import type { Socket } from 'node:net'
-import type { BatchedRequest, RpcPort, CompleteResponse } from '../../cluster/rpc/index.js'
+import type { RpcPort } from '../../cluster/rpc/index.js'
 import type { HeaderList } from '../header-list.js'
 import type { FloodGuard } from '../limits/flood-guard.js'
 import { acceptsGzip } from '../response/prepared-body.js'
 import type { CachedResponse, ResponseCache } from '../reads/response-cache.js'
 import { isAcceptedOn } from '../route.js'
-import { writeComplete } from './send.js'
+import { writeComplete, type CompleteResponse } from './send.js'
 import { hintsAtBrowser } from '../middleware/browsers.js'
 import { tenancyHeaders } from '../middleware/tenancy.js'
 import { PipelineQueue } from './pipeline-queue.js'
 import type { UnreadResponses } from '../response/unread-responses.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 
 interface FastPathDeps {
   readonly cache: ResponseCache
@@ -21,7 +22,7 @@ interface FastPathDeps {
   /** Whether cached responses may be used. False during shutdown and without a leader. */
   readonly fastPath: () => boolean
   /** `port` is the cluster port where a forwarded request arrived. */
-  readonly slowPath: (request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined) => void
+  readonly slowPath: (request: ServedRequest, response: ServedResponse, port: RpcPort | undefined) => void
   readonly wasRejected: (socket: Socket) => boolean
   /** Number of leading items in a cached header list that are common to all responses. */
   readonly commonHeaders: () => number
@@ -43,35 +44,30 @@ export class FastPath {
     this.#deps = deps
   }
 
-  readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
+  readonly handle = (request: ServedRequest, response: ServedResponse): void => {
     this.#enqueue(request, response, undefined)
   }
 
   /** Handles a forwarded request. Omits the common headers, which the forwarding agent adds. */
-  readonly serve = (request: IncomingMessage, response: ServerResponse, port: RpcPort): void => {
+  readonly serve = (request: ServedRequest, response: ServedResponse, port: RpcPort): void => {
     this.#enqueue(request, response, port)
   }
 
-  /** Returns the cached response to one request of a forwarded batch, without the common headers. */
-  cached({ method, target, headers }: BatchedRequest, port: RpcPort): CompleteResponse | undefined {
-    this.requestCount++
-    const found = method === 'GET' ? this.#lookup(target, headers, port) : undefined
-    if (found !== undefined) this.cachedCount++
-    return found
-  }
-
-  #enqueue(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): void {
+  #enqueue(request: ServedRequest, response: ServedResponse, port: RpcPort | undefined): void {
     this.requestCount++
     if (this.#deps.wasRejected(request.socket)) return
-    this.#pipeline.enqueue(request.socket, response, () => {
+    const start = (): void => {
       this.#deps.floods.admit(request, response, () => {
         if (request.method === 'GET' && this.#serveCached(request, response, port)) this.cachedCount++
         else this.#deps.slowPath(request, response, port)
       })
-    })
+    }
+    // The responses of a multiplexed connection have no order.
+    if (response instanceof ServerResponse) this.#pipeline.enqueue(request.socket, response as ServerResponse, start)
+    else start()
   }
 
-  #serveCached(request: IncomingMessage, response: ServerResponse, port: RpcPort | undefined): boolean {
+  #serveCached(request: ServedRequest, response: ServedResponse, port: RpcPort | undefined): boolean {
     const found = this.#lookup(request.url ?? '', request.rawHeaders, port)
     if (found === undefined) return false
     // If there is no buffer space for the response, let the slow path reject the request.

@@ -1,11 +1,10 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Socket } from 'node:net'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { hostPort } from '../../lib/net/host-port.js'
 import { peerAddress } from '../../lib/net/listen.js'
 import { RequestQuery } from '../request/query.js'
 import type { Route } from '../route.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 
 interface RequestLogDeps {
   readonly clock: Clock
@@ -13,39 +12,26 @@ interface RequestLogDeps {
 }
 
 /**
- * Returns a function that logs the request as finished, at debug level with Consul's field names, which log tools
- * expect. Latency is in seconds and includes blocking time. The status is present only if a response was started.
+ * Logs a request when its response closes, at debug level with Consul's field names, which log tools expect. Latency is
+ * in seconds and includes blocking time. The status is present only if a response was started.
  */
-export function startRequestLog(
-  { method, target }: { readonly method: string | undefined; readonly target: string },
-  socket: Socket,
+export function logRequest(
+  { method, url: target = '', socket }: ServedRequest,
+  response: ServedResponse,
   { clock, log }: RequestLogDeps,
   route: Route | undefined,
-): (status: number | undefined) => void {
+): void {
   const startedAt = clock.monotonic()
   const address = peerAddress(socket)
   const from = address === undefined ? 'a unix socket' : hostPort(address, socket.remotePort ?? 0)
-  return status => {
+  response.once('close', () => {
     log.debug('Request finished', {
       method,
       url: withoutToken(route?.secretRest === true ? `${route.path.slice(0, -1)}<hidden>` : target),
       from,
-      ...(status !== undefined && { status }),
+      ...(response.headersSent && { status: response.statusCode }),
       latency: Math.round((clock.monotonic() - startedAt) * 1000) / 1e6,
     })
-  }
-}
-
-/** Logs a request when its response closes. */
-export function logRequest(
-  { method, url: target = '', socket }: IncomingMessage,
-  response: ServerResponse,
-  deps: RequestLogDeps,
-  route: Route | undefined,
-): void {
-  const finish = startRequestLog({ method, target }, socket, deps, route)
-  response.once('close', () => {
-    finish(response.headersSent ? response.statusCode : undefined)
   })
 }
 

@@ -1,5 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { CompleteResponse } from '../../cluster/rpc/index.js'
 import { constants, createGzip, gzip } from 'node:zlib'
 import { endInOneWrite } from '../../lib/http/end-in-one-write.js'
 import type { AbortSignalLike } from '../../lib/async/light-signal.js'
@@ -10,6 +8,14 @@ import { layoutJson } from '../response/json-layout.js'
 import { endAfterUpload, isUploading } from '../../lib/http/end-after-upload.js'
 import type { UnreadResponses } from '../response/unread-responses.js'
 import { noBody } from './exchange.js'
+import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
+
+/** A fully buffered response, ready for the client. */
+export interface CompleteResponse {
+  readonly status: number
+  readonly headers: HeaderList
+  readonly bytes: Buffer
+}
 
 /** `common` holds the headers that every response carries. */
 export interface SendOptions {
@@ -24,8 +30,8 @@ export interface SendOptions {
  * Writes a response. Returns undefined if it was written synchronously, or a promise if it must be compressed first.
  */
 export function send(
-  request: IncomingMessage,
-  response: ServerResponse,
+  request: ServedRequest,
+  response: ServedResponse,
   result: ApiResponse,
   options: SendOptions,
 ): Promise<void> | undefined {
@@ -49,7 +55,7 @@ export function send(
   })
 }
 
-function writeIfOpen(response: ServerResponse, { status, headers, bytes }: CompleteResponse): void {
+function writeIfOpen(response: ServedResponse, { status, headers, bytes }: CompleteResponse): void {
   if (!response.destroyed && !response.headersSent) writeComplete(response, status, headers, bytes)
 }
 
@@ -58,7 +64,7 @@ function writeIfOpen(response: ServerResponse, { status, headers, bytes }: Compl
  * @param flat the result of {@link flatten}
  * @param common headers that precede the response's own
  */
-export function finalizeResponse(
+function finalizeResponse(
   response: ApiResponse,
   { status, bytes, type, headers }: FlatResponse,
   common: HeaderList,
@@ -146,7 +152,7 @@ export function preparedHeaders(body: PreparedBody, headers: HeaderList, compres
     : withContentLength([...typed, 'Content-Encoding', 'gzip'], compressed)
 }
 
-export function writeComplete(response: ServerResponse, status: number, headers: HeaderList, bytes: Buffer): void {
+export function writeComplete(response: ServedResponse, status: number, headers: HeaderList, bytes: Buffer): void {
   response.writeHead(status, headers as string[])
   if (status >= 400 && isUploading(response)) {
     response.write(bytes)
@@ -155,7 +161,7 @@ export function writeComplete(response: ServerResponse, status: number, headers:
 }
 
 function stream(
-  response: ServerResponse,
+  response: ServedResponse,
   result: Extract<ApiResponse, { kind: 'stream' }>,
   {
     headers,

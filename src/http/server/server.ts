@@ -1,6 +1,6 @@
 import { PermissionWatch } from '../../acl/store/index.js'
 import { EventLog, catalogFeed, type ReadinessSource } from '../../cluster/index.js'
-import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
+import type { InternalResponse, ApiListener } from '../../cluster/rpc/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import type { Caller } from '../../model/acl/access.js'
 import { clientCertificateError } from '../../lib/net/certificates/certificate-errors.js'
@@ -42,6 +42,7 @@ import { BodySerializer } from '../response/body-serializer.js'
 import { headerValue, type HeaderList } from '../header-list.js'
 import { consulOf, consulVersionHeader } from '../middleware/forwarding.js'
 import type { HttpServer, HttpServerOptions } from './types.js'
+import { WatchLimit } from '../limits/watch-limit.js'
 
 // Time that in-flight responses get to finish on shutdown, in milliseconds.
 const drainTime = 5000
@@ -64,7 +65,7 @@ class AgentHttpServer implements HttpServer {
   readonly #callers: Callers
   readonly #floods: FloodGuard
   readonly #limiter: RequestLimiter
-  readonly serveBatched: BatchHandler
+  readonly #watchLimit: WatchLimit
   readonly #openListener: OpenListener
   #prepared: Prepared
   #listeners: readonly HttpListener[] = []
@@ -123,12 +124,10 @@ class AgentHttpServer implements HttpServer {
     const viewReads = options.forward?.views && new ViewReads(this.#deps, options.forward.views, readsDeps)
     const router = new Router([...allRoutes(this.#deps), ...webUiRoutes(this.#deps)])
     this.#limiter = new RequestLimiter(this.#deps)
+    this.#watchLimit = new WatchLimit(this.#deps, options.maxWatches)
     this.#floods = new FloodGuard({ clock, dnsQueries: options.dnsQueries ?? (() => 0) })
     this.#endpoints = new Endpoints(this.#endpointDeps(), router, this.#callers, () => this.#prepared, viewReads)
     this.#fastPath = this.#createFastPath(this.#cacheCondition(knownLeader, viewReads))
-    this.serveBatched = this.#floods.guardBatches(
-      (request, from) => this.#fastPath.cached(request, from.port) ?? this.#endpoints.batched(request, from),
-    )
     this.#registerMetrics()
     this.#openListener = this.#listenerOpener()
   }
@@ -190,7 +189,10 @@ class AgentHttpServer implements HttpServer {
   }
 
   problems(): readonly Problem[] {
-    return callerProblems(this.#floods.floods(), this.#limiter.exceededLimits(), this.#callers)
+    return [
+      ...callerProblems(this.#floods.floods(), this.#limiter.exceededLimits(), this.#callers),
+      ...this.#watchLimit.problems(this.#callers),
+    ]
   }
 
   update(settings: Settings): void {
@@ -198,8 +200,8 @@ class AgentHttpServer implements HttpServer {
     this.#cache.clear()
   }
 
-  get(path: string, signal: AbortSignal): Promise<InternalResponse> {
-    return this.#endpoints.local({ method: 'GET', target: path }, signal)
+  get(path: string, signal: AbortSignal, callerName?: string): Promise<InternalResponse> {
+    return this.#endpoints.local({ method: 'GET', target: path, callerName }, signal)
   }
 
   put(path: string, body: Buffer, signal: AbortSignal): Promise<InternalResponse> {
@@ -301,7 +303,14 @@ class AgentHttpServer implements HttpServer {
     const { secrets } = agent.expansion
     const isBootstrapped = (): boolean =>
       forwarding.servers !== undefined || isSecondary(settings()) || !catalog.loaded || catalog.aclBootstrap.has('done')
-    return { ...this.#deps, requestDuration: this.#requestDuration(), limiter: this.#limiter, secrets, isBootstrapped }
+    return {
+      ...this.#deps,
+      requestDuration: this.#requestDuration(),
+      limiter: this.#limiter,
+      watchLimit: this.#watchLimit,
+      secrets,
+      isBootstrapped,
+    }
   }
 
   #requestDuration(): Distribution {

@@ -1,7 +1,7 @@
 import type { AgentApi } from '../../agent/index.js'
 import type { CatalogReads, CatalogWrites, RemoteDatacenters, UserEvent } from '../../catalog/index.js'
 import type { EventFeed, Membership, ServerCoordinates, ReadinessSource, KeyringOperator } from '../../cluster/index.js'
-import type { InternalResponse, ApiListener, BatchHandler } from '../../cluster/rpc/index.js'
+import type { InternalResponse, ApiListener } from '../../cluster/rpc/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Settings } from '../../config/index.js'
 import type { Problem } from '../../lib/problem.js'
@@ -71,6 +71,8 @@ export interface HttpServerOptions {
   readonly problems?: RouteDeps['problems']
   /** Absent if the web UI is disabled. */
   readonly webUi?: WebUi | undefined
+  /** Overrides the limit on forwarded blocking queries. */
+  readonly maxWatches?: number | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */
   readonly unreadLimits?: UnreadLimits | undefined
 }
@@ -93,12 +95,10 @@ export interface HttpServer {
    * 403 before reading the body. Enforces `block_endpoints`, and `allow_write_http_from` against the agent's address.
    */
   readonly serve: ApiListener
-  /** Like `serve`, for batched requests. */
-  readonly serveBatched: BatchHandler
-  /** The callers that flood this agent or exceed a rate limit. */
+  /** The callers that flood this agent or exceed a limit. */
   problems(): readonly Problem[]
   /** Runs an in-process GET through the regular endpoints, without a socket. Rejects when `signal` is aborted. */
-  get(path: string, signal: AbortSignal): Promise<InternalResponse>
+  get(path: string, signal: AbortSignal, callerName?: string): Promise<InternalResponse>
   /**
    * Like `get`, for a PUT. Use it only for idempotent requests: a client agent may repeat it if the first server fails.
    */

@@ -1,4 +1,4 @@
-import type { IncomingMessage } from 'node:http'
+import type { ServedRequest } from './messages.js'
 
 /**
  * Returns the request body if it is already fully buffered, without adding listeners. A small body that arrived with
@@ -7,12 +7,11 @@ import type { IncomingMessage } from 'node:http'
  * Compares with Content-Length because Node.js 20 sets `complete` only on the next event loop turn. The request emits
  * no `end` event if its body is read before then.
  */
-export function takeBufferedBody(request: IncomingMessage): Buffer | undefined {
+export function takeBufferedBody(request: ServedRequest): Buffer | undefined {
   const announced = declaredContentLength(request)
   if (announced === 0 || request.readableLength !== announced) return undefined
   return request.read() as Buffer
 }
 
 /** Returns the request's Content-Length, or 0 if it has none. */
-export const declaredContentLength = (request: IncomingMessage): number =>
-  Number(request.headers['content-length'] ?? 0)
+export const declaredContentLength = (request: ServedRequest): number => Number(request.headers['content-length'] ?? 0)

@@ -1,18 +1,18 @@
-import type { ServerResponse } from 'node:http'
 import { declaredContentLength } from './buffered-body.js'
+import type { ServedResponse } from './messages.js'
 
 /** An upload is considered finished after this many ms without data. */
 const silenceMs = 1000
 
 /** Whether the client is still sending the body of the request. */
-export const isUploading = ({ req: request }: ServerResponse): boolean =>
+export const isUploading = ({ req: request }: ServedResponse): boolean =>
   !request.complete && (declaredContentLength(request) > 0 || request.headers['transfer-encoding'] !== undefined)
 
 /**
  * Ends a response that was written before the request body arrived, once the rest of the body has been discarded.
  * Closing a socket with unread bytes resets it, and a client that is still writing would never read the response.
  */
-export function endAfterUpload(response: ServerResponse): void {
+export function endAfterUpload(response: ServedResponse): void {
   const request = response.req
   const end = (): void => {
     clearTimeout(timer)

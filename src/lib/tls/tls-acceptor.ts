@@ -8,7 +8,7 @@ export interface TlsAcceptorDeps {
   readonly certificates: Pick<CertificateReloader, 'options'>
   /** Timeout for the first byte, and again for the handshake, in milliseconds. */
   readonly handshakeMs: number
-  /** Protocols that a client may select through ALPN, besides HTTP. */
+  /** Protocols that a client may select through ALPN. They are preferred to HTTP. */
   readonly protocols?: readonly string[]
   /** Receives each connection after its handshake. */
   readonly onConnection: (socket: TLSSocket) => void
@@ -83,7 +83,7 @@ export class TlsAcceptor {
       {
         ...options,
         handshakeTimeout: handshakeMs,
-        ALPNProtocols: ['http/1.1', ...protocols],
+        ALPNProtocols: [...protocols, 'http/1.1'],
       },
       this.#deps.onConnection,
     )

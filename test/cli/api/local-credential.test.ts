@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { findLocalCredential } from '../../../src/cli/api/local-credential.js'
-import { batchedHeaders, forwardedHeaders } from '../../../src/cluster/rpc/forwarded-headers.js'
+import { forwardedHeaders } from '../../../src/cluster/rpc/forwarded-headers.js'
 import {
   acceptsLocalCredential,
   localConnectionName,
@@ -66,8 +66,8 @@ t.test('an agent never forwards the local credential', t => {
   const rawHeaders = ['X-Muster-Local-Credential', secret, 'X-Other', 'forwarded']
   const parsed = { 'x-muster-local-credential': secret, 'x-other': 'forwarded' }
   const request = { rawHeaders, headers: parsed, socket: {} } as unknown as IncomingMessage
-  for (const headers of [forwardedHeaders(request, []), batchedHeaders(request, [])])
-    t.strictSame([headers.includes('forwarded'), headers.includes(secret)], [true, false])
+  const headers = forwardedHeaders(request, [])
+  t.strictSame([headers.includes('forwarded'), headers.includes(secret)], [true, false])
   t.end()
 })
 

@@ -76,6 +76,7 @@ export function fakeRpcServer() {
       serveApi: () => undefined,
       setFailover: () => undefined,
       setLoad: () => undefined,
+      problems: () => [],
       acceptDelayMs: 0,
       drain: () => Promise.resolve(),
       start: () => Promise.resolve(),

@@ -9,16 +9,23 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
 
-/** A busy server, and a client on a fake clock. `served` lists what has reached a handler. */
-async function busyServer(t: Test) {
+/** A busy server with other agents' load, and a client on a fake clock. `served` lists what has reached a handler. */
+async function busyServer(t: Test, { agents = 8, requestsEach = 13 } = {}) {
   const load = { retryAfterMs: 250 }
   const served: string[] = []
-  const server = testRpcServer()
+  const serverClock = new FakeClock()
+  const server = testRpcServer({ clock: serverClock })
   server.setLoad(() => load.retryAfterMs)
   server.handle('test/echo', openToAgents, async body => void served.push(String(body)))
   server.handleStream('test/stream', openToAgents, async body => void served.push(String(body)))
   server.serveApi((request, response) => response.end(String(served.push(request.url ?? ''))))
   await server.start()
+  const headers = { 'muster-protocol': '1-1', 'muster-deferrable': '1' }
+  for (let i = 0; i < agents; i++) {
+    const agent = new http.Agent({ keepAlive: true, maxSockets: 1 })
+    for (let j = 0; j < requestsEach; j++) await sendRequest(server.ports.lan, '/rpc/ping', { headers, agent })
+    agent.destroy()
+  }
   const clock = new FakeClock()
   const client = createRpcClient({ clock })
   t.teardown(async () => {
@@ -33,7 +40,7 @@ async function busyServer(t: Test) {
       client.stream(address, 'test/stream', 'stream', () => undefined, signal, { mayDefer: true }),
       client.request(address, { method: 'GET', target: '/v1/read', mayDefer: true }, signal),
     ])
-  return { load, served, clock, client, address, deferrable }
+  return { load, served, clock, serverClock, client, address, deferrable }
 }
 
 void t.test('a busy server defers the requests that can wait, and serves the others at once', async t => {
@@ -48,6 +55,22 @@ void t.test('a busy server defers the requests that can wait, and serves the oth
   t.strictSame(served.toSorted(), ['/v1/read', 'heartbeat', 'stream', 'sync'])
   t.strictSame([client.health(address).isBusy, client.health(address).state], [false, 'responsive'])
 })
+
+for (const [name, load, agoMs] of [
+  ['few requests', { agents: 20, requestsEach: 1 }, 0],
+  ['the requests of a few agents', { agents: 2, requestsEach: 60 }, 0],
+  ['a load that has ended', {}, 2000],
+] as const)
+  void t.test(`a busy server defers nothing because of ${name}`, async t => {
+    const { served, clock, serverClock, client, address, deferrable } = await busyServer(t, load)
+    await serverClock.advance(agoMs)
+    await client.call(address, 'test/echo', 'heartbeat')
+    const all = deferrable()
+    await clock.advance(2)
+    await until('all are served', () => served.length === 4)
+    await all
+    t.ok(client.health(address).isBusy, 'its agents still expect slow responses')
+  })
 
 void t.test('a server that stays busy serves a deferred request after a quarter of the lease', async t => {
   const { served, clock, client, address, deferrable } = await busyServer(t)

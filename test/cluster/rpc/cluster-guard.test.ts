@@ -83,13 +83,12 @@ void t.test('a pinned WAN address reaches only its cluster, and is reported unti
   t.strictSame(guard.problems(), [])
 })
 
-for (const mayBatch of [false, true]) {
-  void t.test(`${mayBatch ? 'a batched' : 'a forwarded'} write skips a server of another cluster`, async t => {
+for (const isBuffered of [false, true]) {
+  void t.test(`${isBuffered ? 'a buffered' : 'a streamed'} write skips a server of another cluster`, async t => {
     const [{ client }, other, own] = [await startAgent(t, 'a'), await startAgent(t, 'b'), await startAgent(t, 'a')]
     const route = upstreamRoute(client, { addresses: () => [other.lan, own.lan] })
     const front = http.createServer((request, response) => {
-      if (mayBatch)
-        void text(request).then(body => route.proxy(request, response, { mayBatch, body: Buffer.from(body) }))
+      if (isBuffered) void text(request).then(body => route.proxy(request, response, { body: Buffer.from(body) }))
       else void route.proxy(request, response)
     })
     await once(front.listen(0, '127.0.0.1'), 'listening')

@@ -6,6 +6,7 @@ import { createRpcClient } from '../../../src/cluster/rpc/index.js'
 import { sendRequest } from '../../http/support/send-request.js'
 import { testRpcServer } from '../../support/rpc-server.js'
 import { until } from '../../support/until.js'
+import type { ServedResponse } from '../../../src/lib/http/messages.js'
 
 void t.test('over a thousand forwarded blocking queries do not delay other forwarded reads and writes', async t => {
   const server = testRpcServer()
@@ -28,7 +29,7 @@ void t.test('over a thousand forwarded blocking queries do not delay other forwa
   })
   const { port } = agent.address() as AddressInfo
   for (let i = 0; i < 1100; i++) void sendRequest(port, '/v1/kv/a?index=1').catch(() => undefined)
-  await until('the limit of blocking queries is reached', () => waiting >= 1024)
+  await until('all queries wait on the server', () => waiting === 1100)
   for (const method of ['GET', 'PUT']) t.equal((await sendRequest(port, '/v1/kv/a', { method })).body, 'at once')
 })
 
@@ -36,7 +37,7 @@ void t.test(
   "interrupting the RPC client's requests to a server fails its blocking queries, but lets writes finish",
   async t => {
     const server = testRpcServer()
-    const held: http.ServerResponse[] = []
+    const held: ServedResponse[] = []
     server.serveApi((_request, response) => held.push(response))
     await server.start()
     const client = createRpcClient({ clock: systemClock })

@@ -1,5 +1,4 @@
 import { randomUUID } from 'node:crypto'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Test } from 'tap'
 import { Catalog } from '../../../src/catalog/index.js'
 import { TokenPermissions } from '../../../src/acl/store/index.js'
@@ -92,7 +91,7 @@ export class TestDatacenter {
       server: true,
       ...(clusterId !== undefined && { clusterId }),
     })
-    rpc.serveApi((request: IncomingMessage, response: ServerResponse) => {
+    rpc.serveApi((request, response) => {
       response.writeHead(200, { 'X-Consul-Index': '7' })
       response.end(`${name} ${request.method ?? ''} ${request.url ?? ''}`)
     })

@@ -7,8 +7,8 @@ function throttling() {
   const clock = new FakeClock()
   const throttle = new Throttle(clock)
   const started = new Map<string, () => void>()
-  const add = (names: string, isEssential = false): void => {
-    for (const name of names) throttle.add(done => started.set(name, done), isEssential)
+  const add = (names: string, kind: Parameters<Throttle['add']>[1] = 'other'): void => {
+    for (const name of names) throttle.add(done => started.set(name, done), kind)
   }
   const startedAfter = async (turns: number): Promise<string> => {
     for (let turn = 0; turn < turns; turn++) await nextTurn()
@@ -30,7 +30,16 @@ void t.test('slow requests do not stop the queue, and an essential one goes firs
   const { clock, add, startedAfter } = throttling()
   add('abcdefg')
   await startedAfter(10)
-  add('x', true)
+  add('x', 'essential')
+  await clock.advance(10)
+  t.equal(await startedAfter(10), 'abxc')
+})
+
+void t.test('blocking queries and other requests take turns', async t => {
+  const { clock, add, startedAfter } = throttling()
+  add('abcdefg', 'blocking')
+  await startedAfter(10)
+  add('xyz')
   await clock.advance(10)
   t.equal(await startedAfter(10), 'abxc')
 })

@@ -17,5 +17,5 @@ async function responses(count: number, index: number, blocking: Promise<void> |
 void t.test('only the many watchers of a topic that has changed are paced', async t => {
   t.strictSame(await responses(63, 2, Promise.resolve()), [63, 63])
   t.strictSame(await responses(200, 2, Promise.resolve()), [0, 200])
-  t.strictSame(await responses(200, 1, Promise.resolve()), [200, 200], 'a timeout is not delayed')
+  t.strictSame(await responses(200, 1, Promise.resolve()), [128, 200], 'timeouts wait only for their turn')
 })

@@ -47,6 +47,7 @@ export async function serve(
       | 'datacenters'
       | 'keyrings'
       | 'unreadLimits'
+      | 'maxWatches'
       | 'problems'
       | 'declarations'
       | 'externalChecks'
@@ -90,6 +91,7 @@ export async function serve(
     coordinates: options.coordinates,
     datacenters: options.datacenters,
     keyrings: options.keyrings,
+    maxWatches: options.maxWatches,
     unreadLimits: options.unreadLimits,
     problems: options.problems,
     declarations: options.declarations,

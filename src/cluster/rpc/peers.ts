@@ -1,4 +1,3 @@
-import type { Client } from 'undici'
 import { afterInput } from '../../lib/async/after-input.js'
 import type { Timer } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
@@ -6,26 +5,26 @@ import { shortestTimings } from '../timings.js'
 import type { InFlightRequest, OutgoingRequest, ResponseListener } from './outgoing-request.js'
 import { removedKeyGraceMs } from './peer-acceptor.js'
 import { PeerHealth } from './peer-health.js'
-import { PeerPool, type PeerPoolDeps } from './peer-pool.js'
+import { Peer, type PeerDeps } from './peer.js'
+import { oversizeError } from './protocol.js'
 
 const maxAddresses = 4096
-/** In ms: how often the pools are checked, and how long an unused one is retained. */
+/** In ms: how often the peers are checked, and how long an unused one is retained. */
 const timingMs = { check: 1000, forget: 120_000 }
 
-export type PoolsDeps = Pick<PeerPoolDeps, 'clock' | 'secured' | 'guard'>
+export type PeersDeps = Pick<PeerDeps, 'clock' | 'secured' | 'guard'>
 
-/** The connection pools to other agents, by address. Opened on demand, and forgotten when unused. */
-export class Pools {
+/** The agents that this one sends requests to, by address. Each is forgotten when it has been unused for a while. */
+export class Peers {
   timings = shortestTimings
-  readonly #deps: PeerPoolDeps
-  readonly #peers = new Map<string, PeerPool>()
-  #client: Promise<typeof Client> | undefined
+  readonly #deps: PeerDeps
+  readonly #peers = new Map<string, Peer>()
   #timer: Timer | undefined
   #isClosed = false
 
-  constructor(deps: PoolsDeps) {
+  constructor(deps: PeersDeps) {
     const { clock, secured } = deps
-    this.#deps = { ...deps, timings: () => this.timings, random: Math.random, loadClient: this.#loadClient }
+    this.#deps = { ...deps, timings: () => this.timings, random: Math.random }
     secured?.identity.keyring?.onChange(change => {
       if (change !== 'install') for (const peer of this.#peers.values()) peer.retire()
       if (change === 'remove')
@@ -36,9 +35,11 @@ export class Pools {
     })
   }
 
-  /** Sends one request, which fails as not sent if the pool is full or closed. Never calls back synchronously. */
+  /** Sends one request, which fails as not sent if it exceeds a limit. Never calls back synchronously. */
   send(address: string, request: OutgoingRequest, listener: ResponseListener): InFlightRequest {
     try {
+      const error = oversizeError(request.path, request.headers)
+      if (error !== undefined) throw error
       return this.#peer(address).send(request, listener)
     } catch (error) {
       queueMicrotask(() => {
@@ -68,26 +69,13 @@ export class Pools {
     this.#peers.clear()
   }
 
-  /**
-   * Loads undici on first use, since a single server never needs it. Retries after a failed load, such as when file
-   * descriptors run out.
-   */
-  readonly #loadClient = (): Promise<typeof Client> =>
-    (this.#client ??= import('../../lib/http/http-client.js').then(
-      loaded => loaded.Client,
-      (error: unknown) => {
-        this.#client = undefined
-        throw error
-      },
-    ))
-
-  #peer(address: string): PeerPool {
+  #peer(address: string): Peer {
     if (this.#isClosed) throw closingError()
     const known = this.#peers.get(address)
     if (known !== undefined) return known
     if (this.#peers.size >= maxAddresses)
       throw new MusterError('CLUSTER_BUSY', `connections to ${maxAddresses} addresses are open`)
-    const peer = new PeerPool(address, this.#deps)
+    const peer = new Peer(address, this.#deps)
     this.#peers.set(address, peer)
     this.#scheduleCheck()
     return peer

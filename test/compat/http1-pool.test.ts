@@ -1,12 +1,13 @@
 import http from 'node:http'
 import net, { type AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
-import { createRpcClient, isTimeout, wasNotSent, type RpcClient } from '../../../src/cluster/rpc/index.js'
-import { headers } from '../../../src/cluster/rpc/protocol.js'
-import { FakeClock } from '../../support/fake-clock.js'
-import { testIdentity } from '../../support/identity.js'
-import { until } from '../../support/until.js'
-import { failure } from './failure.js'
+import { createRpcClient, isTimeout, wasNotSent, type RpcClient } from '../../src/cluster/rpc/index.js'
+import { headers } from '../../src/cluster/rpc/protocol.js'
+import { FakeClock } from '../support/fake-clock.js'
+import { testIdentity } from '../support/identity.js'
+import { until } from '../support/until.js'
+import { failure } from '../cluster/rpc/failure.js'
+import { errorCode } from '../../src/lib/errors.js'
 
 async function listen(t: Test, server: net.Server): Promise<{ address: string; sockets: net.Socket[] }> {
   const sockets: net.Socket[] = []
@@ -30,13 +31,16 @@ function clientOn(t: Test, clock: FakeClock, isSecured = false): RpcClient {
   return client
 }
 
-/** A server that holds every request with `held` in its path, or all while `isFrozen`, and a client on a fake clock. */
+/**
+ * A server of an earlier release that holds every request with `held` in its path, or all while `isFrozen`, and a
+ * client on a fake clock.
+ */
 async function slowServer(t: Test) {
   const state = { pings: 0, isFrozen: false, retryAfterMs: 0, held: [] as http.ServerResponse[] }
   const server = http.createServer((request, response) => {
     response.setHeader('muster-protocol', '1-9')
     response.setHeader(headers.busy, state.retryAfterMs)
-    state.pings += Number(request.url === '/rpc/ping')
+    state.pings += Number(request.url === '/rpc/ping' && request.method === 'GET')
     if (state.isFrozen || request.url?.includes('held') === true) state.held.push(response)
     else response.end('1')
   })
@@ -117,7 +121,11 @@ void t.test('a frozen server retains its connections and gets one more every 20 
     void failure(call('a', { timeout: 500 }))
     await clock.advance(100)
   }
-  t.strictSame([sockets.length, sockets.filter(({ closed }) => closed).length], [4, 0])
+  t.strictSame(
+    sockets.map(({ closed }) => closed),
+    [false, false, true, false],
+    'only an attempt has timed out',
+  )
   thaw()
   t.equal((await waiting).body, '1')
 })
@@ -160,6 +168,7 @@ void t.test('a peer that breaks off a blocking query is unreachable only if it d
 
 void t.test('requests to a peer that never responds fail after a minute instead of hanging', async t => {
   const { state, clock, get } = await slowServer(t)
+  await get('/v1/kv/a')
   state.isFrozen = true
   const failed = failure(get('/v1/kv/a'))
   await until('the request has arrived', () => state.held.length === 1)
@@ -212,3 +221,12 @@ void t.test(
     t.notOk(sockets.some(({ closed }) => closed))
   },
 )
+
+void t.test('a blocking query that an earlier release has no room for is rejected, and delays nothing', async t => {
+  const { state, call, get } = await slowServer(t)
+  const queries = Array.from({ length: 5000 }, () => failure(get('/v1/held?index=1')))
+  await until('the first queries have arrived', () => state.held.length === 1024)
+  const errors = await Promise.all([...queries.slice(1024), failure(get('/v1/held?index=1'))])
+  t.strictSame(new Set(errors.map(errorCode)), new Set(['CLUSTER_OLD_SERVER']))
+  t.strictSame([await call('beat'), (await get('/v1/quick?index=0')).body], [1, '1'])
+})

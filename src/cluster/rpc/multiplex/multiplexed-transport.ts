@@ -1,0 +1,82 @@
+import type { Socket } from 'node:net'
+import { requestKinds, type RequestKind } from '../outgoing-request.js'
+import type { Transport, TransportDeps, TransportRequest, WaitingRequests } from '../transport.js'
+import { OutgoingConnection } from './outgoing-connection.js'
+
+const roles = ['heartbeats', 'requests'] as const
+type Role = (typeof roles)[number]
+
+const roleOf = (kind: RequestKind): Role => (kind === 'short' ? 'heartbeats' : 'requests')
+
+/** Two connections to an agent: one for heartbeats and the other quick RPCs, and one for all remaining requests. */
+export class MultiplexedTransport implements Transport {
+  readonly #deps: TransportDeps
+  readonly #current = new Map<Role, OutgoingConnection>()
+  readonly #retired = new Set<OutgoingConnection>()
+  /** Limits the attempts to replace a connection to one for each check. */
+  #hasJustChecked = false
+
+  constructor(deps: TransportDeps) {
+    this.#deps = deps
+  }
+
+  get size(): number {
+    return this.#current.size
+  }
+
+  /** A new connection proves that the peer runs, so it replaces a connection that is still silent. */
+  add(socket: Socket, waiting: WaitingRequests): void {
+    const role =
+      roles.find(one => this.#current.get(one)?.isSilent ?? isNeeded(one, waiting))
+      ?? roles.find(one => !this.#current.has(one))
+    if (role === undefined) {
+      socket.destroy()
+      return
+    }
+    const replaced = this.#current.get(role)
+    const connection = new OutgoingConnection(socket, this.#deps, () => {
+      this.#retired.delete(connection)
+      if (this.#current.get(role) === connection) this.#current.delete(role)
+    })
+    this.#current.set(role, connection)
+    if (replaced === undefined) return
+    this.#retire(replaced)
+    replaced.vacate()
+  }
+
+  send(request: TransportRequest): boolean {
+    return this.#current.get(roleOf(request.outgoing.kind))?.send(request) ?? false
+  }
+
+  /** A silent connection is probably broken if the peer responds on the other one. */
+  missingConnections(waiting: WaitingRequests): number {
+    const mayReplace = this.#hasJustChecked && this.#deps.health.isInContact
+    this.#hasJustChecked = false
+    return roles.filter(role => {
+      const connection = this.#current.get(role)
+      return connection === undefined ? isNeeded(role, waiting) : connection.isSilent && mayReplace
+    }).length
+  }
+
+  check(): void {
+    for (const connection of [...this.#current.values(), ...this.#retired]) connection.check()
+    this.#hasJustChecked = true
+  }
+
+  retire(): void {
+    for (const connection of this.#current.values()) this.#retire(connection)
+    this.#current.clear()
+  }
+
+  closeRetired(error: Error): void {
+    for (const connection of this.#retired) connection.close(error)
+  }
+
+  #retire(connection: OutgoingConnection): void {
+    this.#retired.add(connection)
+    connection.retire()
+  }
+}
+
+const isNeeded = (role: Role, waiting: WaitingRequests): boolean =>
+  requestKinds.some(kind => roleOf(kind) === role && waiting[kind].size > 0)

@@ -1,0 +1,221 @@
+import type { Socket } from 'node:net'
+import { TurnQueue } from '../../lib/async/turn-queue.js'
+import { MusterError } from '../../lib/errors.js'
+import type { Timings } from '../timings.js'
+import type { ClusterGuard } from './cluster-guard.js'
+import { connect, type ConnectDeps, type NewConnection } from './connect.js'
+import { MultiplexedTransport } from './multiplex/multiplexed-transport.js'
+import { byKind, ignoreResponse, requestKinds } from './outgoing-request.js'
+import type { InFlightRequest, OutgoingRequest, ResponseListener } from './outgoing-request.js'
+import { PeerHealth } from './peer-health.js'
+import { PeerRequest, type PeerRequestDeps } from './peer-request.js'
+import type { Transport, TransportDeps } from './transport.js'
+import { goneError, hungUpError } from './unreachable.js'
+import { InFlight } from '../../lib/data/in-flight.js'
+
+/** For each kind of request, so that no other kind can crowd out a heartbeat. */
+const maxPending = 65_536
+/** Attempts to connect to a responsive peer at once: as many as there are connections, within these bounds. */
+const maxAttempts = { min: 4, max: 64 }
+const failuresPerTurn = 64
+
+export interface PeerDeps extends ConnectDeps {
+  readonly guard?: ClusterGuard | undefined
+  readonly timings: () => Timings
+  readonly random: () => number
+}
+
+/**
+ * Opens the connections to one agent, and holds the requests that wait for them. An attempt to connect outlives the
+ * request that caused it. While the peer is slow, busy or unreachable, there is one attempt at a time. So no timeout
+ * costs the peer a new connection.
+ */
+export class Peer {
+  readonly health: PeerHealth
+  readonly #deps: PeerDeps & PeerRequestDeps & TransportDeps
+  readonly #pending = byKind(() => new InFlight<PeerRequest>())
+  /** The pending requests that only lack a connection. */
+  readonly #waiting = byKind(() => new Set<PeerRequest>())
+  readonly #attempts = new Set<{ cancel(): void }>()
+  readonly #multiplexed: Transport
+  /** Set once the peer has turned out to run an earlier release. */
+  #http1: Transport | undefined
+  #usedAt: number
+
+  constructor(address: string, deps: PeerDeps) {
+    this.health = new PeerHealth(deps.clock, deps.timings)
+    this.#usedAt = deps.clock.monotonic()
+    this.#deps = {
+      ...deps,
+      address,
+      health: this.health,
+      failures: new TurnQueue(failuresPerTurn),
+      dispatch: this.#dispatch,
+      enqueue: request => {
+        const waiting = this.#waiting[request.outgoing.kind]
+        if (waiting.size === 0 && this.#transport.send(request)) return
+        waiting.add(request)
+        this.#dispatch()
+      },
+      remove: request => {
+        this.#pending[request.outgoing.kind].delete(request.id)
+        this.#waiting[request.outgoing.kind].delete(request)
+      },
+    }
+    this.#multiplexed = new MultiplexedTransport(this.#deps)
+  }
+
+  /** Milliseconds since the last request; 0 while one is pending. */
+  get unusedMs(): number {
+    return this.#hasPending ? 0 : this.#deps.clock.monotonic() - this.#usedAt
+  }
+
+  get hasLongPolls(): boolean {
+    return this.#pending.continuous.size + this.#pending.blocking.size > 0
+  }
+
+  /** @throws MusterError CLUSTER_BUSY if too many requests are pending, CLUSTER_OLD_SERVER for a blocking query */
+  send(outgoing: OutgoingRequest, listener: ResponseListener): InFlightRequest {
+    const { address, clock } = this.#deps
+    const pending = this.#pending[outgoing.kind]
+    if (pending.size >= maxPending)
+      throw new MusterError('CLUSTER_BUSY', `${maxPending} requests to ${address} are already in flight`)
+    if (outgoing.kind === 'blocking' && this.#transport.rejects?.(outgoing, pending.size) === true) throw oldServerError
+    const request = new PeerRequest(outgoing, listener, this.#deps)
+    this.#usedAt = clock.monotonic()
+    request.id = pending.add(request)
+    request.submit()
+    return request
+  }
+
+  /**
+   * Fails requests so that their callers use another agent: those that are not sent yet or can be repeated, and with
+   * `all` the others too.
+   */
+  interrupt(error: Error, all: boolean): void {
+    this.#fail(error, request => !request.hasConnection)
+    this.#fail(error, request => all || request.mayMove)
+  }
+
+  /** Lets the requests in flight finish, and sends later ones over new connections. */
+  retire(): void {
+    for (const attempt of this.#attempts) attempt.cancel()
+    this.#attempts.clear()
+    this.#multiplexed.retire()
+    this.#http1?.retire()
+    this.#dispatch()
+  }
+
+  closeRetired(error: Error): void {
+    this.#multiplexed.closeRetired(error)
+    this.#http1?.closeRetired(error)
+  }
+
+  close(error: Error): void {
+    this.#fail(error, request => !request.hasConnection)
+    this.retire()
+    this.closeRetired(error)
+  }
+
+  /** Call it every second. A new connection shows whether the host of a silent peer is still there. */
+  check(): void {
+    const { state, silentMs } = this.health
+    const isSilent = state === 'slow' && silentMs >= this.#deps.timings().failoverMs
+    this.#multiplexed.check()
+    this.#http1?.check()
+    if (isSilent && this.#hasPending && this.#mayConnect()) this.#connect()
+    this.#dispatch()
+  }
+
+  get #hasPending(): boolean {
+    return requestKinds.some(kind => this.#pending[kind].size > 0)
+  }
+
+  /** A peer that has closed all its connections may have been upgraded. */
+  get #transport(): Transport {
+    return this.#http1 !== undefined && this.#http1.size > 0 ? this.#http1 : this.#multiplexed
+  }
+
+  /** Sends the waiting requests that have a connection, and opens connections for the others. */
+  readonly #dispatch = (): void => {
+    const transport = this.#transport
+    for (const kind of requestKinds)
+      for (const request of this.#waiting[kind]) {
+        if (!transport.send(request)) break
+        this.#waiting[kind].delete(request)
+      }
+    const missing = transport.missingConnections(this.#waiting)
+    while (this.#attempts.size < missing && this.#mayConnect()) this.#connect()
+  }
+
+  #mayConnect(): boolean {
+    const { isInContact, isCongested } = this.health
+    const { min, max } = maxAttempts
+    return this.#attempts.size < (!isInContact || isCongested ? 1 : Math.min(max, Math.max(min, this.#transport.size)))
+  }
+
+  #connect(): void {
+    const { address, timings } = this.#deps
+    const onFailed = (error: Error, isAccepted = true): void => {
+      if (!this.#attempts.delete(attempt)) return
+      this.health.recordFailure(error)
+      this.#fail(error, request => !request.hasConnection)
+      // A slow peer's host still accepts connections, or it sends something on the open ones.
+      if (!isAccepted && this.health.silentMs >= timings().connectMs) this.close(goneError(address))
+    }
+    const onConnected = async ({ socket, isMultiplexed }: NewConnection): Promise<void> => {
+      try {
+        const transport = isMultiplexed ? this.#multiplexed : await this.#loadHttp1()
+        if (socket.destroyed || !this.#attempts.delete(attempt)) throw hungUpError()
+        this.#add(transport, socket)
+      } catch (error) {
+        socket.destroy()
+        onFailed(error as Error)
+      }
+    }
+    const attempt = {
+      cancel: connect(this.#deps, address, timings(), (outcome, isAccepted) => {
+        if (outcome instanceof Error) onFailed(outcome, isAccepted)
+        else void onConnected(outcome)
+      }),
+    }
+    this.#attempts.add(attempt)
+    this.health.recordExpectation()
+  }
+
+  /** Loaded on demand, because undici takes several megabytes. */
+  async #loadHttp1(): Promise<Transport> {
+    const { Http1Pool } = await import('../../compat/http1-pool.js')
+    return (this.#http1 ??= new Http1Pool(this.#deps, ping => {
+      if (this.#waiting.short.size === 0) this.send(ping, ignoreResponse)
+    }))
+  }
+
+  #add(transport: Transport, socket: Socket): void {
+    const isFirst = transport.size === 0
+    this.health.recordContact()
+    transport.add(socket, this.#waiting)
+    for (const other of [this.#multiplexed, this.#http1]) if (other !== transport) other?.retire()
+    // These were accepted before the release of the peer was known.
+    let admitted = 0
+    for (const request of isFirst ? this.#pending.blocking : []) {
+      if (transport.rejects?.(request.outgoing, admitted) === true) request.interrupt(oldServerError)
+      else admitted++
+    }
+    this.#dispatch()
+  }
+
+  #fail(error: Error, isAffected: (request: PeerRequest) => boolean): void {
+    for (const kind of requestKinds)
+      for (const request of [...this.#pending[kind]]) if (isAffected(request)) request.interrupt(error)
+  }
+}
+
+const oldServerError = new MusterError(
+  'CLUSTER_OLD_SERVER',
+  'too many blocking queries for a server of an earlier release',
+  {
+    status: 429,
+    hint: 'upgrade the servers, or use fewer watches on this machine',
+  },
+)

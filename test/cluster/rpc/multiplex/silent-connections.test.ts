@@ -1,0 +1,84 @@
+import t from 'tap'
+import { isTimeout, wasNotSent } from '../../../../src/cluster/rpc/index.js'
+import type { FakeClock } from '../../../support/fake-clock.js'
+import { until } from '../../../support/until.js'
+import { failure } from '../failure.js'
+import { linkedAgents } from './linked-agents.js'
+
+async function eachSecond(clock: FakeClock, seconds: number, step: () => unknown = () => undefined): Promise<void> {
+  for (let i = 0; i < seconds; i++) {
+    await clock.advance(1000)
+    await clock.advance(0)
+    await step()
+  }
+}
+
+void t.test('a connection that drops its packets is replaced; its queries move, and its writes do not', async t => {
+  const { clock, links, held, beat, get, put } = await linkedAgents(t)
+  const [write, query] = [put('/v1/held'), get('/v1/held?index=1')]
+  await until('both have arrived', () => held.length === 2)
+  await beat()
+  links[0]?.pause()
+  await eachSecond(clock, 4, beat)
+  const repeated = await until('the query is sent again', () => held[2])
+  repeated.end('changed')
+  held[0]?.end('written')
+  t.strictSame([(await query).body, (await write).body, held.length, links.length], ['changed', 'written', 3, 3])
+})
+
+void t.test('the connection of the heartbeats is replaced too, while the other one works', async t => {
+  const { clock, links, beat, get } = await linkedAgents(t)
+  await beat()
+  await get('/v1/quick')
+  links[0]?.pause()
+  const delayed = beat()
+  await eachSecond(clock, 4, () => get('/v1/quick'))
+  t.strictSame([await delayed, links.length], ['ok', 3])
+})
+
+void t.test('a frozen server retains its connections, and gets no further requests', async t => {
+  const { client, address, clock, links, network, held, beat, get } = await linkedAgents(t)
+  const query = get('/v1/held?index=1')
+  await until('the query has arrived', () => held[0])
+  await beat()
+  network.isFrozen = true
+  for (const link of links) link.pause()
+  const first = failure(beat())
+  await eachSecond(clock, 5)
+  await until('it checks that the host is there', () => links.length === 3)
+  const later = failure(beat())
+  await eachSecond(clock, 15, () => void beat().catch(() => undefined))
+  t.strictSame([isTimeout(await first), wasNotSent(await first), wasNotSent(await later)], [true, false, true])
+  t.strictSame([client.health(address).state, links.length], ['slow', 3])
+  for (const link of links.slice(0, 2)) link.resume()
+  held[0]?.end('changed')
+  t.strictSame([await beat(), (await query).body], ['ok', 'changed'])
+})
+
+void t.test('a request to a server that stays frozen fails after a minute', async t => {
+  const { clock, links, network, held, get } = await linkedAgents(t)
+  let error: unknown
+  void failure(get('/v1/held')).then(found => (error = found))
+  await until('the request has arrived', () => held[0])
+  network.isFrozen = true
+  links[0]?.pause()
+  await eachSecond(clock, 59)
+  t.equal(error, undefined)
+  await eachSecond(clock, 4)
+  t.match(error, { code: 'CLUSTER_UNREACHABLE', message: /stopped responding/ })
+})
+
+void t.test('a connection with waiting queries is pinged every 15 s, and an idle one is closed', async t => {
+  const { client, address, clock, links, held, beat, get } = await linkedAgents(t)
+  void failure(get('/v1/held?index=1'))
+  await until('the query has arrived', () => held[0])
+  await beat()
+  let pings = 0
+  links[0]?.on('data', () => pings++)
+  await eachSecond(clock, 55, async () => {
+    await clock.advance(1)
+    await until('the ping has a response', () => client.health(address).silentMs === 0)
+  })
+  await until('the idle connection is closed', () => links[1]?.closed)
+  t.strictSame([pings, links.length, links[0]?.closed], [4, 2, false])
+})
