@@ -6,7 +6,7 @@ import type { CatalogReads } from './api.js'
 import type { HealthReads } from './service-health.js'
 import type { SessionListener } from './sessions/types.js'
 import { TableSet, type UnreadableHandler } from './table-set.js'
-import { exposeReads, WithTables } from './tables.js'
+import { createTables, exposeReads, WithTables } from './tables.js'
 import { Topics, TouchedTopics, type Topic } from './topics.js'
 
 /** The in-memory catalog, built only from the store's `load` and `watch`. */
@@ -14,7 +14,7 @@ export class CatalogState extends WithTables implements CatalogReads {
   #loaded = false
   #revision = revision(1)
   readonly #topics: Topics
-  readonly #createTables: () => TableSet
+  readonly #createTableSet: () => TableSet
   #current: TableSet
   /** The batches that have arrived during the load in progress, if there is one. */
   #backlog: ChangeBatch[] | undefined
@@ -23,11 +23,11 @@ export class CatalogState extends WithTables implements CatalogReads {
 
   constructor(clock: Clock, onUnreadable: UnreadableHandler, tombstoneLimit?: number) {
     const topics = new Topics(clock, tombstoneLimit)
-    const createTables = (): TableSet => new TableSet(topics, onUnreadable, tombstoneLimit)
-    const empty = createTables()
+    const createTableSet = (): TableSet => new TableSet(topics, createTables(topics, tombstoneLimit), onUnreadable)
+    const empty = createTableSet()
     super(empty.tables)
     this.#topics = topics
-    this.#createTables = createTables
+    this.#createTableSet = createTableSet
     this.#current = empty
   }
 
@@ -62,7 +62,7 @@ export class CatalogState extends WithTables implements CatalogReads {
    */
   protected async load(snapshot: Snapshot): Promise<void> {
     const backlog: ChangeBatch[] = (this.#backlog = [])
-    const next = this.#createTables()
+    const next = this.#createTableSet()
     const touched = new TouchedTopics()
     touched.at = snapshot.revision
     try {
@@ -103,12 +103,6 @@ export class CatalogState extends WithTables implements CatalogReads {
     touched.add(this.#topics.tables, 'all')
     this.#current.settle(touched)
     this.#topics.advance(touched)
-  }
-
-  /** Advances every topic to a revision, whether or not it changed, and wakes its waiters. */
-  protected advanceAllTo(at: Revision): void {
-    this.#topics.setFloor(at)
-    this.#topics.advanceAll(at)
   }
 
   /** Resolves all waits. */

@@ -2,22 +2,22 @@ import { MusterError } from '../lib/errors.js'
 import type { StoreChange } from '../store/index.js'
 import { tableOf } from './keys.js'
 import { ServiceHealth } from './service-health.js'
-import { createTables, type Tables } from './tables.js'
+import type { RegistrationTables, Tables } from './tables.js'
 import { changedKey, type Table } from './tables/table.js'
 import type { Topics, TouchedTopics } from './topics.js'
 
 /** Called for a store value that cannot be decoded. The entry is treated as absent. */
 export type UnreadableHandler = (key: string, error: MusterError) => void
 
-/** One copy of all tables. A load fills a new set while readers still use the current one. */
-export class TableSet {
-  readonly tables: Tables
+/** One copy of the tables. A load fills a new set while readers still use the current one. */
+export class TableSet<Included extends RegistrationTables & Record<string, Table<unknown>> = Tables> {
+  readonly tables: Included
   readonly health: ServiceHealth
   readonly #byPrefix: ReadonlyMap<string, Table<unknown>>
   readonly #onUnreadable: UnreadableHandler
 
-  constructor(topics: Topics, onUnreadable: UnreadableHandler, tombstoneLimit?: number) {
-    this.tables = createTables(topics, tombstoneLimit)
+  constructor(topics: Topics, tables: Included, onUnreadable: UnreadableHandler) {
+    this.tables = tables
     this.health = new ServiceHealth(topics, this.tables)
     this.#byPrefix = new Map(Object.values(this.tables).map(table => [table.prefix, table]))
     this.#onUnreadable = onUnreadable

@@ -121,20 +121,25 @@ const enrollmentTables = (topics: Topics) => ({
   }),
 })
 
+/** The tables that the catalog and health endpoints read. */
+export function registrationTables(topics: Topics) {
+  const services: ServiceTable = new ServiceTable(topics, node => nodes.named(node) !== undefined)
+  const nodes = new NodeTable(topics, services)
+  return { nodes, services, checks: new CheckTable(topics, services), coordinates: new CoordinateTable(topics) }
+}
+
+export type RegistrationTables = ReturnType<typeof registrationTables>
+
 /**
  * Creates the catalog's empty tables, keyed by the names that readers use. A table that updates another's topics or
  * joins with it takes that table as an argument.
  * @param tombstoneLimit maximum tombstones for deleted KV entries
  */
 export function createTables(topics: Topics, tombstoneLimit?: number) {
-  const services: ServiceTable = new ServiceTable(topics, node => nodes.named(node) !== undefined)
-  const nodes = new NodeTable(topics, services)
+  const registrations = registrationTables(topics)
   const locks = new LockTable()
   return {
-    nodes,
-    services,
-    checks: new CheckTable(topics, services),
-    coordinates: new CoordinateTable(topics),
+    ...registrations,
     events: new EventTable(topics),
     queries: new QueryTable(topics),
     sessions: new SessionTable(topics),
@@ -166,7 +171,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     clusterKey: new ClusterKeyTable(),
     /** The Consul cluster that is mirrored during a migration. */
     mirror: new MirrorTable(topics),
-    origins: new OriginTable(topics, services),
+    origins: new OriginTable(topics, registrations.services),
     digests: new DigestTable(topics),
     history: new HistoryTable(),
     tokens: new TokenTable(topics),

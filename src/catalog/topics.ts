@@ -91,11 +91,8 @@ export class TopicFamily {
   source: TopicSource
   readonly #stronglyHeld = new Map<string, TopicCell>()
   readonly #weaklyHeld = new Map<string, WeakRef<TopicCell>>()
-  readonly #collected = new FinalizationRegistry<string>(name => {
-    if (this.#weaklyHeld.get(name)?.deref() !== undefined) return
-    this.#weaklyHeld.delete(name)
-    this.source.onCollected?.(name)
-  })
+  /** Created on demand, since each view of a client agent has its own families. */
+  #collected: FinalizationRegistry<string> | undefined
 
   constructor(kind: string, source: TopicSource) {
     this.title = name => (kind === '' ? name : `${kind}:${name}`)
@@ -152,8 +149,15 @@ export class TopicFamily {
     this.#holdWeakly(name, cell)
   }
 
+  #onCollected(name: string): void {
+    if (this.#weaklyHeld.get(name)?.deref() !== undefined) return
+    this.#weaklyHeld.delete(name)
+    this.source.onCollected?.(name)
+  }
+
   #holdWeakly(name: string, cell: TopicCell): void {
     this.#weaklyHeld.set(name, new WeakRef(cell))
+    this.#collected ??= new FinalizationRegistry(this.#onCollected.bind(this))
     this.#collected.register(cell, name)
   }
 }

@@ -1,10 +1,12 @@
 import type { Clock } from '../lib/async/clock.js'
-import { evictOldest } from '../lib/data/evict-oldest.js'
+import { SizedCache } from '../lib/data/sized-cache.js'
 import type { CriticalInstances, AnswerSet } from './records/records.js'
 import type { DnsQuery } from './wire/query.js'
 
 /** Maximum questions that are tracked. Clients choose the names that a query template matches. */
-const maxTracked = 256
+const maxTracked = { entries: 256, bytes: 32 * 1024 * 1024 }
+/** An estimate for an instance with its node and checks. */
+const instanceBytes = 1024
 /** How long an answer counts as in use after it was last sent, in ms. */
 const inUseMs = 60_000
 
@@ -21,7 +23,7 @@ const questionOf = ({ type, labels }: DnsQuery): string => `${type} ${labels.joi
 export class CriticalAnswers {
   readonly #clock: Pick<Clock, 'monotonic'>
   readonly #epoch: () => number
-  readonly #sent = new Map<string, { readonly answer: CriticalAnswer; readonly at: number }>()
+  readonly #sent = new SizedCache<{ readonly answer: CriticalAnswer; readonly at: number }>(maxTracked)
 
   /** @param epoch changes with the settings and the DNS token's permissions */
   constructor(clock: Pick<Clock, 'monotonic'>, epoch: () => number) {
@@ -39,13 +41,12 @@ export class CriticalAnswers {
   }
 
   onSent(answer: CriticalAnswer): void {
-    this.#sent.set(answer.question, { answer, at: this.#clock.monotonic() })
-    evictOldest(this.#sent, maxTracked)
+    this.#sent.set(answer.question, { answer, at: this.#clock.monotonic() }, answer.instances.length * instanceBytes)
   }
 
   inUse(): readonly CriticalInstances[] {
     for (const [question, { answer, at }] of this.#sent)
       if (this.#clock.monotonic() - at > inUseMs || !answer.isCurrent()) this.#sent.delete(question)
-    return [...this.#sent.values()].map(({ answer }) => answer)
+    return [...this.#sent].map(([, { answer }]) => answer)
   }
 }

@@ -2,7 +2,14 @@ import type { InitPlan } from '../model/cluster-init.js'
 import type { Caller } from '../model/acl/access.js'
 import type { Problem } from '../lib/problem.js'
 import type { AgentApi } from '../agent/index.js'
-import type { CatalogReads, CatalogWrites, Instance, Node, RemoteDatacenters } from '../catalog/index.js'
+import type {
+  CatalogReads,
+  RegistrationReads,
+  CatalogWrites,
+  Instance,
+  Node,
+  RemoteDatacenters,
+} from '../catalog/index.js'
 import type { TokenPermissions, PermissionWatch } from '../acl/store/index.js'
 import type {
   EventLog,
@@ -119,7 +126,7 @@ export interface ClusterInitSteps {
 
 /** Dependencies of endpoints that only read the catalog, which may be a view. */
 export interface ReadDeps extends Pick<RouteDeps, 'settings' | 'reads' | 'filterWork' | 'fragmentsFor'> {
-  readonly catalog: CatalogReads
+  readonly catalog: RegistrationReads
 }
 
 /** Dependencies of the route handlers. Call `settings` on each use, since a reload may change them. */

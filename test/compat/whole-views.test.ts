@@ -86,10 +86,10 @@ t.test(
       seen.close()
       views.close()
     })
-    const exact = () => views.exact('instances', 'web', '', '').ready
+    const exact = () => views.exact('instances', 'web', '', '')?.ready
     t.strictSame(await Promise.all([exact(), views.ready('service', 'web')]), [false, true])
     t.equal(await views.ready('node', 'n1'), true, 'a view that is added to the open stream')
-    t.equal(await views.exact('nodes', '', '', '').ready, false)
+    t.equal(await views.exact('nodes', '', '', '')?.ready, false)
     await add('n1', 'critical')
     t.ok(await until('the change arrives', () => seen.health.instances('web')[0]?.checks[0]?.status === 'critical'))
   },

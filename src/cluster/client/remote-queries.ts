@@ -2,7 +2,7 @@ import type { preparedQueries, Instance } from '../../catalog/index.js'
 import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
-import { evictOldest } from '../../lib/data/evict-oldest.js'
+import { SizedCache } from '../../lib/data/sized-cache.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import type { Duration } from '../../lib/time/duration.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
@@ -59,8 +59,11 @@ export function registerQueryHandler(
   })
 }
 
+/** Unlike an HTTP client, a DNS client can send queries without waiting for the answers. */
+const maxInFlight = 1024
+const tooManyInFlight = new MusterError('CLUSTER_BUSY', `${maxInFlight} prepared queries are waiting for a server`)
 /** Maximum results cached for an outage. */
-const maxCached = 256
+const maxCached = { entries: 256, bytes: 16 * 1024 * 1024 }
 /**
  * In ms. A lookup whose cached result is at most `recent` old waits only `wait` for a server, then uses that result.
  * This covers the time until an outage is detected (`pool.isDown`), after which lookups use the cache without waiting.
@@ -85,21 +88,25 @@ export function remoteQueries(deps: ClientQueriesDeps): {
   resolve(nameOrId: string, client: QueryClient, maxAge: number): Promise<QueryResolution>
 } {
   const { pool, token, mayUseCache, clock } = deps
-  const cache = new Map<string, { readonly result: QueryResolution; readonly at: number }>()
+  const cache = new SizedCache<{ readonly result: QueryResolution; readonly at: number }>(maxCached)
+  let inFlight = 0
   const fetchAndCache = async (
     key: string,
     name: string,
     client: QueryClient,
   ): Promise<{ readonly result: QueryResolution }> => {
+    if (inFlight >= maxInFlight) throw tooManyInFlight
+    inFlight++
     try {
       const fetched = { result: await fetchResult(deps, name, client), at: clock.monotonic() }
       cache.delete(key)
-      if (fetched.result !== undefined) cache.set(key, fetched)
-      evictOldest(cache, maxCached)
+      if (fetched.result !== undefined) cache.set(key, fetched, JSON.stringify(fetched.result).length)
       return fetched
     } catch (error) {
       if (errorCode(error)?.startsWith('ACL_') === true) cache.clear()
       throw error
+    } finally {
+      inFlight--
     }
   }
   return {
@@ -126,7 +133,11 @@ async function fetchResult(
   client: QueryClient,
 ): Promise<QueryResolution> {
   const response = new MessageReader(
-    await pool.call(method, { name, agent: nodeName, client }, { timeout: 2000, mayRetry: true, token: token() }),
+    await pool.call(
+      method,
+      { name, agent: nodeName, client },
+      { timeout: 2000, mayRetry: true, token: token(), isForApplication: true },
+    ),
     'a prepared query result',
   )
   if (!response.flag('found')) return undefined

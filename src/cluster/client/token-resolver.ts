@@ -4,7 +4,7 @@ import type { NodeBinding } from '../../model/acl/node-binding.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { MusterError } from '../../lib/errors.js'
-import { evictOldest } from '../../lib/data/evict-oldest.js'
+import { SizedCache } from '../../lib/data/sized-cache.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 import { MessageReader, type RpcRequirements, type RpcServer } from '../rpc/index.js'
 import type { ServerPool } from './server-pool.js'
@@ -62,8 +62,8 @@ interface CachedToken {
   readonly isDown: boolean
 }
 
-/** Maximum cached tokens; ample for the clients of one machine. */
-const maxTokens = 4096
+/** Ample for the clients of one machine. The size of a token is that of its secret and its rules. */
+const maxCached = { entries: 4096, bytes: 32 * 1024 * 1024 }
 /** RPC timeout in ms. */
 const timeoutMs = 3000
 /** How long an unknown token is cached, in ms. Short because it may be created at any time. */
@@ -81,7 +81,7 @@ const maxWaitMs = 500
  */
 export class RemoteTokenResolver {
   readonly #deps: RemoteTokenResolverDeps
-  readonly #cache = new Map<string, CachedToken>()
+  readonly #cache = new SizedCache<CachedToken>(maxCached)
   readonly #inFlight = new Map<string, { readonly startedAt: number; readonly done: Promise<void> }>()
   readonly #authorizers = {
     allow: new AuthorizerCache('allow'),
@@ -241,7 +241,7 @@ export class RemoteTokenResolver {
     }
     try {
       const described = readDescribedToken(
-        await pool.call(method, {}, { timeout: timeoutMs, mayRetry: true, token: secret }),
+        await pool.call(method, {}, { timeout: timeoutMs, mayRetry: true, token: secret, isForApplication: true }),
       )
       const remainingMs = Math.min(ttl, (described.expires ?? Infinity) - clock.now())
       this.#store(
@@ -277,9 +277,9 @@ export class RemoteTokenResolver {
   }
 
   #store(secret: string, cached: CachedToken): void {
-    this.#cache.delete(secret)
-    this.#cache.set(secret, cached)
-    evictOldest(this.#cache, maxTokens)
+    const parts = cached.resolution instanceof MusterError ? [] : (cached.resolution?.described.parts ?? [])
+    const bytes = parts.reduce((sum, { rules }) => sum + rules.length, 0)
+    this.#cache.set(secret, cached, bytes)
   }
 }
 

@@ -9,6 +9,8 @@ import { serialAt, serialOf } from '../records/serial.js'
 const defaultVariants = 16
 /** Maximum total size of one answer's variants; large answers get fewer variants. */
 const maxBytes = 128 * 1024
+/** An estimate for the records of one instance, which an answer retains to encode further variants. */
+const unitBytes = 256
 /**
  * How often a variant is served before it is replaced. Lower if there are too few variants for each instance to come
  * first.
@@ -48,6 +50,8 @@ export class CachedAnswer {
   readonly #writtenAt: number[]
   readonly #clock: Pick<Clock, 'now' | 'monotonic'>
   readonly #maxUses: number
+  /** The size of its records, and of the variants once all are encoded. */
+  readonly bytes: number
 
   /**
    * `write` encodes the set in a given order. This object owns and reuses the buffers, so callers may change only the
@@ -78,6 +82,7 @@ export class CachedAnswer {
     this.#variants = Array.from({ length: count }, (_, at) => (at === 0 ? this.first : undefined))
     this.#serves = this.#variants.map((_, at) => (at === 0 ? 1 : 0))
     this.#writtenAt = this.#variants.map((_, at) => (at === 0 ? now : 0))
+    this.bytes = count * this.first.length + set.units.length * unitBytes
     this.#maxUses = count < this.#orders.rounds ? servesOfFewVariants : servesOfVariant
   }
 
@@ -118,11 +123,6 @@ export class CachedAnswer {
     const wall = this.#clock.now()
     this.#secondEnds = now + 1000 - (wall % 1000)
     for (const variant of this.#variants) if (variant !== undefined) writeSerial(variant, wall)
-  }
-
-  /** Total size of the variants once all are encoded. */
-  get bytes(): number {
-    return this.#variants.length * this.first.length
   }
 }
 

@@ -8,6 +8,7 @@ import { aclDisabled } from './acl-disabled.js'
 import type { AgentToken } from '../../config/index.js'
 import type { HeaderList } from '../header-list.js'
 import type { RequestQuery } from '../request/query.js'
+import { detached } from '../../lib/text/detached.js'
 
 /** Resolves a token secret to its permissions, from the catalog or through a server. */
 export interface PermissionsSource {
@@ -193,7 +194,7 @@ export const secretOf = (query: RequestQuery, header: (name: string) => string |
   query.first('token') || tokenFromHeader((header(tokenHeader) ?? '') || bearerIn(header('authorization') ?? ''))
 
 const bearerIn = (authorization: string): string =>
-  authorization === '' ? '' : (/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '')
+  authorization === '' ? '' : detached(/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '', authorization)
 
 /** Returns the token from raw headers; undefined if a token header is duplicated. */
 export function secretIn(headers: HeaderList): string | undefined {

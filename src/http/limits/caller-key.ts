@@ -1,5 +1,6 @@
 import { secretIn, type Callers } from '../access/caller.js'
 import type { HeaderList } from '../header-list.js'
+import { detached } from '../../lib/text/detached.js'
 
 /*
  * Limits tell callers apart by address and token. For a forwarded request, the address is that of the forwarding agent.
@@ -11,13 +12,13 @@ const maxSecretLength = 128
 
 const tokenParameter = /[?&]token=([^&]+)/
 
-/** @param address undefined for a Unix socket, and for the agent's own watches and templates */
+/** @param address undefined for a Unix socket, and for the agent's own watches */
 export const callerKey = (address: string | undefined, secret: string): string =>
-  `${address ?? 'this host'}\n${secret.slice(0, maxSecretLength)}`
+  `${address ?? 'this host'}\n${detached(secret.slice(0, maxSecretLength), secret)}`
 
 /** Like {@link callerKey}, for a request that has not been parsed. */
 export const callerKeyOf = (address: string | undefined, target: string, headers: HeaderList): string =>
-  callerKey(address, tokenParameter.exec(target)?.[1] ?? secretIn(headers) ?? '')
+  callerKey(address, detached(tokenParameter.exec(target)?.[1] ?? secretIn(headers) ?? '', target))
 
 /** Names a caller by its address and the accessor ID of its token. Any other key is its own description. */
 export function describeCaller(key: string, callers: Pick<Callers, 'enforced' | 'of'>): string {

@@ -22,14 +22,15 @@ export interface LocalViews {
   /**
    * Returns the view for a kind and name, filtered by the `permissions` fingerprint. `token` is any token with
    * those permissions. `ready` is true, or resolves to true, once the view has data, and resolves to false if it could
-   * not be loaded.
+   * not be loaded. Returns undefined if the read gets no view, and so must go to a server.
    */
   exact(
     kind: ExactKind,
     name: string,
     permissions: string,
     token: string,
-  ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> }
+    isBlocking: boolean,
+  ): { readonly catalog: ViewedCatalog; readonly ready: true | Promise<boolean> } | undefined
   /** Milliseconds since the views were last known to be in sync with a server; 0 while in sync. */
   age(): number
   /** Resolves to whether a server confirmed that the views have all changes from before the call. */

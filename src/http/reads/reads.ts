@@ -232,7 +232,7 @@ export class HttpReads {
   }
 
   #source({ topic }: Pick<ReadSpec, 'topic'>): IndexedSource {
-    return this.#deps.view?.source(topic) ?? topic
+    return this.#deps.view?.source ?? topic
   }
 
   /** Identical requests share one build. */

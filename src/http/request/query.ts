@@ -1,12 +1,15 @@
 import { MusterError } from '../../lib/errors.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
+import { detached } from '../../lib/text/detached.js'
 
 /** The decoded query parameters. Invalid escape sequences are left unchanged. */
 export class RequestQuery {
   /** Undefined for an empty query string, as in most writes, since constructing it costs more than all lookups. */
   readonly #parameters: URLSearchParams | undefined
+  readonly #search: string
 
   constructor(search: string) {
+    this.#search = search
     // URLSearchParams strips a leading `?`, which here is part of the first parameter's name.
     const escaped = search.startsWith('?') ? `?${search}` : search
     this.#parameters = search === '' ? undefined : new URLSearchParams(escaped)
@@ -19,7 +22,7 @@ export class RequestQuery {
 
   /** Returns the first value, or '' if there is none. */
   first(name: string): string {
-    return this.#parameters?.get(name) ?? ''
+    return detached(this.#parameters?.get(name) ?? '', this.#search)
   }
 
   /** Every value, in order. */

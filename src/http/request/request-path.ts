@@ -1,4 +1,5 @@
 import { isAllowedInPath } from '../../lib/text/printable.js'
+import { detached } from '../../lib/text/detached.js'
 
 /** The result of parsing a request target, before routing. */
 export type RequestPath =
@@ -18,8 +19,8 @@ export function readRequestPath(target: string): RequestPath {
   const relative = target.startsWith('/') ? target : withoutOrigin(target)
   if (relative === undefined) return { kind: 'bad', reason: 'the request target is neither a path nor a URL' }
   const mark = relative.indexOf('?')
-  const raw = mark < 0 ? relative : relative.slice(0, mark)
-  const search = mark < 0 ? '' : relative.slice(mark + 1)
+  const raw = detached(mark < 0 ? relative : relative.slice(0, mark), target)
+  const search = mark < 0 ? '' : detached(relative.slice(mark + 1), target)
   if (!unusual.test(raw)) return { kind: 'ok', raw, decoded: raw, search }
   const decoded = decode(raw)
   if (decoded === undefined) return { kind: 'bad', reason: 'the path is not valid percent-encoded UTF-8' }

@@ -1,4 +1,4 @@
-import { isPassing, type Check, type CatalogReads, type Topic } from '../../catalog/index.js'
+import { isPassing, type Check, type RegistrationReads, type Topic } from '../../catalog/index.js'
 import type { ApiResponse } from '../response/api-response.js'
 import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
@@ -161,7 +161,7 @@ function checks(
   })
 }
 
-function nodeMetaPredicate(catalog: CatalogReads, request: ApiRequest): ((check: Check) => boolean) | undefined {
+function nodeMetaPredicate(catalog: RegistrationReads, request: ApiRequest): ((check: Check) => boolean) | undefined {
   const byMeta = nodeMetaFilter(request.query)
   if (byMeta === undefined) return undefined
   return check => {

@@ -10,6 +10,7 @@ import type { ApiRequest, RouteHandler, Route } from '../route.js'
 import { catalogReads } from '../routes/catalog.js'
 import { healthRoutes } from '../routes/health.js'
 import type { LocalViews } from '../middleware/forwarding.js'
+import { isBlockingQuery } from '../../cluster/rpc/index.js'
 
 /**
  * The kind of view that serves each endpoint. `except` lists parameters that need data outside the view; for example,
@@ -76,7 +77,22 @@ export class ViewReads {
     const found = request.reauthorize()
     const caller = found instanceof Promise ? await found : found
     const permissions = caller.unrestricted ? noFingerprint : caller.authorizer.view('node', 'service')
-    const { catalog, ready } = this.#views.exact(local.kind, local.name, permissions, caller.secret)
+    const view = this.#views.exact(
+      local.kind,
+      local.name,
+      permissions,
+      caller.secret,
+      isBlockingQuery(request.method, request.url),
+    )
+    return view?.catalog.whileReading(() => this.#read(view, route, request, caller))
+  }
+
+  async #read(
+    { catalog, ready }: NonNullable<ReturnType<LocalViews['exact']>>,
+    route: Route,
+    request: ApiRequest,
+    caller: ApiRequest['caller'],
+  ): Promise<ApiResponse | undefined> {
     const wasLoaded = ready === true
     // A new view may come from a stale server.
     if (!wasLoaded && !((await ready) && this.#canUseView(request))) return undefined

@@ -228,3 +228,11 @@ void t.test('an expired ACL token counts as invalid, and async-cache waits for t
   server.response = unknown
   await t.rejects(sees(), { code: 'ACL_NOT_FOUND' })
 })
+
+void t.test('the cache of ACL tokens is bounded in bytes', async t => {
+  const { server, resolver } = setUp()
+  const secrets = Array.from({ length: 40 }, (_, at) => String(at).padEnd(1024 * 1024))
+  server.response = unknown
+  for (const secret of secrets) await resolver.prefetch(secret)
+  t.equal(secrets.filter(secret => resolver.lastResolution(secret) === 'invalid').length, 32)
+})

@@ -56,12 +56,15 @@ export async function client(
   addresses: readonly string[],
   {
     maxExactViews,
+    maxBytes,
     rateLimit,
     rpcLimiter,
     clock = systemClock,
     ...overrides
   }: Partial<Settings>
-    & Partial<Pick<ViewsOptions, 'maxExactViews' | 'rateLimit' | 'clock'>> & { readonly rpcLimiter?: FairLimiter } = {},
+    & Partial<Pick<ViewsOptions, 'maxExactViews' | 'maxBytes' | 'rateLimit' | 'clock'>> & {
+      readonly rpcLimiter?: FairLimiter
+    } = {},
 ): Promise<Served & { readonly views: Views }> {
   const rpc = createRpcClient({ clock: systemClock })
   const servers = testSelector(rpc, () => addresses)
@@ -72,6 +75,7 @@ export async function client(
     clock,
     log: new RecordingLog(),
     ...(maxExactViews !== undefined && { maxExactViews }),
+    ...(maxBytes !== undefined && { maxBytes }),
     ...(rateLimit && { rateLimit }),
   })
   const served = await serve(

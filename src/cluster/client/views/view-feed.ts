@@ -19,6 +19,7 @@ import {
   type ViewUpdate,
 } from './view-messages.js'
 import type { ViewsOptions } from './views-types.js'
+import { LightSignal } from '../../../lib/async/light-signal.js'
 
 /*
  * The receiving end of the view stream.
@@ -74,7 +75,7 @@ export class ViewFeed {
   #failures = 0
   #triedAt = -Infinity
   /** Aborted to end the retry delay early. */
-  #wake = new AbortController()
+  #wake = new LightSignal()
   #lastBarrierId = 0
   #lastBarrier: Promise<boolean> = Promise.resolve(true)
   #nextBarrier: Promise<boolean> | undefined
@@ -164,8 +165,8 @@ export class ViewFeed {
       this.#endMove()
       this.#triedAt = clock.monotonic()
       this.#target.onDisconnected()
-      this.#wake = new AbortController()
-      if (!this.#closing.signal.aborted) await servers.backOff(this.#failures++, this.#wake.signal)
+      this.#wake = new LightSignal()
+      if (!this.#closing.signal.aborted) await servers.backOff(this.#failures++, this.#wake)
     }
     this.#endMove()
     if (this.#target.isEmpty()) this.#currentAt = -Infinity
@@ -206,7 +207,7 @@ export class ViewFeed {
       if (!this.#closing.signal.aborted) {
         log.debug('view stream closed', { server: address, error: errorMessage(error) })
         if (isUnreachable(error)) servers.failed()
-        else if (!controller.signal.aborted) this.#avoided = address
+        else if (!controller.signal.aborted && servers.hasCurrent) this.#avoided = address
       }
     }
     // An older server sends no regular status (`next` is Infinity), so its data counts as current until the stream

@@ -196,13 +196,15 @@ export class ViewHub {
     for (const request of requested) {
       const found = this.#authorize(request)
       const visibility = found instanceof Promise ? await found : found
+      // Nothing would unsubscribe a stream that has closed in the meantime.
+      if (stream.isClosed) return
       if (visibility === undefined) {
         stream.deny(request)
         continue
       }
-      const shared = this.#getOrCreateView(request, visibility)
-      if (!shared.streams.has(stream) && stream.views.size >= maxViews)
+      if (stream.views.size >= maxViews && stream.find(request) === undefined)
         throw new MusterError('CLUSTER_BUSY', `a stream may have ${maxViews} views`, { status: 429 })
+      const shared = this.#getOrCreateView(request, visibility)
       shared.streams.add(stream)
       const { index, version } = shared.view
       // An equal index alone does not prove equal rows: the permissions may have changed, or the store was restored.
@@ -291,8 +293,8 @@ export class ViewHub {
       streams: new Set(),
       closed: new AbortController(),
     }
-    this.#sharedViews.set(key, shared)
     const isAvailable = loadRemote?.(requireReducedKind(kind), name) ?? true
+    this.#sharedViews.set(key, shared)
     void this.#watch(shared, isAvailable === true ? shared.view.build(catalog) : undefined)
     return shared
   }

@@ -33,7 +33,7 @@ export const incrementalViews: ViewProtocol = { ...viewMethods, lines: (view, ve
 /** Maximum views per stream: enough for every service of a large cluster. Clients cache fewer. */
 export const maxViews = 32_768
 /** Maximum length of a view name, as in the catalog. */
-const maxNameLength = 1024
+export const maxNameLength = 1024
 const maxRows = 3_000_000
 
 export interface ViewId {

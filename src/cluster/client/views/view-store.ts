@@ -28,6 +28,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   readonly #views = new Map<string, Set<string>>()
   readonly #watchers = new Set<(batch: ChangeBatch) => void>()
   #revision = 1
+  #bytes = 0
 
   constructor() {
     super('the views of a client agent are read-only')
@@ -36,6 +37,11 @@ export class ViewStore extends ReadOnlyStore implements Store {
   /** The number of distinct entries in all views. */
   get size(): number {
     return this.#entries.size
+  }
+
+  /** The size of those entries. */
+  get bytes(): number {
+    return this.#bytes
   }
 
   /** Replaces all rows of a view. Watchers are notified synchronously. */
@@ -131,6 +137,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
     if (existing !== undefined && isNew) existing.refCount++
     if (existing?.text === text) return
     const row: SharedEntry = { text, created: existing?.created ?? at, modified: at, refCount: existing?.refCount ?? 1 }
+    this.#bytes += text.length + (existing === undefined ? key.length : -existing.text.length)
     this.#entries.set(key, row)
     changes.push({ kind: 'put', entry: entryOf(key, row) })
   }
@@ -138,6 +145,7 @@ export class ViewStore extends ReadOnlyStore implements Store {
   #release(key: string, at: Revision, changes: StoreChange[]): void {
     const existing = this.#entries.get(key)
     if (existing === undefined || --existing.refCount > 0) return
+    this.#bytes -= key.length + existing.text.length
     this.#entries.delete(key)
     changes.push({ kind: 'delete', key, revision: at })
   }

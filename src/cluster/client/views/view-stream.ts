@@ -75,6 +75,10 @@ export class ViewStream {
     this.#isStillAuthorized = isStillAuthorized
   }
 
+  get isClosed(): boolean {
+    return this.#closed
+  }
+
   /** Returns the subscribed view with this ID. */
   find(viewId: ViewId): SharedView | undefined {
     return this.#byName.get(viewKey(viewId))

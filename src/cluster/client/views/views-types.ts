@@ -37,6 +37,8 @@ export interface ViewsOptions {
   readonly maxViews?: number
   /** Maximum cached views of whole entries, which use more memory. Defaults to 4,096. */
   readonly maxExactViews?: number
+  /** Overrides the maximum size of the rows, for each of the two kinds of views. */
+  readonly maxBytes?: number
 }
 
 /** A view of whole entries, with its own catalog. */
@@ -61,9 +63,10 @@ export interface Views {
   /**
    * Returns a view of whole entries for an ACL fingerprint, requesting it if it is not cached. Each has its own
    * catalog, because views reflect different points in time.
+   * Returns undefined if the read gets no view, and so must go to a server.
    * @param token any token with that fingerprint
    */
-  exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView
+  exact(kind: ExactKind, name: string, fingerprint: string, token: string, isBlocking?: boolean): ExactView | undefined
   /**
    * Milliseconds since the views were last known to be current: 0 while a current server streams them or there are
    * none, and Infinity if they have never been current.

@@ -4,6 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { ViewFeed } from './view-feed.js'
 import {
   digestOfRows,
+  maxNameLength,
   noFingerprint,
   viewKey,
   type ViewId,
@@ -12,12 +13,11 @@ import {
 } from './view-messages.js'
 import { ViewStore } from './view-store.js'
 import { maxRestoredAgeMs, type ExactView, type SavedView, type Views, type ViewsOptions } from './views-types.js'
+import { viewLifetimeMs, ViewSet, type View } from './view-set.js'
+import { FirstReads } from './first-reads.js'
 
-/**
- * In ms: how long an idle view is retained if it has rows (`used`) or none (`empty`), and the interval of the sweep
- * that drops idle views. Both lifetimes exceed that of a cached DNS answer, which is served without using its view.
- */
-const lifetime = { used: 600_000, empty: 120_000, sweep: 15_000 }
+const maxReduced = { views: 16_384, bytes: 64 * 1024 * 1024 }
+const maxExact = { views: 4096, bytes: 32 * 1024 * 1024 }
 /** A query requests a denied view again after this many ms, since its token may have been created by then. */
 const retryDeniedMs = 1000
 /**
@@ -31,20 +31,6 @@ const restoredWaitMs = 500
 /** Creates the view cache. It sends no request before the first {@link Views.ready}. */
 export const openViews = (options: ViewsOptions): Views => new ViewCache(options)
 
-interface View extends ViewId {
-  /** The last index received from the server; 0: none. */
-  index: number
-  /** Where its content came from, if it has any. */
-  source: 'server' | 'disk' | undefined
-  /** When the last request for it was denied, in monotonic ms; -Infinity allows a retry at once. */
-  deniedAt: number | undefined
-  /** A token with the view's fingerprint; undefined means {@link ViewsOptions.token}. */
-  token: string | undefined
-  empty: boolean
-  usedAt: number
-  readonly waiters: Set<() => void>
-}
-
 interface CachedExactView extends View {
   readonly catalog: ViewedCatalog
 }
@@ -52,9 +38,10 @@ interface CachedExactView extends View {
 class ViewCache implements Views {
   readonly store = new ViewStore()
   readonly #options: ViewsOptions
-  /** In approximate LRU order: the sweep moves recently used views to the end. */
-  readonly #reduced = new Map<string, View>()
-  readonly #exact = new Map<string, CachedExactView>()
+  readonly #reduced: ViewSet<View>
+  readonly #exact: ViewSet<CachedExactView>
+  readonly #firstReads: FirstReads
+  #exactBytes = 0
   readonly #feed: ViewFeed
   /** Whether a stream has ended or failed to open. Queries for views restored from disk then no longer wait. */
   #hasDisconnected = false
@@ -64,7 +51,20 @@ class ViewCache implements Views {
   #held: { readonly views: ReadonlySet<View>; readonly currentAt: number; readonly timer: Timer } | undefined
 
   constructor(options: ViewsOptions) {
+    const { maxViews = maxReduced.views, maxExactViews = maxExact.views, maxBytes } = options
+    const shared = { isStale: () => this.#feed.age > 0, drop: this.#drop }
     this.#options = options
+    this.#firstReads = new FirstReads(options.clock)
+    this.#reduced = new ViewSet({
+      ...shared,
+      max: { views: maxViews, bytes: maxBytes ?? maxReduced.bytes },
+      bytes: () => this.store.bytes,
+    })
+    this.#exact = new ViewSet({
+      ...shared,
+      max: { views: maxExactViews, bytes: maxBytes ?? maxExact.bytes },
+      bytes: () => this.#exactBytes,
+    })
     this.#feed = new ViewFeed(options, {
       requests: () => [...this.#all()].map(view => this.#viewRequest(view)),
       isEmpty: () => this.size === 0,
@@ -84,7 +84,7 @@ class ViewCache implements Views {
   ready(kind: ViewKind, name: string): true | Promise<boolean> {
     const { clock, servers } = this.#options
     const id = { kind, name, fingerprint: noFingerprint }
-    const view = this.#reduced.get(viewKey(id)) ?? this.#subscribe(this.#reduced, this.#maxReduced, this.#newView(id))
+    const view = this.#reduced.get(viewKey(id)) ?? this.#subscribeReduced(this.#newView(id))
     view.usedAt = clock.monotonic()
     if (view.source === 'disk' && this.age() > maxRestoredAgeMs) {
       Object.assign(view, { source: undefined, empty: true })
@@ -95,15 +95,14 @@ class ViewCache implements Views {
   }
 
   /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
-  exact(kind: ExactKind, name: string, fingerprint: string, token: string): ExactView {
+  exact(kind: ExactKind, name: string, fingerprint: string, token: string, isBlocking = false): ExactView | undefined {
     const { clock } = this.#options
     const id = { kind, name: name.toLowerCase(), fingerprint }
+    const known = this.#exact.get(viewKey(id))
+    if (known === undefined && !this.#mayAddExact(id, isBlocking)) return undefined
     const view =
-      this.#exact.get(viewKey(id))
-      ?? this.#subscribe(this.#exact, this.#maxExact, {
-        ...this.#newView(id, token),
-        catalog: new ViewedCatalog(clock),
-      })
+      known
+      ?? this.#subscribe(this.#exact, Object.assign(this.#newView(id, token), { catalog: new ViewedCatalog(clock) }))
     view.usedAt = clock.monotonic()
     // The denied token may have been deleted, so retry at once with this one, which has the same fingerprint.
     if (view.deniedAt !== undefined && view.token !== token) Object.assign(view, { token, deniedAt: -Infinity })
@@ -134,7 +133,7 @@ class ViewCache implements Views {
     for (const { kind, name, rows } of views) {
       const view: View = { ...this.#newView({ kind, name, fingerprint: noFingerprint }), source: 'disk', empty: false }
       this.store.replace(view, rows)
-      this.#subscribe(this.#reduced, this.#maxReduced, view)
+      this.#subscribeReduced(view)
     }
     if (views.length > 0) this.#feed.age = age
   }
@@ -169,13 +168,6 @@ class ViewCache implements Views {
     for (const { catalog } of this.#exact.values()) catalog.invalidate()
   }
 
-  get #maxReduced(): number {
-    return this.#options.maxViews ?? 16_384
-  }
-  get #maxExact(): number {
-    return this.#options.maxExactViews ?? 4096
-  }
-
   *#all(): Iterable<View> {
     yield* this.#reduced.values()
     yield* this.#exact.values()
@@ -184,7 +176,10 @@ class ViewCache implements Views {
   #newView(id: ViewId, token?: string): View {
     const used = this.#options.clock.monotonic()
     return {
-      ...id,
+      kind: id.kind,
+      name: id.name,
+      fingerprint: id.fingerprint,
+      key: viewKey(id),
       token,
       index: 0,
       source: undefined,
@@ -195,9 +190,20 @@ class ViewCache implements Views {
     }
   }
 
-  #subscribe<CachedView extends View>(views: Map<string, CachedView>, max: number, view: CachedView): CachedView {
-    if (views.size >= max) this.#dropOldest(views)
-    views.set(viewKey(view), view)
+  #mayAddExact(id: ViewId, isBlocking: boolean): boolean {
+    // A server would reject the whole stream because of such a name.
+    if (id.name.length > maxNameLength) return false
+    return (isBlocking || this.#firstReads.admits(viewKey(id))) && this.#exact.makeRoom()
+  }
+
+  /** DNS has no other source than its views, so there is always room for one. */
+  #subscribeReduced(view: View): View {
+    this.#reduced.makeRoom()
+    return this.#subscribe(this.#reduced, view)
+  }
+
+  #subscribe<CachedView extends View>(views: ViewSet<CachedView>, view: CachedView): CachedView {
+    views.set(view.key, view)
     this.#feed.add(this.#viewRequest(view))
     this.#scheduleSweep()
     return view
@@ -240,7 +246,7 @@ class ViewCache implements Views {
       if (view.source === undefined) return true
       throw new MusterError('CLUSTER_MESSAGE', `a view change does not start at index ${view.index}`)
     }
-    this.#apply(view, this.#exact.get(key)?.catalog, update)
+    this.#apply(view, update)
     Object.assign(view, { index: update.index, source: 'server', deniedAt: undefined })
     notifyWaiters(view)
     return true
@@ -248,90 +254,69 @@ class ViewCache implements Views {
 
   /** Discards the contents of a denied view, so that the next query goes to a server. */
   #onDenied(view: View): void {
-    const catalog = this.#exact.get(viewKey(view))?.catalog
+    const { catalog } = view
     view.deniedAt = this.#options.clock.monotonic()
     if (view.source !== undefined) {
       if (catalog !== undefined) catalog.isRevoked = true
-      catalog?.invalidate()
-      for (const views of [this.#reduced, this.#exact]) views.delete(viewKey(view))
-      this.store.drop(view)
-      view.source = undefined
+      this.#forget(view)
     }
     if (catalog === undefined) this.#options.onDenied?.()
     notifyWaiters(view)
   }
 
-  #apply(view: View, catalog: ViewedCatalog | undefined, update: ViewUpdate): void {
+  #apply(view: View, update: ViewUpdate): void {
+    const { catalog } = view
     const { index, from, rows, remove } = update
     if (catalog === undefined) {
       if (from === undefined) this.store.replace(view, rows)
       else this.store.change(view, rows, remove)
       view.empty = this.store.isEmpty(view)
+      this.#reduced.trim(view)
       return
     }
     const exact = rows.filter(isExactRow)
+    this.#exactBytes -= catalog.bytes
     catalog.isFiltered = update.isFiltered
     if (from === undefined) catalog.replaceAll(index, exact)
     else catalog.applyChange(index, exact, remove)
     view.empty = catalog.rows.size === 0
+    this.#exactBytes += catalog.bytes
+    this.#exact.trim(view)
   }
 
   #viewRequest(view: View): ViewSubscriptionRequest {
     const { kind, name, fingerprint, index, token = this.#options.token?.() ?? '' } = view
     if (index === 0) return { kind, name, fingerprint, index, token }
-    const rows = this.#exact.get(viewKey(view))?.catalog.rows.values() ?? this.store.rowsOf(view)
+    const rows = view.catalog?.rows.values() ?? this.store.rowsOf(view)
     return { kind, name, fingerprint, index, token, digest: digestOfRows([...rows].map(row => JSON.stringify(row))) }
   }
 
   #scheduleSweep(): void {
     if (this.#closed) return
-    this.#sweeper ??= this.#options.clock.after(lifetime.sweep, () => {
+    this.#sweeper ??= this.#options.clock.after(viewLifetimeMs.sweep, () => {
       this.#sweep()
     })
   }
 
-  /** Drops idle views. Nothing is dropped while the data is stale, because it could not be fetched again. */
   #sweep(): void {
     this.#sweeper = undefined
-    this.#sweepOf(this.#reduced)
-    for (const view of this.#exact.values())
-      if (view.catalog.checkAndClearUsed()) view.usedAt = this.#options.clock.monotonic()
-    this.#sweepOf(this.#exact)
+    for (const views of [this.#reduced, this.#exact]) views.sweep(this.#options.clock.monotonic())
     if (this.size > 0) this.#scheduleSweep()
     else this.#feed.reopen()
   }
 
-  #sweepOf<CachedView extends View>(views: Map<string, CachedView>): void {
-    const now = this.#options.clock.monotonic()
-    const isCurrent = this.#feed.age === 0
-    for (const view of [...views.values()]) {
-      const idle = now - view.usedAt
-      if (isCurrent && idle > (view.empty ? lifetime.empty : lifetime.used)) this.#drop(views, view)
-      else if (idle < lifetime.sweep) {
-        views.delete(viewKey(view))
-        views.set(viewKey(view), view)
-      }
-    }
-  }
-
-  #dropOldest<CachedView extends View>(views: Map<string, CachedView>): void {
-    // Drop empty views first: made-up names are looked up only once.
-    const candidates = [...views.values()].slice(0, 64)
-    const oldest =
-      candidates.find(({ empty, source }) => empty && source !== undefined)
-      // In an outage no new view gets content, and those that have some cannot be fetched again.
-      ?? (this.#feed.age > 0 ? [...views.values()].find(({ empty }) => empty) : undefined)
-      ?? candidates[0]
-    if (oldest !== undefined) this.#drop(views, oldest)
-  }
-
-  #drop<CachedView extends View>(views: Map<string, CachedView>, view: CachedView): void {
-    const key = viewKey(view)
-    this.#exact.get(key)?.catalog.invalidate()
-    views.delete(key)
-    this.#feed.remove(this.#viewRequest({ ...view, index: 0 }))
-    view.source = undefined
+  readonly #drop = (view: View): void => {
+    const { kind, name, fingerprint } = view
+    this.#feed.remove({ kind, name, fingerprint, index: 0, token: '' })
+    this.#forget(view)
     notifyWaiters(view)
+  }
+
+  #forget(view: View): void {
+    for (const views of [this.#reduced, this.#exact]) views.delete(view.key)
+    this.#exactBytes -= view.catalog?.bytes ?? 0
+    view.catalog?.invalidate()
+    view.source = undefined
     this.store.drop(view)
   }
 }

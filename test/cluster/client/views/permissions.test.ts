@@ -1,6 +1,7 @@
+import assert from 'node:assert'
 import t from 'tap'
 import { Authorizer, readRules } from '../../../../src/policy/index.js'
-import { Catalog, register, type CatalogReads } from '../../../../src/catalog/index.js'
+import { Catalog, register, type RegistrationReads } from '../../../../src/catalog/index.js'
 import { openViews, ViewHub } from '../../../../src/cluster/index.js'
 import type { Caller } from '../../../../src/model/acl/access.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
@@ -61,7 +62,7 @@ async function open() {
   return { catalog, holders, resolvedTokens, hub, views, fingerprintOf, close }
 }
 
-const names = (catalog: CatalogReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
+const names = (catalog: RegistrationReads): readonly string[] => catalog.services.ofNode('n1').map(({ name }) => name)
 
 void t.test(
   "a client agent's cached catalog data is filtered by ACL token, and is shared by tokens with equal permissions",
@@ -93,9 +94,9 @@ void t.test(
       ['', 'red1'],
       ['', ''],
     ] as const)
-      t.equal(await views.exact('node-entries', 'n1', fingerprint, token).ready, false)
+      t.equal(await views.exact('node-entries', 'n1', fingerprint, token)?.ready, false)
     t.equal(
-      await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue').ready,
+      await views.exact('node-entries', 'n1', fingerprintOf('blue'), 'blue')?.ready,
       true,
       'a matching token is accepted',
     )
@@ -111,17 +112,14 @@ void t.test(
     t.teardown(() => {
       seen.close()
     })
-    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1') ?? assert.fail()
     t.equal(await view.ready, true)
     for (const name of ['red', 'blue']) t.equal(await views.ready('service', name), true)
     t.strictSame(names(seen), ['red'], "DNS sees what the agent's token may read")
     holders.delete('red1')
     holders.set('own', callerWith('own', blue))
     await catalog.execute(register({ node: 'n1', address: '192.0.2.1', service: { name: 'red', id: 'red', port: 81 } }))
-    await until(
-      'the view of the deleted token is invalidated',
-      () => view.catalog.source(view.catalog.topics.all()).index === -1,
-    )
+    await until('the view of the deleted token is invalidated', () => view.catalog.source.index === -1)
     t.equal(view.catalog.services.get('n1', 'red')?.port, 80, 'the change was not delivered')
     await until('DNS no longer sees red', () => !names(seen).includes('red'))
     views.reopen()
@@ -134,7 +132,7 @@ void t.test(
   async t => {
     const { catalog, holders, resolvedTokens, views, fingerprintOf, close } = await open()
     t.teardown(close)
-    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    const view = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1') ?? assert.fail()
     t.equal(await view.ready, true)
     const port = (): number | undefined => view.catalog.services.get('n1', 'red')?.port
     holders.set('red1', new MusterError('STORE_NO_LEADER', 'No cluster leader'))
@@ -152,10 +150,10 @@ void t.test(
   async t => {
     const { holders, hub, views, fingerprintOf, close } = await open()
     t.teardown(close)
-    const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1')
+    const { catalog, ready } = views.exact('node-entries', 'n1', fingerprintOf('red1'), 'red1') ?? assert.fail()
     t.equal(await ready, true)
     holders.set('red1', callerWith('red1', blue))
-    await until('the view is invalidated', () => catalog.source(catalog.topics.all()).index === -1, 10_000)
+    await until('the view is invalidated', () => catalog.source.index === -1, 10_000)
     t.equal(hub.size.views, 0)
   },
 )

@@ -12,6 +12,7 @@ import { RecordingLog } from '../../../support/recording-log.js'
 import { testSelector } from '../../../support/selector.js'
 import { testRpcServer } from '../../../support/rpc-server.js'
 import { until } from '../../../support/until.js'
+import { deferred } from '../../../../src/lib/async/deferred.js'
 
 interface TestServer {
   readonly catalog: Catalog
@@ -309,3 +310,25 @@ void t.test(
     t.end()
   },
 )
+
+void t.test('a server retains no view for a stream that closed while its request waited', async t => {
+  const catalog = await catalogOf(t)
+  const barrier = deferred()
+  const barriers = t.capture(catalog, 'barrier', () => barrier.promise)
+  const { address, hub } = await serverOf(t, catalog)
+  const rpc = createRpcClient({ clock: systemClock })
+  t.teardown(() => {
+    rpc.close()
+  })
+  const end = new AbortController()
+  const empty = { stream: 'one', add: [], remove: [] }
+  void rpc.stream(address, 'view/entries', empty, () => undefined, end.signal).catch(() => undefined)
+  await until('the stream is open', () => hub.size.streams === 1)
+  const update = rpc.call(address, viewMethods.update, { ...empty, add: [{ kind: 'service', name: 'web', index: 99 }] })
+  await until('the request waits', () => barriers.calls.length === 1)
+  end.abort()
+  await until('the stream is closed', () => hub.size.streams === 0)
+  barrier.resolve()
+  await update
+  t.equal(hub.size.views, 0)
+})
