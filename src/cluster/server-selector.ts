@@ -7,6 +7,7 @@ import type { Logger } from '../lib/telemetry/index.js'
 import type { RpcClient } from './rpc/index.js'
 import { checkServer, findCurrentServer, isCurrent } from './server-age.js'
 import { backoffMs, fixedTimings } from './timings.js'
+import { errorCode } from '../lib/errors.js'
 
 export interface ServerSelectorDeps {
   /** The addresses of one datacenter's servers, in order of preference. */
@@ -32,6 +33,11 @@ export class ServerSelector {
   #busyAlternativeAt: number | undefined
   /** Since when the selected server has been slow or stale without a check of the others. */
   #recoveryWaitFrom: number | undefined
+  /**
+   * After all servers have closed their ports, the agent connects to as few as possible until this time. It is infinite
+   * until the first of them is back.
+   */
+  #restartWaitUntil = -Infinity
   /** Whether a request waits because it has failed on all servers that are not marked as unreachable. */
   #isExhausted = false
   /** When the preferred server is tried again, if it is not the selected one. */
@@ -67,7 +73,8 @@ export class ServerSelector {
    */
   addresses(canWait = false): readonly string[] {
     const { rpc } = this.#deps
-    const isOnlySelected = this.#recoveryWaitFrom !== undefined || (canWait && rpc.timings.isLargeCluster)
+    const isOnlySelected =
+      this.#isRestarting || this.#recoveryWaitFrom !== undefined || (canWait && rpc.timings.isLargeCluster)
     const all = this.#all().slice(0, isOnlySelected ? 1 : undefined)
     const usable = all.filter(address => rpc.health(address).state !== 'unreachable')
     const rank = (address: string): number => {
@@ -133,6 +140,10 @@ export class ServerSelector {
     this.#checked.resolve()
   }
 
+  get #isRestarting(): boolean {
+    return this.#deps.clock.monotonic() < this.#restartWaitUntil
+  }
+
   /** All servers, the selected one first. */
   #all(): readonly string[] {
     const ranked = this.#deps.ranked()
@@ -161,6 +172,7 @@ export class ServerSelector {
       this.#recovered.abort()
       this.#recovered = new LightSignal()
     }
+    if (hasCurrent) this.#restartWaitUntil = -Infinity
     this.#failures = hasCurrent ? 0 : this.#failures + 1
     const delay = hasCurrent ? rpc.timings.checkMs : backoffMs(rpc.timings, this.#failures, random())
     const at = Math.min(this.#nextCheckAt, this.#phase === 'started' ? this.#checkedAt + delay : Infinity)
@@ -182,16 +194,22 @@ export class ServerSelector {
       this.#busyAlternativeAt = this.#recoveryWaitFrom = undefined
       // They may have restarted since they were last tried.
       const unreachable = others.filter(address => rpc.health(address).state === 'unreachable')
-      await (this.#isExhausted ? findCurrentServer(this.#deps, unreachable) : this.#returnIfDue())
+      await (this.#isExhausted && !this.#isRestarting
+        ? findCurrentServer(this.#deps, unreachable)
+        : this.#returnIfDue())
       return true
     }
     // If all servers are starting or overloaded, checking the others would triple the handshakes that delay them.
     const { isRedirecting, isCongested } = rpc.health(selected)
+    if (result !== 'unreachable') this.#limitRestartWait()
     const mayRecover = result !== 'unreachable' && !isRedirecting && (this.#failures > 0 || isCongested)
     if (mayRecover && clock.monotonic() - (this.#recoveryWaitFrom ??= clock.monotonic()) < rpc.timings.recoveryWaitMs)
       return false
     this.#recoveryWaitFrom = undefined
-    const current = await findCurrentServer(this.#deps, others)
+    if (mayRecover && this.#isRestarting) return false
+    const current = await (this.#isRestarting && !isRedirecting
+      ? this.#checkFirstStarted(others)
+      : this.#checkAll(others))
     const { state, silentMs } = rpc.health(selected)
     // A server without a quorum still serves stale reads, which a frozen one does not.
     const isFrozen = state === 'slow' && silentMs >= rpc.timings.failoverMs
@@ -206,6 +224,30 @@ export class ServerSelector {
     this.#returnAt = this.#busyAlternativeAt = undefined
     this.#vacate(selected)
     return other === current
+  }
+
+  /** Returns a server that is current, and notices if all servers have stopped. */
+  async #checkAll(others: readonly string[]): Promise<string | undefined> {
+    const current = await findCurrentServer(this.#deps, others)
+    const isStopped = (address: string): boolean => errorCode(this.#deps.rpc.health(address).failure) === 'ECONNREFUSED'
+    if (this.#all().every(isStopped)) this.#restartWaitUntil = Infinity
+    return current
+  }
+
+  /** Returns the first server that has started if it is current. If it is not, the others probably are not either. */
+  async #checkFirstStarted(others: readonly string[]): Promise<string | undefined> {
+    const rank = (address: string): number => Number(this.#deps.rpc.health(address).state === 'unreachable')
+    for (const address of others.toSorted((a, b) => rank(a) - rank(b))) {
+      const result = await checkServer(this.#deps, address)
+      if (result === 'unreachable') continue
+      this.#limitRestartWait()
+      return result === 'current' ? address : undefined
+    }
+    return undefined
+  }
+
+  #limitRestartWait(): void {
+    this.#restartWaitUntil = Math.min(this.#restartWaitUntil, this.#deps.clock.monotonic() + fixedTimings.restartWaitMs)
   }
 
   async #returnIfDue(): Promise<void> {

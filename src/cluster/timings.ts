@@ -41,6 +41,8 @@ export const fixedTimings = {
   serverFailedMs: 15 * step,
   /** When a connection is pinged: after a request that no input has followed, and else after its last input. */
   pingAfterMs: { request: 0.5 * step, input: 15 * step },
+  /** After a restart of all servers, how long an agent waits for the first one before it connects to the others. */
+  restartWaitMs: 5 * step,
   minBackoffMs: 0.1 * step,
   /** When an agent returns to its preferred server. The time is random, so that agents return one by one. */
   returnMs: { min: 30 * step, max: 120 * step },

@@ -207,3 +207,27 @@ void t.test(
     }
   },
 )
+
+for (const [states, contacted, selected] of [
+  [['stale', 'stale', 'current'], 'a', 'c'],
+  [['stopped', 'stale', 'current'], 'b', 'c'],
+  [['silent', 'current', 'current'], '', 'b'],
+] as const)
+  void t.test(`if all servers restart and are ${states.join(', ')}, an agent first connects to only one`, async t => {
+    const { clock, set, order, health } = selecting(['stopped', 'stopped', 'stopped'])
+    await clock.advance(60_000)
+    set(states)
+    await clock.advance(4900)
+    t.equal(['a', 'b', 'c'].filter(host => health(`${host}:1`).isInContact).join(''), contacted)
+    t.equal(order(), contacted === 'a' ? 'a' : '', 'requests use only the selected server')
+    await clock.advance(10_000)
+    t.equal(order().charAt(0), selected)
+  })
+
+void t.test('after a restart of all servers, an agent does not wait if the first to respond is current', async t => {
+  const { clock, set, order } = selecting(['stopped', 'stopped', 'stopped'])
+  await clock.advance(60_000)
+  set(['stopped', 'current', 'current'])
+  await clock.advance(timingsOf(3).maxBackoffMs + 100)
+  t.equal(order(), 'b')
+})

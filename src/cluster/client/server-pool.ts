@@ -117,12 +117,14 @@ export class ServerPool {
   /**
    * Wraps a client for any agent, so that background work does not connect to a server that is slow or unreachable. An
    * address that has failed the TLS handshake may belong to a client agent by now. One of another cluster is up.
+   * Calls to a server share the connection that this pool has to it.
    */
   sparing(rpc: Pick<RpcClient, 'call'>): Pick<RpcClient, 'call'> {
     return {
       call: (address, ...rest) => {
         const { isInContact, isBusy, failure } = this.#options.rpc.health(address)
         const isUp = ['PEER_CLIENT', 'CLUSTER_OTHER'].includes(errorCode(failure) ?? '')
+        if (isInContact && !isBusy && this.#ranked.includes(address)) return this.#options.rpc.call(address, ...rest)
         if ((isInContact && !isBusy) || isUp) return rpc.call(address, ...rest)
         return Promise.reject(unreachable(address, false, failure ?? new Error('the server is slow')))
       },
