@@ -29,6 +29,8 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   acl: () => import('./acl.js'),
   keys: () => import('./keys.js'),
   watchers: () => import('./watchers.js'),
+  watches: () => import('./watches.js'),
+  reconnect: () => import('./reconnect.js'),
   templates: () => import('./templates.js'),
   unread: () => import('./unread.js'),
   cluster: () => import('./cluster.js'),

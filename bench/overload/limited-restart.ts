@@ -6,13 +6,13 @@ import { securedSettings } from '../support/secured.js'
 import { timeUntil } from '../support/until.js'
 import { CpuLimit } from './cpu-limit.js'
 import { failedMembers } from './failed-members.js'
+import { runApplications } from '../support/applications.js'
 
 const agents = 30
 /** The limit of each server with its etcd. It should just suffice for steady work; OVERLOAD_CORES adjusts it. */
 const cores = Number(process.env.OVERLOAD_CORES ?? 0.06)
 /** In ms: how long the agents run before the restart, and the interval and timeout of the writes after it. */
 const durationMs = { before: 15_000, interval: 1500, timeout: 10_000 }
-const lookupIntervalMs = 5000
 
 /** Restarts all servers under a CPU limit: without client agents, and with real ones that serve applications. */
 export async function measureLimitedRestart(cluster: Cluster): Promise<void> {
@@ -59,24 +59,6 @@ async function startAgents(cluster: Cluster): Promise<void> {
     await cluster.add({ ...options, name: `c${cluster.clients.length + 1}`, flags: first?.flags ?? [] })
   for (const client of cluster.clients) await client.start()
   await cluster.waitForMembers(Object.fromEntries(cluster.agents.map(({ name }) => [name, 'alive'])), cluster.servers)
-}
-
-/** Two blocking queries, which are repeated a second after an error, and regular lookups. */
-function runApplications(agent: ClusterAgent, signal: AbortSignal): Promise<unknown> {
-  const watch = async (path: string): Promise<void> => {
-    for (let index = '0'; !signal.aborted;) {
-      const response = await agent.api(`${path}?index=${index}`, { signal }).catch(() => undefined)
-      await response?.arrayBuffer().catch(() => undefined)
-      const next = response?.headers.get('x-consul-index') ?? undefined
-      if (next === undefined) await setTimeout(1000)
-      index = next ?? index
-    }
-  }
-  const resolve = async (): Promise<void> => {
-    for (await setTimeout(Math.random() * lookupIntervalMs); !signal.aborted; await setTimeout(lookupIntervalMs))
-      await agent.dig('consul.service.consul').catch(() => undefined)
-  }
-  return Promise.all([watch('/v1/kv/watched'), watch('/v1/health/service/consul'), resolve()])
 }
 
 /** Returns the milliseconds from the start of the servers until one of them has accepted a write. */

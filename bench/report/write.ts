@@ -13,6 +13,7 @@ import type { Costs } from './sizing.js'
 export const published = [
   ...['scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
   ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'load'],
+  ...['watches', 'reconnect'],
 ]
 
 const firstLine = (command: string, ...args: readonly string[]): string =>

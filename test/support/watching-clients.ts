@@ -19,16 +19,15 @@ export class WatchingClients {
   static async open(
     hosts: readonly string[],
     count: number,
-    target: (index: string) => string,
+    target: (index: string, client: number) => string,
     onResponse: (response: WatchResponse) => void,
   ): Promise<WatchingClients> {
     const clients = new WatchingClients()
     while (clients.#sockets.length < count) {
       const batch = Math.min(100, count - clients.#sockets.length)
+      const numbers = Array.from({ length: batch }, (_, at) => clients.#sockets.length + at)
       await Promise.all(
-        Array.from({ length: batch }, (_, at) =>
-          clients.#connect(hosts[(clients.#sockets.length + at) % hosts.length] ?? '', target, onResponse),
-        ),
+        numbers.map(at => clients.#connect(hosts[at % hosts.length] ?? '', index => target(index, at), onResponse)),
       )
     }
     return clients
