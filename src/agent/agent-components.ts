@@ -3,7 +3,7 @@ import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/in
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage } from '../lib/errors.js'
-import type { Settings, WatchTargets } from '../config/index.js'
+import { isSingleServer, type Settings, type WatchTargets } from '../config/index.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import { aliasSource } from './checks/alias-source.js'
 import type { ReloadReport } from './api.js'
@@ -27,6 +27,7 @@ import { ServiceSources } from './sources/sources.js'
 import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks } from './checks/tag-checks.js'
+import { waitAtMost } from '../lib/async/wait-at-most.js'
 
 export interface AgentDependencies {
   readonly settings: Settings
@@ -79,6 +80,9 @@ export interface ReloadEvents {
   readonly onSettings: (settings: Settings) => void
   readonly onReload: (report: ReloadReport) => void
 }
+
+/** How long a reload waits for a sync, in ms. A server that hangs would take 15 s. */
+export const maxReloadWaitMs = 3000
 
 /** Creates and wires the agent's components. Checks and syncing do not run until they are started. */
 export function createAgentComponents(deps: AgentDependencies, events: ReloadEvents): AgentComponents {
@@ -208,7 +212,7 @@ function createReloader(
     clock,
     metrics,
     log: deps.log.child('config'),
-    pushed: () => sync.pushed(),
+    pushed: () => (isSingleServer(settings) ? sync.pushed() : waitAtMost(clock, maxReloadWaitMs, sync.pushed())),
     ...events,
   })
 }

@@ -11,6 +11,7 @@ import {
   createSources,
   type AgentDependencies,
   type AgentComponents,
+  maxReloadWaitMs,
 } from './agent-components.js'
 import type {
   AgentApi,
@@ -34,8 +35,6 @@ import type { Cause } from '../model/changes.js'
 
 /** Once a change has waited this long for a server, in ms, writes to the agent respond without waiting. */
 const maxSyncWaitMs = 1000
-/** How long a reload waits for the retry of denied entries, in ms. A server that hangs would take 15 s. */
-const maxRetryWaitMs = 3000
 
 /** How long after its first sync the agent counts as settled even if a tag's check has no result, in ms. */
 const maxSettleMs = 30_000
@@ -227,7 +226,7 @@ export class Agent implements AgentApi {
 
   async reload(cause: 'signal' | 'api'): Promise<ReloadReport> {
     const report = await this.#components.reloader.reload(cause)
-    await waitAtMost(this.#deps.clock, maxRetryWaitMs, this.#components.sync.retryDenied())
+    await waitAtMost(this.#deps.clock, maxReloadWaitMs, this.#components.sync.retryDenied())
     return report
   }
 

@@ -44,7 +44,7 @@ t.test('the local credential in a cluster', async t => {
       t.match(await cli(agent, ...args), { code: 0, out }, args.join(' '))
       const ms = Math.round(performance.now() - startedAt)
       // A server waits until its declarations are written.
-      if (agent === client || args[0] !== 'reload') t.ok(ms < 5000, `${args.join(' ')} waits for no server: ${ms} ms`)
+      if (agent === client || args[0] !== 'reload') t.ok(ms < 10_000, `${args.join(' ')} waits for no server: ${ms} ms`)
     }
     t.match(await cli(agent, 'checks'), { out: new RegExp(`${agent.name} +${name} +alive +passing`) })
   }
@@ -100,8 +100,9 @@ t.test('the local credential in a cluster', async t => {
   await t.test('root operates a client agent whose server hangs', async t => {
     // The client agent has not resolved this token yet.
     const body = JSON.stringify({ Token: management.replace(/1$/, '9') })
-    await client.put(`/v1/agent/token/default?token=${management}`, body)
     server.pause()
+    // The new token also starts a sync, which then waits for the server.
+    await client.put(`/v1/agent/token/default?token=${management}`, body)
     await operate(t, client, 'web')
     t.match(await cli(client, 'explain', 'db'), { code: 0 })
   })

@@ -60,7 +60,7 @@ export interface ReloaderDependencies {
   readonly readNamedFiles?: NamedFiles | undefined
   /** Called with the report of each reload, before its promise resolves. */
   readonly onReload?: (report: ReloadReport) => void
-  /** Resolves when the changes have been synced to the catalog. */
+  /** Resolves when the changes have been synced to the catalog, or the servers have taken too long. */
   readonly pushed: () => Promise<void>
   readonly clock: Clock
   readonly log: Logger
