@@ -32,16 +32,15 @@ t.test('a client agent finds a new server through a member, and stays in its clu
   const id = idOf(first)
 
   const second = await (await cluster.add({ name: 's2', role: 'server', flags })).start()
-  await until(
-    'the member knows both servers',
-    async () => (await member.get<string[]>('/v1/status/peers')).length === 2,
-  )
+  await until('both servers vote', async () => (await first.get<string[]>('/v1/status/peers')).length === 2)
   await cluster.waitForMembers({ s1: 'alive', s2: 'alive', c1: 'alive' }, [second])
+  // The member usually has had no heartbeat response that names the second server.
   await first.cli('leave')
   await until('the first server has exited', () => !first.running)
   t.equal(idOf(second), id, 'the ID survives the move to etcd')
   await client.start()
   await until('the client agent is back', async () => (await instancesAt(second)) === 2)
+  await cluster.waitForMembers({ s1: 'left', s2: 'alive', c1: 'alive', c2: 'alive' }, [client])
 
   const snapshot = path.join(second.conf, '..', 'backup.snap')
   t.equal((await second.cli('snapshot', 'save', snapshot)).code, 0)

@@ -1,22 +1,18 @@
-import { checkPermission } from '../../policy/index.js'
-import type { Caller } from '../../model/acl/access.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
-import type { RpcRequirements, RpcCaller, RpcServer } from '../rpc/index.js'
+import { isUnreachable, type RpcServer } from '../rpc/index.js'
 import { machineFields } from '../membership/machine-fields.js'
 import { clientTags } from '../member-tags.js'
 import { registerProbeHandler, registerIndirectProbeHandler } from '../membership/probes/probe.js'
 import { readServerReadiness } from '../membership/server-readiness.js'
 import { cloneCodes } from '../clone-error.js'
 import { memberMethods } from '../membership/types.js'
-import { lanAddress } from '../addresses.js'
 import { joinFailureOf } from '../join-failure.js'
 import { ConnectionDiagnosis, joinHint, type DiagnosisDeps } from './connection-diagnosis.js'
 import { retryJoin } from '../join.js'
-import { encodeHelloResponse, methods, readHello, type HelloResponse } from '../server-messages.js'
 import type {
   ClusterOperator,
   ClusterReadiness,
@@ -28,11 +24,12 @@ import type {
   RestartPlan,
   LostContact,
 } from '../types.js'
-import { ClientJoiner, wrongDatacenter, type ClientJoinerDeps, type JoinReason } from './client-joiner.js'
+import { ClientJoiner, type ClientJoinerDeps, type JoinReason } from './client-joiner.js'
 import { HeartbeatSender } from './heartbeats.js'
 import { MemberListCache } from './member-list.js'
 import { ServerSearch } from './server-search.js'
-import { asServer, lanMember, memberCounts } from '../member-entries.js'
+import { lanMember, memberCounts } from '../member-entries.js'
+import { IncomingHandshakes } from './incoming-handshakes.js'
 
 export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps {
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
@@ -64,14 +61,6 @@ export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps
 
 /** Timeout in ms for a server's status, which it reports from local state. */
 const statusTimeoutMs = 2000
-const handshakeAccess: RpcRequirements = {
-  from: 'agents',
-  requires: {
-    checkedByHandler:
-      'anyone who can reach the port may send a handshake; the servers it names are accepted only with permission',
-  },
-  filtersBy: 'nothing',
-}
 /** Timeout in ms for a graceful leave. After it the agent exits anyway, and servers mark it as failed. */
 const leaveTimeoutMs = 5000
 /** Timeout in ms for announcing a restart to one server. */
@@ -90,12 +79,10 @@ export class ClientMembership implements Membership, ReadinessSource {
   #peers: readonly string[] = []
   #datacenters: readonly string[] = []
   #isLeaving = false
-  readonly #ignoredServersLog: DeduplicatingLog
 
   constructor(options: ClientMembershipOptions) {
     this.#options = options
-    const { pool, self, probeKey, machine, agentRpc, server, knownAddresses, clock, random, log } = options
-    this.#ignoredServersLog = new DeduplicatingLog(log, clock)
+    const { pool, self, probeKey, machine, knownAddresses, clock, random, log } = options
     const tags = (): Readonly<Record<string, string>> => clientTags(self())
     this.cache = new MemberListCache({
       pool,
@@ -135,20 +122,13 @@ export class ClientMembership implements Membership, ReadinessSource {
         if (errorCode(error) === cloneCodes.renamed) options.onCloned?.(errorMessage(error))
         if (errorCode(error) === cloneCodes.sameName) options.onDuplicated?.(errorMessage(error))
         if (failingMs >= pool.timings.searchMs && error !== this.#heartbeats.conflict) void search.run()
+        else if (isUnreachable(error)) void search.queryOnlyServer()
       },
     })
     pool.onDisconnect(() => {
       this.#heartbeats.sendAfterDisconnect()
     })
-    server.handle(methods.hello, handshakeAccess, (body, { authorize }) =>
-      Promise.resolve(encodeHelloResponse(this.#handleHandshake(body, authorize))),
-    )
-    registerProbeHandler(server, {
-      probeKey,
-      isMember: () => !this.#isLeaving && this.#heartbeats.conflict === undefined,
-      statusReport: () => (this.connected ? undefined : machine.statusReport()),
-    })
-    registerIndirectProbeHandler(server, { probeKey, find: ids => this.cache.find(ids), rpc: agentRpc })
+    this.#registerHandlers()
   }
 
   members(): readonly Member[] {
@@ -282,6 +262,25 @@ export class ClientMembership implements Membership, ReadinessSource {
     await this.#heartbeats.stop()
   }
 
+  #registerHandlers(): void {
+    const { server, pool, probeKey, machine, agentRpc } = this.#options
+    const handshakes = new IncomingHandshakes({
+      ...this.#options,
+      join: addresses => this.join(addresses, false),
+      retryNow: () => {
+        pool.selector.checkNow()
+        this.#heartbeats.sendSoon()
+      },
+    })
+    handshakes.register(server)
+    registerProbeHandler(server, {
+      probeKey,
+      isMember: () => !this.#isLeaving && this.#heartbeats.conflict === undefined,
+      statusReport: () => (this.connected ? undefined : machine.statusReport()),
+    })
+    registerIndirectProbeHandler(server, { probeKey, find: ids => this.cache.find(ids), rpc: agentRpc })
+  }
+
   /** Stops the heartbeats and tells a server why, unless the node is another agent's. */
   async #stopWith(method: string, body: object, timeout: number): Promise<void> {
     await this.#heartbeats.stop()
@@ -295,75 +294,6 @@ export class ClientMembership implements Membership, ReadinessSource {
     // Send a heartbeat now: operators check the list of members after a join.
     await this.#heartbeats.sendNow()
     return joined
-  }
-
-  /** Handles the handshake of an agent that joins through this one. */
-  #handleHandshake(body: unknown, authorize: RpcCaller['authorize']): HelloResponse {
-    const { pool, self } = this.#options
-    const local = self()
-    const { from, known, isRequested } = readHello(body)
-    if (from !== undefined && from.datacenter !== local.datacenter) throw wrongDatacenter(from)
-    const announced = [...known, ...(from === undefined ? [] : asServer(from))].filter(
-      ({ datacenter }) => datacenter === local.datacenter,
-    )
-    const before = new Set(pool.servers().map(server => `${server.id} ${lanAddress(server)}`))
-    const newServers = announced.filter(server => !before.has(`${server.id} ${lanAddress(server)}`))
-    // The operator has run a join on a server, which may be of another cluster.
-    const requesters = isRequested === true && from !== undefined && pool.isDown ? asServer(from) : []
-    if (newServers.length + requesters.length > 0) this.#addServersIfTrusted(newServers, requesters, authorize)
-    // Client agents send handshakes while they search for servers, which is no reason to retry early.
-    if (from?.server === true) this.#retryNow()
-    // `expect` and `hasCatalog` matter only to servers that bootstrap a cluster.
-    return { self: local, datacenter: local.datacenter, expect: 0, hasCatalog: false, servers: pool.servers() }
-  }
-
-  /**
-   * Adds servers named by another agent, if that agent is trusted. Requests and tokens are sent to these servers, so
-   * this requires the same permission as a join. An agent with no known or configured servers cannot resolve a token
-   * and accepts them unchecked.
-   */
-  #addServersIfTrusted(
-    servers: readonly ServerInfo[],
-    requesters: readonly ServerInfo[],
-    authorize: RpcCaller['authorize'],
-  ): void {
-    const { pool, self, startJoin, retryJoin: configured, autoJoin } = this.#options
-    const addServers = (): void => {
-      pool.add(servers)
-      this.#retryNow()
-      if (requesters.length > 0) this.join(requesters.map(lanAddress), false).catch(ignore)
-    }
-    const ignore = (error: unknown): void => {
-      const [why, addresses] = [
-        errorMessage(error),
-        [...new Set([...requesters, ...servers].map(lanAddress))].slice(0, 3).join(', '),
-      ]
-      this.#ignoredServersLog.log('warn', 'ignoring servers named by another agent', why, {
-        servers: addresses,
-        error: why,
-        hint: 'if they belong to this cluster, run on this agent: muster join ADDRESS',
-      })
-    }
-    const addIfAllowed = (caller: Caller): void => {
-      checkPermission(caller, 'agent', 'write', self().name)
-      addServers()
-    }
-    if (pool.servers().length + startJoin.length + configured.length === 0 && autoJoin === undefined) {
-      addServers()
-      return
-    }
-    try {
-      const caller = authorize()
-      if (caller instanceof Promise) caller.then(addIfAllowed).catch(ignore)
-      else addIfAllowed(caller)
-    } catch (error) {
-      ignore(error)
-    }
-  }
-
-  #retryNow(): void {
-    this.#options.pool.selector.checkNow()
-    this.#heartbeats.sendSoon()
   }
 
   async #retryJoin(): Promise<void> {

@@ -9,6 +9,7 @@ import type { ClientJoiner } from './client-joiner.js'
 import type { KnownAddresses } from './known-addresses.js'
 import type { MemberListCache } from './member-list.js'
 import type { ServerPool } from './server-pool.js'
+import { lanAddress } from '../addresses.js'
 
 /** How many members a search queries: fewer in a large cluster, where thousands of agents search at once. */
 const searchedMembers = { all: 16, sample: 3 }
@@ -20,7 +21,7 @@ export interface ServerSearchDeps {
   readonly autoJoin?: AutoJoin | undefined
   readonly cache: Pick<MemberListCache, 'members' | 'isSample'>
   readonly knownAddresses?: Pick<KnownAddresses, 'members' | 'joined'>
-  readonly pool: Pick<ServerPool, 'timings'>
+  readonly pool: Pick<ServerPool, 'timings' | 'servers'>
   readonly joiner: ClientJoiner
   readonly clock: Clock
   readonly random: () => number
@@ -38,6 +39,15 @@ export class ServerSearch {
 
   constructor(deps: ServerSearchDeps) {
     this.#deps = deps
+  }
+
+  /**
+   * If this agent knows only one server, requests the list of servers from it. A server that leaves just after its
+   * successor has joined rejects the heartbeats that would name the successor, and soon exits. Never rejects.
+   */
+  async queryOnlyServer(): Promise<void> {
+    const { pool, joiner } = this.#deps
+    if (pool.servers().length === 1) await joiner.queryRemembered(pool.servers().map(lanAddress)).catch(() => 0)
   }
 
   /** Searches once, unless the last search is too recent. Never rejects. */

@@ -9,7 +9,7 @@ import { FormationRecord } from '../formation-record.js'
 import { joinAddresses, describeTargets, retryJoin } from '../../join.js'
 import { joinFailureOf, type JoinFailure } from '../../join-failure.js'
 import { RecentFailures } from '../../recent-failures.js'
-import { encodeHelloResponse, methods } from '../../server-messages.js'
+import { encodeHelloResponse, readHello, methods } from '../../server-messages.js'
 import type { FormationOptions } from '../options.js'
 import { MessageReader, type RpcRequirements, type RpcHandler } from '../../rpc/index.js'
 import { serversOnly, openToAgents } from '../../rpc-requirements.js'
@@ -60,13 +60,12 @@ export class ServerGroup {
       left === true && !options.rejoinAfterLeave ? [] : known,
     )
     this.record.set({ left: undefined, known: this.knownServers.others() })
-    this.handle(methods.hello, openToAgents, (body, { isClient, isServer }) =>
-      Promise.resolve(
-        encodeHelloResponse(
-          this.knownServers.handleHello(body, !isClient && (handshakeInfo().cluster === undefined || isServer())),
-        ),
-      ),
-    )
+    options.server.handle(methods.hello, openToAgents, (body, { isClient, isServer }) => {
+      // A server that has left still names the remaining servers to its client agents.
+      if (readHello(body).from?.server !== false) this.#assertRunning()
+      const isTrusted = !this.signal.aborted && !isClient && (handshakeInfo().cluster === undefined || isServer())
+      return Promise.resolve(encodeHelloResponse(this.knownServers.handleHello(body, isTrusted)))
+    })
     this.handle(methods.left, serversOnly, body => {
       this.knownServers.forget(new MessageReader(body, 'a farewell').text('id'))
       return Promise.resolve({})
@@ -81,8 +80,7 @@ export class ServerGroup {
   /** Registers an RPC handler that rejects requests once the server is stopping. */
   handle(method: string, requirements: RpcRequirements, handler: RpcHandler): void {
     this.#options.server.handle(method, requirements, (body, caller) => {
-      if (this.signal.aborted)
-        throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
+      this.#assertRunning()
       return handler(body, caller)
     })
   }
@@ -176,6 +174,11 @@ export class ServerGroup {
 
   close(): void {
     this.#stopped.abort()
+  }
+
+  #assertRunning(): void {
+    if (this.signal.aborted)
+      throw new MusterError('CLUSTER_CLOSED', 'the server is stopping', { status: 503, hint: 'try another server' })
   }
 
   #persist(): void {
