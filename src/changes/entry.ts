@@ -6,10 +6,10 @@ const isOptional = (value: unknown, type: string): boolean => value === undefine
 /** Whether a value from a file or from another server can be filtered and displayed. */
 export function isChangeEntry(value: unknown): value is ChangeEntry {
   if (!isObject(value)) return false
-  const { Time, Server, Kind, Action, Node, Service, ServiceID, ID, Name, Services = [], Actor = {} } = value
+  const { Time, Server, Kind, Action, Node, Service, ServiceID, ID, Name, Detail, Services = [], Actor = {} } = value
   return (
     [Time, Server, Kind, Action].every(field => typeof field === 'string')
-    && [Node, Service, ServiceID, ID, Name].every(field => isOptional(field, 'string'))
+    && [Node, Service, ServiceID, ID, Name, Detail].every(field => isOptional(field, 'string'))
     && Array.isArray(Services)
     && Services.every(name => typeof name === 'string')
     && isObject(Actor)

@@ -36,5 +36,5 @@ export class Repeats {
 }
 
 /** A program that retries creates a new session each time, so sessions count by their names. */
-const keyOf = ({ Kind, Action, Node, ServiceID, ID, Name }: ChangeEntry): string =>
-  [Kind, Action, Node, ServiceID, Kind === 'session' ? Name : (ID ?? Name)].join('\0')
+const keyOf = ({ Kind, Action, Node, Service, ServiceID, ID, Name }: ChangeEntry): string =>
+  [Kind, Action, Node, Service, ServiceID, Kind === 'session' ? Name : (ID ?? Name)].join('\0')

@@ -85,10 +85,10 @@ const steps: readonly (readonly [string, CatalogCommand<unknown>, readonly strin
     'another agent takes its name',
     memberAlive({ info: { ...info, id: otherId }, tags: {} }),
     [
-      'node joined [web] at 10.0.0.1',
       'node removed [web]',
-      'node updated [web] changed id',
+      'node joined [web] at 10.0.0.1',
       'service deregistered web',
+      'node updated [web] changed id',
     ],
   ],
   ['a service again', register({ ...node, id: otherId, service: web }), ['service registered web']],
@@ -98,7 +98,17 @@ const steps: readonly (readonly [string, CatalogCommand<unknown>, readonly strin
     register({ ...check('passing'), id: '', service: web }),
     ['node registered [] at 10.0.0.1', 'service registered web'],
   ],
-  ['a service is removed', deregister({ node: 'n1', serviceId: web.id }), ['service deregistered web']],
+  [
+    'a service is renamed',
+    register({ ...check('passing'), id: '', service: { ...web, name: 'shop' } }),
+    ['service deregistered web it was renamed', 'service registered shop it had another name before'],
+  ],
+  [
+    'its check moves to the node',
+    register({ ...node, id: '', checks: [{ id: 'http', name: 'c', status: 'passing' }] }),
+    ['check deregistered shop', 'check passing [shop]'],
+  ],
+  ['a service is removed', deregister({ node: 'n1', serviceId: web.id }), ['service deregistered shop']],
   ['the node is removed', deregister({ node: 'n1' }), ['node deregistered []']],
 ]
 
@@ -112,7 +122,7 @@ t.test('each write is described by the changes that do not follow from another',
     const changes = plannedChanges(catalog, plan.then, []).map(({ Kind, Action, Service, Services, Detail }) =>
       [Kind, Action, Service, Services && `[${Services.join()}]`, Detail].filter(Boolean).join(' '),
     )
-    t.strictSame(changes.sort(), expected, name)
+    t.strictSame(changes, expected, name)
     t.equal(plannedChanges(catalog, plan.then, [], 1).length, Math.min(1, expected.length), `${name}, with a limit`)
     await catalog.execute(command)
   }

@@ -92,6 +92,33 @@ t.test('each kind of change requires the permission to read its object', async t
   }
 })
 
+t.test('a renamed service or query has an entry under each name, without the other name', async t => {
+  const served = await serve(t, {}, { acl: true })
+  const rules = (name: string) =>
+    `node "a" { policy = "write" } service_prefix "${name}" { policy = "write" } query_prefix "${name}" { policy = "write" }`
+  const headers = { 'X-Consul-Token': (await tokenWith(served, 'all', rules(''))).secret }
+  const created = await served.put(
+    '/v1/query',
+    { Name: 'shop', Service: { Service: 'x' } },
+    { headers, method: 'POST' },
+  )
+  const { ID } = JSON.parse(created.body) as { ID: string }
+  await served.put(`/v1/query/${ID}`, { Name: 'store', Service: { Service: 'x' } }, { headers })
+  for (const Service of ['shop', 'store'])
+    await served.put('/v1/catalog/register', { ...service('a', ''), Service: { ID: 'app', Service } }, { headers })
+  for (const [name, other, actions] of [
+    ['shop', 'store', 'created deleted registered registered deregistered'],
+    ['store', 'shop', 'created registered registered'],
+  ] as const) {
+    const { Changes } = await changes(served, '', (await tokenWith(served, name, rules(name))).secret)
+    t.equal(Changes.map(({ Action }) => Action).join(' '), actions)
+    t.notMatch(JSON.stringify(Changes), other)
+  }
+  const Detail = 'changed name from "shop" to "store"'
+  const earlier: ChangeEntry = { Time: '', Server: '', Kind: 'service', Action: 'updated', Detail }
+  t.equal(new ChangeFilter(callerAllowed('service:read:store')).redact(earlier).Detail, 'changed name', 'from 0.4.0')
+})
+
 t.test('the rest of a path is not recorded, since it can be a secret', async t => {
   const served = await serve(t)
   await served.put('/v1/kv/a/b', '1')

@@ -8,7 +8,7 @@ import { decodeCheck } from '../entry-codec.js'
 import { checkKey, keyComponents, kvKey, nodeKey } from '../keys.js'
 import { decodeQuery } from '../queries/query-codec.js'
 import { checksOf, type Session } from '../sessions/types.js'
-import { changedFields, isDeleted, written, type PlannedRows } from './planned-rows.js'
+import { changedFields, renameDetails, isDeleted, written, type PlannedRows } from './planned-rows.js'
 
 /** Describes the writes to a table of objects that are created, updated and deleted. */
 const objectChange =
@@ -18,11 +18,17 @@ const objectChange =
     decode: (entry: StoreEntry) => Row,
     identify: (row: Row) => Pick<Change, 'ID' | 'Name'>,
   ) =>
-  (plan: PlannedRows, key: string): Change | undefined => {
+  (plan: PlannedRows, key: string): Change | readonly Change[] | undefined => {
     const before = find(plan.state, keyComponents(key)[0] ?? '')
     const after = written(plan, key, decode)
     if (after === undefined) return before && { Kind: kind, Action: 'deleted', ...identify(before) }
     if (before === undefined) return { Kind: kind, Action: 'created', ...identify(after) }
+    // Of these objects, only a query has permissions that depend on its name.
+    if (kind === 'query' && identify(before).Name !== identify(after).Name)
+      return [
+        { Kind: kind, Action: 'deleted', ...identify(before), Detail: renameDetails.from },
+        { Kind: kind, Action: 'created', ...identify(after), Detail: renameDetails.to },
+      ]
     const detail = changedFields(before, after)
     return detail === undefined ? undefined : { Kind: kind, Action: 'updated', ...identify(after), Detail: detail }
   }

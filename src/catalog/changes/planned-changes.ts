@@ -17,7 +17,7 @@ import {
 import type { PlannedPut, PlannedRows } from './planned-rows.js'
 import { checkChange, serviceChange } from './service-changes.js'
 
-type Describer = (plan: PlannedRows, key: string) => Change | undefined
+type Describer = (plan: PlannedRows, key: string) => Change | readonly Change[] | undefined
 
 /** The tables whose changes are recorded, by the prefix of their keys. */
 const describers = new Map<string, Describer>([
@@ -50,25 +50,27 @@ export function plannedChanges(
 ): readonly Change[] {
   const values = new Map<string, PlannedPut | undefined>()
   const rows: { readonly key: string; readonly describe: Describer }[] = []
+  const members: typeof rows = []
   const add = (key: string, put: PlannedPut | undefined): void => {
     const describe = describers.get(tableOf(key))
     if (describe === undefined) return
     if (describe === keyChange && !keyPrefixes.some(prefix => key.startsWith(kvKey(prefix)))) return
     values.set(key, put)
-    // The change of a member is the cause of the others.
-    if (describe === memberChange) rows.unshift({ key, describe })
+    if (describe === memberChange) members.push({ key, describe })
     else rows.push({ key, describe })
   }
   for (const write of writes) {
     if (write.kind === 'delete-range') for (const key of write.keys) add(key, undefined)
     else add(write.key, write.kind === 'put' ? write : undefined)
   }
+  // The change of a member is the cause of the others, and a member that is replaced goes before the new one comes.
+  members.sort((a, b) => Number(values.get(a.key) !== undefined) - Number(values.get(b.key) !== undefined))
   const plan = { state, values }
   const changes: Change[] = []
-  for (const { key, describe } of rows) {
-    if (changes.length === limit) break
+  for (const { key, describe } of members.concat(rows)) {
+    if (changes.length >= limit) break
     const change = describe(plan, key)
-    if (change !== undefined) changes.push(change)
+    if (change !== undefined) changes.push(...('Kind' in change ? [change] : change))
   }
-  return changes
+  return changes.slice(0, limit)
 }

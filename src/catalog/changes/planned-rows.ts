@@ -24,6 +24,9 @@ export function written<Row>(
   return value && decode({ key, value, created: revision(0), modified: revision(0) })
 }
 
+/** A renamed object has an entry under each name. Neither entry has the other name, which ACLs may hide. */
+export const renameDetails = { from: 'it was renamed', to: 'it had another name before' }
+
 /** The fields whose values appear in the change log. Any other may hold a secret, or be large. */
 const shownFields = new Set(['name', 'address', 'port', 'tags'])
 

@@ -5,18 +5,18 @@ import { keyComponents, nodeKey, serviceKey } from '../keys.js'
 import { nodeNamed } from '../named-node.js'
 import type { Check } from '../types.js'
 import { actionOnMember, serviceNames } from './node-changes.js'
-import { changedFields, isDeleted, written, type PlannedRows } from './planned-rows.js'
+import { changedFields, isDeleted, renameDetails, written, type PlannedRows } from './planned-rows.js'
 import { serviceFields } from '../../model/catalog/service-fields.js'
 
 const serviceFieldNames = serviceFields.fields.map(({ key }) => key)
 
 /** A service that goes with its node has no change of its own. */
-export function serviceChange(plan: PlannedRows, key: string): Change | undefined {
+export function serviceChange(plan: PlannedRows, key: string): Change | readonly Change[] | undefined {
   const after = plan.values.get(key)?.service ?? written(plan, key, decodeService)
   const before = plan.state.services.withKey(key)
   const service = after ?? before
   if (service === undefined || (after === undefined && isDeleted(plan, nodeKey(service.node)))) return undefined
-  return {
+  const change: Change = {
     Kind: 'service',
     Action: before === undefined ? 'registered' : after === undefined ? 'deregistered' : 'updated',
     Node: service.node,
@@ -24,17 +24,29 @@ export function serviceChange(plan: PlannedRows, key: string): Change | undefine
     ServiceID: service.id,
     Detail: before && after && changedFields(before, after, serviceFieldNames),
   }
+  if (before === undefined || before.name === service.name) return change
+  return [
+    { ...change, Action: 'deregistered', Service: before.name, Detail: renameDetails.from },
+    { ...change, Action: 'registered', Detail: renameDetails.to },
+  ]
 }
 
 /** Only a check's status counts, not its output or definition. */
-export function checkChange(plan: PlannedRows, key: string): Change | undefined {
+export function checkChange(plan: PlannedRows, key: string): Change | readonly Change[] | undefined {
   const after = written(plan, key, decodeCheck)
   const [node = '', id = ''] = after === undefined ? keyComponents(key) : [after.node, after.id]
   const before = plan.state.checks.get(node, id)
+  if (before === undefined || after === undefined || before.serviceId === after.serviceId)
+    return statusChange(plan, before, after)
+  // The check has moved to another service.
+  return [statusChange(plan, before, undefined), statusChange(plan, undefined, after)].flatMap(change => change ?? [])
+}
+
+function statusChange(plan: PlannedRows, before: Check | undefined, after: Check | undefined): Change | undefined {
   const check = after ?? before
-  if (check === undefined || isImplied(plan, check, before === undefined)) return undefined
-  const isSameCheck = before?.serviceId === after?.serviceId
-  if (isSameCheck && before?.status === after?.status) return undefined
+  if (check === undefined || before?.status === after?.status || isImplied(plan, check, before === undefined))
+    return undefined
+  const { id } = check
   const owner =
     check.serviceId === ''
       ? { Node: check.node, Services: serviceNames(plan.state, check.node) }

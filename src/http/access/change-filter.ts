@@ -1,6 +1,7 @@
 import type { Caller, ResultFilter } from '../../model/acl/access.js'
 import type { ChangeEntry } from '../../model/changes.js'
 import { AclFilter } from '../../policy/index.js'
+import { visibleDetail } from '../../compat/renamed-entries.js'
 
 export const changeResources: ResultFilter = ['node', 'service', 'session', 'query', 'key', 'secrets']
 
@@ -63,6 +64,7 @@ export class ChangeFilter {
       Server: this.serverName(entry.Server),
       ...(entry.Kind === 'gap' && entry.Node !== undefined && { Node: this.serverName(entry.Node) }),
       Services: entry.Services?.filter(name => authorizer.allows('service', 'read', name)),
+      Detail: visibleDetail(entry, authorizer),
       Actor: this.#allows('acl') ? entry.Actor : undefined,
     }
   }
