@@ -1,10 +1,11 @@
 import t from 'tap'
-import { localTime, timeParameter } from '../../src/cli/changes/local-time.js'
+import { localTime } from '../../src/cli/changes/local-time.js'
 import type { ChangeRow } from '../../src/cli/changes/report.js'
 import type { DnsExplanation, InstanceExplanation } from '../../src/cli/explain/explanation.js'
 import { withLastChanges } from '../../src/cli/explain/last-changes.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
+import { timeWindow } from '../../src/cli/changes/time-window.js'
 
 const row = (Kind: ChangeRow['Kind'], Action: string, more: Partial<ChangeRow> = {}): ChangeRow => ({
   Time: new Date(2026, 0, 31, 3, 12, 4).toISOString(),
@@ -18,19 +19,60 @@ const row = (Kind: ChangeRow['Kind'], Action: string, more: Partial<ChangeRow> =
   ...more,
 })
 
-t.test('a time is an age, a local time or a time with a zone', async t => {
-  const now = new Date(2026, 0, 31, 12)
+const now = new Date(2026, 0, 31, 12, 6)
+const january = (day: number, hour = 0, minute = 0, ms = 0) => new Date(2026, 0, day, hour, minute, 0, ms).toISOString()
+
+t.test('a time is an age, a day, a local time, a time with a zone or Unix time', async t => {
   for (const [text, expected] of Object.entries({
     '2h': '2h',
-    '3:12': new Date(2026, 0, 31, 3, 12).toISOString(),
-    '23:00:30': new Date(2026, 0, 30, 23, 0, 30).toISOString(),
-    '2026-01-02': new Date(2026, 0, 2).toISOString(),
-    '2026-01-02 03:12': new Date(2026, 0, 2, 3, 12).toISOString(),
+    '7d': '168h0m0s',
+    '1d12h ago': '36h0m0s',
+    '3:12': january(31, 3, 12),
+    '23:00:30': january(30, 23, 0, 30_000),
+    'Today': january(31),
+    'yesterday 03:12': january(30, 3, 12),
+    '2026-01-02': january(2),
+    '2026-01-02 03:12': january(2, 3, 12),
     '2026-01-02T03:12:00+01:00': '2026-01-02T02:12:00.000Z',
+    '2026-01-02 3:12 +0100': '2026-01-02T02:12:00.000Z',
+    '2026-01-02 03:12:00 UTC': '2026-01-02T03:12:00.000Z',
+    '1767225600': '2026-01-01T00:00:00.000Z',
+    '@1767225600.5': '2026-01-01T00:00:00.500Z',
+    '1767225600123': '2026-01-01T00:00:00.123Z',
   }))
-    t.equal(timeParameter('since', text, now), expected, text)
-  for (const text of ['', '2d', '-1h', '25:61', 'noon', '2026-13-01'])
-    t.throws(() => timeParameter('since', text, now), { code: 'USAGE' }, text)
+    t.equal(timeWindow({ since: text, until: undefined }, +now).since, expected, text)
+  for (const since of ['', '2', '20260102', '-1h', '25:61', 'noon', '2026-13-01', '2026-02-30', '2026-02-30T03:12Z'])
+    t.throws(() => timeWindow({ since, until: undefined }, +now), { code: 'USAGE' }, since)
+})
+
+t.test('the end of a window depends on its start, and cannot precede it', async t => {
+  for (const [since, until, ...expected] of [
+    ['12:01', '12:16', january(31, 12, 1), january(31, 12, 16)],
+    ['09:00', '23:00', january(31, 9), january(31, 23)],
+    ['14:00', '15:00', january(30, 14), january(30, 15)],
+    ['18:00', '09:00', january(30, 18), january(31, 9)],
+    ['2h', '18:00', '2h', january(31, 18)],
+    [undefined, '12:16', undefined, january(31, 12, 16)],
+    [undefined, '23:00', undefined, january(30, 23)],
+    ['2026-01-02 03:10', '03:15', january(2, 3, 10), january(2, 3, 15)],
+    ['03:10', '2026-01-02 03:15', january(2, 3, 10), january(2, 3, 15)],
+    ['2026-01-02', '2026-01-02', january(2), january(3, 0, 0, -1)],
+    ['2026-01-02', '2026-01-04', january(2), january(4)],
+    ['yesterday', 'today', january(30), january(32, 0, 0, -1)],
+  ])
+    t.strictSame(Object.values(timeWindow({ since, until }, +now)), expected, `${since} to ${until}`)
+  for (const [since, until] of [
+    ['1m', '2h'],
+    ['11:00', '09:00'],
+    ['12:16', '12:01'],
+    ['1h', '09:00'],
+    ['today', 'yesterday'],
+    ['2026-01-03', '2026-01-02'],
+  ])
+    t.throws(() => timeWindow({ since, until }, +now), /is before -since/, `${since} to ${until}`)
+})
+
+t.test("a time is printed with its date unless that is today's", async t => {
   t.equal(localTime(row('node', '').Time, now), '03:12:04')
   t.equal(localTime(row('node', '').Time, new Date(2026, 1, 1)), '2026-01-31 03:12:04')
 })

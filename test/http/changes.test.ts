@@ -35,12 +35,23 @@ t.test('changes are selected by service, node, key prefix and time', async t => 
     'key=x': [],
     'since=1h&limit=1': ['key "config/x" created'],
     'until=1h': [],
+    'since=7d&limit=1': ['key "config/x" created'],
+    'until=1700000000': [],
+    'until=2020-01-01T00:00:00+0100': [],
     'since=2999-01-01T00:00:00%2B01:00': [],
   }))
     t.strictSame(lines(await changes(served, query)), expected, query)
   t.equal((await changes(served, 'limit=1')).Truncated, true)
   t.equal((await changes(served)).Truncated, false)
-  for (const query of ['since=yesterday', 'until=-1h', 'since=2026-13-01T00:00:00Z', 'limit=0', 'limit=10001'])
+  for (const query of [
+    'since=yesterday',
+    'until=-1h',
+    'since=1m&until=2h',
+    'since=2026-02-30T00:00:00Z',
+    'since=2026-13-01T00:00:00Z',
+    'limit=0',
+    'limit=10001',
+  ])
     t.match(await served.get(`/v1/changes?${query}`), { status: 400, body: /^Invalid value for/ }, query)
 })
 

@@ -11,8 +11,9 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { table } from '../output/table.js'
-import { localTime, timeParameter } from './local-time.js'
+import { localTime } from './local-time.js'
 import type { ChangeReport } from './report.js'
+import { timeWindow } from './time-window.js'
 
 const pollMs = 1000
 /** The most that the servers return. */
@@ -54,7 +55,7 @@ export const command: CliCommand = {
       name: 'since',
       type: 'string',
       placeholder: 'TIME',
-      help: 'only later changes: an age (`2h`), or a local time (`03:12`, `2026-01-31 03:12`)',
+      help: 'only later changes: an age (`2h`, `7d`), a day (`today`), a local time (`03:12`, `2026-01-31 03:12`), a time with a zone, or Unix time',
     },
     { name: 'until', type: 'string', placeholder: 'TIME', help: 'only earlier changes, in the same forms' },
     { name: 'limit', type: 'string', placeholder: 'N', help: 'show the newest N changes (default 100, at most 10000)' },
@@ -80,13 +81,11 @@ export const command: CliCommand = {
 }
 
 function queryOf(flags: ParsedFlags): ApiQuery {
-  const now = new Date()
   if (flagIsSet(flags, 'follow') && flagValue(flags, 'until') !== undefined)
     throw new MusterError('USAGE', '-follow and -until cannot be combined')
   return {
     ...Object.fromEntries(['service', 'node', 'key', 'accessor', 'limit'].map(name => [name, flagValue(flags, name)])),
-    since: timeParameter('since', flagValue(flags, 'since'), now),
-    until: timeParameter('until', flagValue(flags, 'until'), now),
+    ...timeWindow({ since: flagValue(flags, 'since'), until: flagValue(flags, 'until') }, Date.now()),
   }
 }
 

@@ -1,6 +1,6 @@
 import { MusterError } from '../../lib/errors.js'
 import { sameName } from '../../lib/text/same-name.js'
-import { parseDuration } from '../../lib/time/duration.js'
+import { parseAge, parseInstant } from '../../lib/time/parse-time.js'
 import { isOfWholeNode, type ChangeEntry } from '../../model/changes.js'
 import type { RequestQuery } from './query.js'
 
@@ -30,9 +30,12 @@ export function readChangeSelection(query: RequestQuery, now: number): ChangeSel
   const matchesToken = ({ Kind, ID, Actor }: ChangeEntry): boolean =>
     accessor === ''
     || [Actor?.AccessorID, Kind === 'token' ? ID : ''].some(id => id?.toLowerCase().startsWith(accessor))
+  const since = readTime('since', query.first('since'), now) ?? -Infinity
+  const until = readTime('until', query.first('until'), now) ?? Infinity
+  if (until < since) throw invalid('until', query.first('until'), 'later than since')
   return {
-    since: readTime('since', query.first('since'), now) ?? 0,
-    until: readTime('until', query.first('until'), now) ?? Infinity,
+    since,
+    until,
     limit,
     // A gap may hide any change, and a restore may make any.
     matches: entry =>
@@ -47,10 +50,11 @@ const concernsService = (entry: ChangeEntry, service: string): boolean =>
 
 function readTime(name: string, text: string, now: number): number | undefined {
   if (text === '') return undefined
-  const age = parseDuration(text)
-  if (age !== undefined && age >= 0) return now - age
-  const time = /^\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-]\d\d:\d\d)$/.test(text) ? Date.parse(text) : Number.NaN
-  if (Number.isNaN(time)) throw invalid(name, text, 'a duration such as 2h, or a time such as 2026-01-31T03:12:00Z')
+  const age = parseAge(text)
+  // In a query string, a plus sign that is not escaped becomes a space.
+  const time = age === undefined ? parseInstant(text.replace(/(?<=:[\d.]+) (?=\d\d)/, '+')) : now - age
+  if (time === undefined)
+    throw invalid(name, text, 'an age such as 2h or 7d, a time such as 2026-01-31T03:12:00Z, or Unix time')
   return time
 }
 

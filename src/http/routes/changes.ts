@@ -19,7 +19,7 @@ const parameters = {
   node: 'Only the changes on this node.',
   key: 'Only the changes of the keys with this prefix.',
   accessor: 'Only the changes by or of the token whose accessor ID starts with this. Requires `acl:read`.',
-  since: 'Only later changes: an age such as `2h`, or a time in RFC 3339.',
+  since: 'Only later changes: an age such as `2h` or `7d`, a time in RFC 3339, or Unix time.',
   until: 'Only earlier changes, in the same forms.',
   limit: 'How many of the newest changes to return. Default: 100.',
   after: 'The `Cursor` of an earlier response, to get only the changes since then.',
