@@ -10,7 +10,7 @@ import { compareText } from '../lib/text/text-order.js'
 import type { ChangeEntry } from '../model/changes.js'
 import { parseEntry } from './entry.js'
 import { mergeEntries } from './merge.js'
-import { Repeats } from './repeats.js'
+import { bytesPerPeriod, Repeats } from './repeats.js'
 import type { ChangeStorage, Position, Retention } from './storage.js'
 
 export interface ChangeLogSettings extends Retention {
@@ -55,7 +55,9 @@ const maxBufferedLength = 16 * 1024 ** 2
 const minPeriodMs = 600_000
 const maxDifferentChanges = 20_000
 /** A period is long enough that a flapping check, which writes about this much in one, fills a tenth of the log. */
-const flappingBytes = 9000
+const flappingBytes = 2 * bytesPerPeriod
+/** The share of `maxBytes` that the first repeats of a large entry may take. */
+const burstShare = 0.01
 /** Each read occupies one of the four threads that also write to the store. */
 const concurrentReads = 2
 const maxWaitingReads = 32
@@ -73,7 +75,7 @@ export class ChangeLog {
   readonly #deps: ChangeLogDeps
   readonly #reads = new PQueue({ concurrency: concurrentReads })
   readonly #dropped: Counter
-  #repeats = new Repeats()
+  readonly #repeats = new Repeats()
   #buffer = { lines: [] as string[], length: 0, since: 0 }
   #loss: Loss | undefined
   /** The work on the storage so far; undefined before the start. Never rejects. */
@@ -114,9 +116,10 @@ export class ChangeLog {
 
   append(entry: ChangeEntry): void {
     if (!this.settings.enabled) return
-    const admitted = entry.Kind === 'gap' ? entry : this.#repeats.admit(entry)
-    if (admitted !== undefined) this.#enqueue(admitted)
-    if (this.#repeats.size >= maxDifferentChanges) this.#startPeriod()
+    const burstBytes = this.settings.maxBytes * burstShare
+    const line = entry.Kind === 'gap' ? JSON.stringify(entry) : this.#repeats.admit(entry, burstBytes)
+    if (line !== undefined) this.#enqueue(entry, line)
+    if (this.#repeats.size >= maxDifferentChanges) this.#startPeriod(Infinity)
   }
 
   /** Records that another server has taken its log with it. */
@@ -181,7 +184,7 @@ export class ChangeLog {
 
   async close(): Promise<void> {
     if (this.#writing === undefined || !this.settings.enabled) return
-    this.#endPeriod()
+    this.#endPeriod(Infinity)
     this.#isClosed = true
     this.#flushTimer?.cancel()
     const closing = this.#flush().then(() => (this.#loss === undefined ? this.#deps.storage.close() : undefined))
@@ -189,13 +192,12 @@ export class ChangeLog {
     await waitAtMost(this.#deps.clock, diskWaitMs, closing).catch(() => undefined)
   }
 
-  #enqueue(entry: ChangeEntry): void {
+  #enqueue(entry: ChangeEntry, line = JSON.stringify(entry)): void {
     const buffer = this.#buffer
     if (buffer.length >= maxBufferedLength) {
       this.drop(1, 'the disk is too slow')
       return
     }
-    const line = JSON.stringify(entry)
     if (buffer.length === 0) buffer.since = Date.parse(entry.Time)
     buffer.lines.push(line)
     buffer.length += line.length
@@ -203,8 +205,8 @@ export class ChangeLog {
   }
 
   /** Also deletes expired files, in a log to which nothing is appended. */
-  #startPeriod(): void {
-    this.#endPeriod()
+  #startPeriod(allowance = bytesPerPeriod): void {
+    this.#endPeriod(allowance)
     const { maxAge, maxBytes } = this.settings
     const periodMs = Math.max(minPeriodMs, (maxAge * flappingBytes * 10) / maxBytes)
     this.#periodTimer = this.#deps.clock.after(periodMs, () => {
@@ -213,10 +215,9 @@ export class ChangeLog {
     this.#flushAfter(flushDelayMs)
   }
 
-  #endPeriod(): void {
+  #endPeriod(allowance: number): void {
     this.#periodTimer?.cancel()
-    for (const summary of this.#repeats.summaries()) this.#enqueue(summary)
-    this.#repeats = new Repeats()
+    for (const summary of this.#repeats.endPeriod(allowance)) this.#enqueue(summary)
   }
 
   #flushAfter(ms: number): void {

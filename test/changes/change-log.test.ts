@@ -224,14 +224,30 @@ t.test('a flapping check is summarized, and its last change is never lost', asyn
   t.strictSame((await summary()).at(-1), ['passing', undefined, undefined], 'the next period starts again')
 })
 
-t.test('a check that flaps all week takes a small share of the smallest log', async t => {
-  const clock = new FakeClock()
-  const { changeLog, entries } = startChangeLog({ clock, maxBytes: 1_000_000 })
-  for (let minute = 0; minute < 7 * 24 * 60; minute += 10) {
-    for (let i = 0; i < 30; i++) changeLog.append(entry(clock, 'web', { Action: i % 2 ? 'critical' : 'passing' }))
-    await clock.advance(600_000)
+t.test('an object that flaps all week takes a small share of the log, however large its entries are', async t => {
+  for (const [maxBytes, services, changesPerPeriod] of [
+    [1_000_000, 3, 30],
+    [1_000_000, 200, 30],
+    [100_000_000, 200, 30],
+    [100_000_000, 200, 2],
+  ] as const) {
+    const clock = new FakeClock()
+    const { changeLog, entries } = startChangeLog({ clock, maxBytes })
+    const Services = Array.from({ length: services }, () => 'x'.repeat(40))
+    for (let period = 0; period < 1000; period++) {
+      for (let i = 0; i < changesPerPeriod; i++)
+        changeLog.append(entry(clock, '', { Kind: 'node', Action: i % 2 ? 'failed' : 'alive', Services }))
+      await clock.advance(600_000)
+    }
+    const all = await entries()
+    const share = JSON.stringify(all).length / maxBytes
+    t.ok(share < 0.15, `${share} of ${maxBytes} bytes, with ${services} services`)
+    t.equal(
+      all.reduce((sum, { Skipped = 0 }) => sum + 1 + Skipped, 0),
+      1000 * changesPerPeriod,
+      'every change is counted',
+    )
   }
-  t.ok((await entries()).length * 450 < 120_000)
 })
 
 t.test('a failing disk is a problem until the gap has been written', async t => {
