@@ -130,7 +130,7 @@ export default tseslint.config(
       'src/lib/{text/pem-certificates,tls/file-identity}.ts',
       'src/store/etcd/supervisor/peers/peer-credentials.ts',
       // Ages and deadlines from before a restart.
-      'src/changes/{change-log,files}.ts',
+      'src/changes/{change-log,files,reader}.ts',
       'src/agent/{agent,checks/check-states,checks/retained-maintenance}.ts',
       'src/app/snapshots/snapshot-schedule.ts',
       'src/checks/kinds/ttl/runner.ts',

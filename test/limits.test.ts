@@ -44,7 +44,7 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of a text in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
-  'Reads of the change log that wait': 'changes/change-log maxWaitingReads',
+  'Searches of the change log at once; one caller gets half': 'changes/search-turns maxSearches',
   'Characters of a filter': 'lib/filter/parse maxExpressionLength',
   'Nesting of a filter': 'lib/filter/parse maxDepth',
   'Characters of all regular expressions in a filter': 'lib/filter/compile maxRegexesLength',

@@ -1,17 +1,13 @@
-import PQueue from 'p-queue'
 import type { Clock, Timer } from '../lib/async/clock.js'
-import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 import type { Problem } from '../lib/problem.js'
 import type { Counter, Logger, Metrics } from '../lib/telemetry/index.js'
 import { count } from '../lib/text/count.js'
-import { compareText } from '../lib/text/text-order.js'
 import type { ChangeEntry } from '../model/changes.js'
-import { parseEntry } from './entry.js'
-import { mergeEntries } from './merge.js'
+import { gapEntry } from './entry.js'
 import { bytesPerPeriod, Repeats } from './repeats.js'
-import type { ChangeStorage, Position, Retention } from './storage.js'
+import type { ChangeStorage, Retention } from './storage.js'
 
 export interface ChangeLogSettings extends Retention {
   readonly enabled: boolean
@@ -28,22 +24,6 @@ export interface ChangeLogDeps {
   readonly metrics: Pick<Metrics, 'counter'>
 }
 
-/** Times are Unix milliseconds. */
-export interface ChangeQuery {
-  readonly since: number
-  readonly until: number
-  readonly after: Position | undefined
-  readonly limit: number
-  readonly matches: (entry: ChangeEntry) => boolean
-}
-
-/** The newest entries that match, oldest first. */
-export interface ChangePage {
-  readonly entries: readonly ChangeEntry[]
-  readonly isTruncated: boolean
-  readonly end: Position
-}
-
 /** Entries wait this long, so that one write takes many of them. */
 const flushDelayMs = 250
 const retryDelayMs = 5000
@@ -58,9 +38,6 @@ const maxDifferentChanges = 20_000
 const flappingBytes = 2 * bytesPerPeriod
 /** The share of `maxBytes` that the first repeats of a large entry may take. */
 const burstShare = 0.01
-/** Each read occupies one of the four threads that also write to the store. */
-const concurrentReads = 2
-const maxWaitingReads = 32
 
 /** Entries that were lost, until the gap is written. */
 interface Loss {
@@ -73,7 +50,6 @@ interface Loss {
 export class ChangeLog {
   settings: ChangeLogSettings
   readonly #deps: ChangeLogDeps
-  readonly #reads = new PQueue({ concurrency: concurrentReads })
   readonly #dropped: Counter
   readonly #repeats = new Repeats()
   #buffer = { lines: [] as string[], length: 0, since: 0 }
@@ -145,41 +121,15 @@ export class ChangeLog {
     ]
   }
 
-  /** @throws MusterError CHANGES_BUSY (429), or the storage's error */
-  async read(query: ChangeQuery, signal: AbortSignalLike): Promise<ChangePage> {
-    const { storage, clock } = this.#deps
-    const { after, limit } = query
-    if (this.#reads.size >= maxWaitingReads)
-      throw new MusterError('CHANGES_BUSY', 'too many requests are reading the change log', {
-        status: 429,
-        hint: 'try again in a few seconds',
-      })
-    const now = clock.now()
-    if (!this.settings.enabled) {
-      const entries = after === undefined ? [this.#gap(0, now, 'change_log.enabled is false on this server')] : []
-      return { entries, isTruncated: false, end: { file: 0, offset: 0 } }
-    }
-    const since = Math.max(query.since, now - this.settings.maxAge)
-    const matches = (entry: ChangeEntry): boolean =>
-      Date.parse(entry.Time) >= since && Date.parse(entry.Since ?? entry.Time) <= query.until && query.matches(entry)
-    if (this.#buffer.length > 0) await waitAtMost(clock, diskWaitMs, this.#flush())
-    const found: ChangeEntry[] = []
-    const { end, deletedBefore } = await this.#reads.add(() =>
-      storage.scan({ after, since, retention: this.settings }, line => {
-        const entry = parseEntry(line)
-        if (entry !== undefined && matches(entry)) found.push(entry)
-        return found.length <= limit && !signal.aborted
-      }),
-    )
-    if (deletedBefore !== undefined)
-      found.push(this.#gap(0, deletedBefore, 'earlier changes were deleted because of change_log.max_bytes'))
-    found.reverse()
-    // A reader that follows the log gets these when they are written.
-    const unwritten = after === undefined ? [...this.#repeats.summaries(), ...this.#lossEntry()].filter(matches) : []
-    const isLate = ({ Skipped }: ChangeEntry): boolean => Skipped !== undefined
-    const late = [...found.filter(isLate), ...unwritten].sort((a, b) => compareText(a.Time, b.Time))
-    const entries = mergeEntries([found.filter(entry => !isLate(entry)), late])
-    return { entries: entries.slice(-limit), isTruncated: entries.length > limit, end }
+  /** Writes the buffered entries, but waits only briefly for the disk. */
+  async flush(): Promise<void> {
+    if (this.#writing !== undefined)
+      await waitAtMost(this.#deps.clock, diskWaitMs, this.#buffer.length > 0 ? this.#flush() : this.#writing)
+  }
+
+  /** The entries that are only in memory: summaries whose period has not ended, and a gap that cannot be written. */
+  unwritten(): readonly ChangeEntry[] {
+    return [...this.#repeats.summaries(), ...this.#lossEntry()]
   }
 
   async close(): Promise<void> {
@@ -259,8 +209,7 @@ export class ChangeLog {
   }
 
   #gap(since: number, until: number, reason: string): ChangeEntry {
-    const [Since, Time] = [new Date(since).toISOString(), new Date(until).toISOString()]
-    return { Time, Server: this.#deps.server, Kind: 'gap', Action: 'gap', Since, Reason: reason }
+    return gapEntry(this.#deps.server, since, until, reason)
   }
 }
 

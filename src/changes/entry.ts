@@ -26,3 +26,20 @@ export function parseEntry(line: string): ChangeEntry | undefined {
     return undefined
   }
 }
+
+const timeStart = '{"Time":"'
+const timeLength = new Date(0).toISOString().length
+
+/** Returns the `Time` of a line, usually without parsing it; undefined if it has no entry. */
+export const timeIn = (line: string): string | undefined =>
+  line.startsWith(timeStart) ? line.slice(timeStart.length, timeStart.length + timeLength) : parseEntry(line)?.Time
+
+/** Like {@link timeIn}, but returns the start of a gap. */
+export const earliestTimeIn = (line: string): string | undefined =>
+  (line.includes('gap"') ? parseEntry(line)?.Since : undefined) ?? timeIn(line)
+
+/** Returns the entry for changes that are missing between two times, which are Unix milliseconds. */
+export function gapEntry(server: string, since: number, until: number, reason: string): ChangeEntry {
+  const [Since, Time] = [new Date(since).toISOString(), new Date(until).toISOString()]
+  return { Time, Server: server, Kind: 'gap', Action: 'gap', Since, Reason: reason }
+}

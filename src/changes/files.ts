@@ -5,11 +5,10 @@ import type { Clock } from '../lib/async/clock.js'
 import { errorCode, MusterError } from '../lib/errors.js'
 import { unlessMissing } from '../lib/fs/unless-missing.js'
 import { printableLines } from '../lib/text/printable.js'
-import { readLinesBackward } from './read-backward.js'
-import type { ChangeStorage, Position, Retention, Scan } from './storage.js'
+import { endOfLines, readLinesBackward } from './read-backward.js'
+import { fileShare, totalSize, type ChangeStorage, type LineChunk, type LogFile, type Retention } from './storage.js'
+import type { TakeTurn } from './search-turns.js'
 
-/** A file gets this share of the retention, in bytes and in age. */
-const fileShare = 0.1
 /** Nothing is written to a disk with less free space than this, or than a tenth of its size if that is less. */
 const reservedBytes = 256 * 1024 ** 2
 /** An empty file that exists only while the log is complete. */
@@ -17,9 +16,7 @@ const closedMarker = 'closed'
 
 type DiskUsage = Pick<StatsFs, 'bsize' | 'blocks' | 'bavail'>
 
-interface LogFile {
-  /** When it was started. Later files have higher values, whatever the clock does. */
-  readonly id: number
+interface GrowingFile extends LogFile {
   size: number
   modifiedAt: number
 }
@@ -33,7 +30,7 @@ export class ChangeFiles implements ChangeStorage {
   readonly #clock: Clock
   readonly #usageOf: (directory: string) => Promise<DiskUsage>
   /** Oldest first. Undefined until the first write, and after one has failed. */
-  #files: LogFile[] | undefined
+  #files: GrowingFile[] | undefined
 
   constructor(directory: string, clock: Clock, usageOf = (of: string): Promise<DiskUsage> => fs.statfs(of)) {
     this.#directory = directory
@@ -43,7 +40,7 @@ export class ChangeFiles implements ChangeStorage {
 
   async open(): ReturnType<ChangeStorage['open']> {
     const wasClosed = await unlessMissing(fs.unlink(path.join(this.#directory, closedMarker)).then(() => true))
-    return { wasClosed: wasClosed === true, lastWriteAt: (await this.#list()).at(-1)?.modifiedAt }
+    return { wasClosed: wasClosed === true, lastWriteAt: (await this.list()).at(-1)?.modifiedAt }
   }
 
   async append(lines: readonly string[], retention: Retention): Promise<void> {
@@ -66,22 +63,18 @@ export class ChangeFiles implements ChangeStorage {
     this.#files = files
   }
 
-  async scan(
-    { after, since, retention }: Parameters<ChangeStorage['scan']>[0],
-    visit: (line: string) => boolean,
-  ): Promise<Scan> {
-    const files = await this.#list()
-    let end: Position | undefined
-    for (const file of files.toReversed()) {
-      if (end !== undefined && (file.id < (after?.file ?? 0) || file.modifiedAt < since)) return { end }
-      const from = file.id === after?.file ? after.offset : 0
-      const read = await unlessMissing(readLinesBackward(this.#pathOf(file), from, visit))
-      end ??= { file: file.id, offset: read?.end ?? from }
-      if (read?.isStopped === true || file.id === after?.file) return { end }
+  async list(): Promise<GrowingFile[]> {
+    const files: GrowingFile[] = []
+    for (const name of (await unlessMissing(fs.readdir(this.#directory))) ?? []) {
+      const id = /^changes-([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1]
+      const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
+      if (stats?.isFile() === true) files.push({ id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
     }
-    const isFull = totalSize(files) > retention.maxBytes * (1 - 2 * fileShare)
-    const oldest = files[0]?.id ?? 0
-    return { end: end ?? { file: 0, offset: 0 }, deletedBefore: isFull && oldest > since ? oldest : undefined }
+    return files.sort((a, b) => a.id - b.id)
+  }
+
+  readBackward(file: LogFile, from: number, takeTurn?: TakeTurn): AsyncIterable<LineChunk> {
+    return readLinesBackward(this.#pathOf(file), from, file.size, takeTurn)
   }
 
   async close(): Promise<void> {
@@ -92,31 +85,21 @@ export class ChangeFiles implements ChangeStorage {
     return path.join(this.#directory, `changes-${id}.jsonl`)
   }
 
-  async #list(): Promise<LogFile[]> {
-    const files: LogFile[] = []
-    for (const name of (await unlessMissing(fs.readdir(this.#directory))) ?? []) {
-      const id = /^changes-([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1]
-      const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
-      if (stats?.isFile() === true) files.push({ id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
-    }
-    return files.sort((a, b) => a.id - b.id)
-  }
-
   /** Lists the files, and ends a line that a crash or a failed write has left incomplete. */
-  async #resume(): Promise<LogFile[]> {
+  async #resume(): Promise<GrowingFile[]> {
     await fs.mkdir(this.#directory, 0o700).catch((error: unknown) => {
       if (errorCode(error) !== 'EEXIST') throw error
     })
-    const files = await this.#list()
+    const files = await this.list()
     const last = files.at(-1)
-    if (last !== undefined && (await readLinesBackward(this.#pathOf(last), 0, () => false)).end < last.size) {
+    if (last !== undefined && (await endOfLines(this, last, 0)) < last.size) {
       await fs.appendFile(this.#pathOf(last), '\n')
       last.size++
     }
     return files
   }
 
-  #fileToWrite(files: LogFile[], { maxBytes, maxAge }: Retention): LogFile {
+  #fileToWrite(files: GrowingFile[], { maxBytes, maxAge }: Retention): GrowingFile {
     const now = Math.floor(this.#clock.now())
     const last = files.at(-1)
     if (last !== undefined && last.size < maxBytes * fileShare && now - last.id < maxAge * fileShare) return last
@@ -125,7 +108,7 @@ export class ChangeFiles implements ChangeStorage {
     return next
   }
 
-  async #prune(files: LogFile[], { maxBytes, maxAge }: Retention): Promise<void> {
+  async #prune(files: GrowingFile[], { maxBytes, maxAge }: Retention): Promise<void> {
     const expiredBefore = this.#clock.now() - maxAge
     for (let oldest = files[0]; oldest !== undefined; oldest = files[0]) {
       if (totalSize(files) <= maxBytes && oldest.modifiedAt >= expiredBefore) return
@@ -140,5 +123,3 @@ export class ChangeFiles implements ChangeStorage {
       throw new MusterError('CHANGES_NO_SPACE', 'the disk is nearly full, and the rest is left to the store')
   }
 }
-
-const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)

@@ -1,9 +1,9 @@
-import type { ChangeStorage, Position, Scan } from './storage.js'
+import type { ChangeStorage, LineChunk, LogFile } from './storage.js'
 
 /** Lines that a server without a data directory retains. */
 const maxLinesInMemory = 10_000
 
-/** The storage of a server in development mode. */
+/** The storage of a server in development mode: one file, whose offsets count lines. */
 export class MemoryStorage implements ChangeStorage {
   #lines: readonly string[] = []
   #deleted = 0
@@ -19,10 +19,13 @@ export class MemoryStorage implements ChangeStorage {
     return Promise.resolve()
   }
 
-  scan({ after }: { readonly after: Position | undefined }, visit: (line: string) => boolean): Promise<Scan> {
-    const later = this.#lines.slice(Math.max(0, (after?.offset ?? 0) - this.#deleted))
-    for (const line of later.reverse()) if (!visit(line)) break
-    return Promise.resolve({ end: { file: 0, offset: this.#deleted + this.#lines.length } })
+  list(): Promise<readonly LogFile[]> {
+    return Promise.resolve([{ id: 0, size: this.#deleted + this.#lines.length, modifiedAt: Infinity }])
+  }
+
+  readBackward({ size }: LogFile, from: number): readonly LineChunk[] {
+    const [start, end] = [from, size].map(offset => Math.max(0, offset - this.#deleted))
+    return [{ lines: this.#lines.slice(start, end).reverse(), end: size }]
   }
 
   close(): Promise<void> {

@@ -1,3 +1,5 @@
+import type { TakeTurn } from './search-turns.js'
+
 /** A point in a storage, between two lines. */
 export interface Position {
   readonly file: number
@@ -10,26 +12,36 @@ export interface Retention {
   readonly maxAge: number
 }
 
-export interface Scan {
-  /** Where to continue in order to get only later lines. */
-  readonly end: Position
-  /** Set if the scan needed lines that were deleted for their size: the time before which they were written. */
-  readonly deletedBefore?: number | undefined
+/** A file gets this share of the retention, in bytes and in age. */
+export const fileShare = 0.1
+
+export interface LogFile {
+  /** For a copy, the node ID of the server that recorded the entries. */
+  readonly copyOf?: string | undefined
+  /** When it was started. Later files of a server have higher values, whatever the clock does. */
+  readonly id: number
+  readonly size: number
+  readonly modifiedAt: number
 }
 
-/** Where a change log's lines are. Times are Unix milliseconds. Only scans may overlap with other calls. */
+export const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)
+
+/** Complete lines, newest first. `end` is the offset after the newest. */
+export interface LineChunk {
+  readonly lines: readonly string[]
+  readonly end: number
+}
+
+/** Where a change log's lines are. Times are Unix milliseconds. Only reads may overlap with other calls. */
 export interface ChangeStorage {
   /** Marks the storage as in use, and reports how the previous run has left it. */
   open(): Promise<{ readonly wasClosed: boolean; readonly lastWriteAt: number | undefined }>
   /** Appends lines, which may be none, and deletes what exceeds the retention. */
   append(lines: readonly string[], retention: Retention): Promise<void>
-  /**
-   * Visits the lines from the newest back to `after`, until `visit` returns false. May skip those from before `since`.
-   */
-  scan(
-    range: { readonly after: Position | undefined; readonly since: number; readonly retention: Retention },
-    visit: (line: string) => boolean,
-  ): Promise<Scan>
+  /** Oldest first. */
+  list(): Promise<readonly LogFile[]>
+  /** Reads a file from its `size` back to the offset `from`. A file that has been deleted is empty. */
+  readBackward(file: LogFile, from: number, takeTurn?: TakeTurn): AsyncIterable<LineChunk> | Iterable<LineChunk>
   /** Records that no line is missing. */
   close(): Promise<void>
 }

@@ -35,7 +35,7 @@ import type { FilterWork } from './reads/item-filter.js'
 import type { HttpReads } from './reads/reads.js'
 import type { UnreadResponses } from './response/unread-responses.js'
 import type { FragmentsFor } from './reads/fragments-for.js'
-import type { ChangeLog } from '../changes/index.js'
+import type { ChangeReader } from '../changes/index.js'
 import type { RecordChange } from '../model/changes.js'
 
 export interface AclEndpointDeps {
@@ -108,7 +108,7 @@ export interface JoinTokenIssuer {
 }
 
 /** A server's own change log, and the way to those of the other servers. */
-export interface ChangeLogs extends Pick<ChangeLog, 'read'> {
+export interface ChangeLogs extends Pick<ChangeReader, 'read'> {
   readonly record: RecordChange
   otherServers(): readonly {
     readonly id: string

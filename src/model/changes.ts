@@ -62,6 +62,8 @@ export interface ChangeEntry extends Change {
   readonly Skipped?: number | undefined
   /** When a gap started. */
   readonly Since?: string | undefined
+  /** The gap is only in this result, because the search ran out of time. */
+  readonly TimedOut?: true | undefined
 }
 
 /** Why a change was made, and by whom. Never contains a secret. */

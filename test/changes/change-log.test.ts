@@ -179,14 +179,6 @@ t.test('a log whose gap could not be written is not marked as complete', async t
   t.equal(changeLog.problems().length, 1)
 })
 
-t.test('reads beyond the limit are rejected while the disk hangs', async t => {
-  const disk = deferred<Awaited<ReturnType<ChangeStorage['scan']>>>()
-  const { read } = startChangeLog({ storage: Object.assign(new MemoryStorage(), { scan: () => disk.promise }) })
-  const outcomes = Promise.allSettled(Array.from({ length: 36 }, () => read()))
-  disk.resolve({ end: { file: 0, offset: 0 } })
-  t.equal((await outcomes).filter(({ status }) => status === 'rejected').length, 2)
-})
-
 for (const kind of ['files', 'memory'])
   t.test(`a reader that follows a log in ${kind} gets each entry once`, async t => {
     const { changeLog, read } = kind === 'files' ? onDisk(t).start({ maxBytes: 1_000_000 }) : startChangeLog()

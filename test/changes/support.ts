@@ -1,6 +1,12 @@
 import type { Test } from 'tap'
 import type { Catalog } from '../../src/catalog/index.js'
-import { ChangeLog, ChangeRecorder, MemoryStorage, type ChangeLogSettings } from '../../src/changes/index.js'
+import {
+  ChangeLog,
+  ChangeReader,
+  ChangeRecorder,
+  MemoryStorage,
+  type ChangeLogSettings,
+} from '../../src/changes/index.js'
 import type { ChangeStorage } from '../../src/changes/storage.js'
 import { systemClock, type Clock } from '../../src/lib/async/clock.js'
 import { noSecrets, type SecretMask } from '../../src/lib/text/secret-values.js'
@@ -24,13 +30,12 @@ export function startChangeLog(options: Options = {}) {
   const [log, metrics] = [new RecordingLog(), new RecordingMetrics()]
   const changeLog = new ChangeLog({ storage, settings, server, clock, log, metrics })
   changeLog.start(Promise.resolve(wasServer))
-  const read = (query: Partial<Parameters<ChangeLog['read']>[0]> = {}) =>
-    changeLog.read(
-      { since: 0, until: Infinity, after: undefined, limit: 100_000, matches: () => true, ...query },
-      new AbortController().signal,
-    )
+  const reader = new ChangeReader({ storage, changeLog, server, clock })
+  const all = { since: 0, until: Infinity, after: undefined, limit: 100_000, caller: '', timeout: Infinity }
+  const read = (query: Partial<Parameters<ChangeReader['read']>[0]> = {}) =>
+    reader.read({ ...all, mayMatch: () => true, matches: () => true, ...query }, new AbortController().signal)
   const entries = async (): Promise<readonly ChangeEntry[]> => (await read()).entries
-  return { changeLog, log, metrics, read, entries }
+  return { changeLog, reader, log, metrics, read, entries }
 }
 
 /** Records the commits of a catalog until the test ends. */

@@ -92,6 +92,12 @@ t.test('control characters are escaped in both formats, and missing entries are 
   t.match(out, /^[ -~\n]+$/)
 })
 
+t.test('a search that did not finish does not claim that nothing matches', async t => {
+  const body = { Changes: [], Truncated: false, Unresponsive: ['s2'], Cursor: '' }
+  const { port } = await startApiStub(t, { 'GET /v1/changes': { body } })
+  t.match(await commandLine(['changes'], { port }), { err: /\nNothing was found, but the search is incomplete.\n$/ })
+})
+
 t.test('an agent without a change log is named as the reason', async t => {
   const { port } = await startApiStub(t, {})
   t.match(await commandLine(['changes'], { port }), { code: 1, err: /has no change log\n.*0\.4\.0/ })

@@ -9,7 +9,10 @@ import type { ApiExchange } from '../../src/http/server/exchange.js'
 import type { ChangeEntry } from '../../src/model/changes.js'
 import { addToken } from '../acl/store/requests.js'
 import { callerAllowed } from '../support/caller.js'
+import fc from '../support/fast-check.js'
 import { serve, type Served } from './support/serve.js'
+import { readChangeSelection } from '../../src/http/request/change-query.js'
+import { RequestQuery } from '../../src/http/request/query.js'
 
 const changes = async ({ get }: Served, query = '', token = ''): Promise<ChangeReport> =>
   JSON.parse((await get(`/v1/changes?${query}`, { headers: { 'X-Consul-Token': token } })).body) as ChangeReport
@@ -49,6 +52,7 @@ t.test('changes are selected by service, node, key prefix and time', async t => 
     'since=1m&until=2h',
     'since=2026-02-30T00:00:00Z',
     'since=2026-13-01T00:00:00Z',
+    'timeout=5s',
     'limit=0',
     'limit=10001',
   ])
@@ -187,13 +191,50 @@ t.test("the caller's token goes to the other servers, but the recovery token doe
     { acl: { ...acl, tokens: { ...acl.tokens, agentRecovery: 'recovery' } } },
     { acl: true, otherServers: () => [{ id: '2', name: 's2', isDown: false, request }] },
   )
-  const { secret } = await addToken(served.catalog, {})
+  const { secret } = await tokenWith(served, 'reader', 'node "a" { policy = "read" }')
+  const from = ['x-forwarded-for', '127.0.0.1', 'muster-agent', 'server']
   t.strictSame((await changes(served, `node=a&token=${secret}`)).Unresponsive, ['a server'])
   await changes(served, '', 'recovery')
   t.strictSame(sent, [
-    ['/v1/changes?local&node=a', ['x-consul-token', secret]],
-    ['/v1/changes?local&', []],
+    ['/v1/changes?local&node=a', ['x-consul-token', secret, ...from]],
+    ['/v1/changes?local&', from],
   ])
+})
+
+t.test('a caller that may read nothing causes no search, and gets a hint', async t => {
+  const served = await serve(t, {}, { acl: true, otherServers: () => (t.fail('the servers were searched'), []) })
+  const { secret } = await tokenWith(served, 'no-node', 'service_prefix "" { policy = "read" }')
+  for (const token of ['', secret])
+    t.match(await served.get(`/v1/changes?token=${token}`), {
+      status: 200,
+      body: /"Changes":\[\]/,
+      headers: { 'x-muster-hint': /./ },
+    })
+})
+
+t.test('no line that matches is skipped without being parsed', async t => {
+  const name = fc.constantFrom('web', 'WEB', 'we"b', 'a.b/c', 'é', '(', '')
+  const entries = fc.record(
+    {
+      Kind: fc.constantFrom('gap', 'snapshot', 'node', 'service', 'key', 'token'),
+      ...Object.fromEntries(['Node', 'Service', 'Name', 'ID'].map(field => [field, name])),
+      Services: fc.array(name),
+      Actor: fc.record({ AccessorID: name }),
+    },
+    { requiredKeys: ['Kind'] },
+  )
+  const selectionOf = (query: string) => readChangeSelection(new RequestQuery(query), 0)
+  const property = fc.property(
+    entries,
+    fc.constantFrom('service', 'node', 'key', 'accessor'),
+    name,
+    (entry, by, value) => {
+      const { matches, mayMatch } = selectionOf(`${by}=${encodeURIComponent(value)}`)
+      return !matches({ Time: '', Server: '', Action: '', ...entry }) || mayMatch(JSON.stringify(entry))
+    },
+  )
+  fc.assert(property, { numRuns: 5000 })
+  t.notOk(selectionOf('service=web').mayMatch('{"Kind":"service","Service":"db"}'))
 })
 
 t.test('a client cannot choose the address that is recorded', async t => {

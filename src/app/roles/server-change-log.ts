@@ -1,6 +1,6 @@
 import path from 'node:path'
 import type { Catalog } from '../../catalog/index.js'
-import { ChangeFiles, ChangeLog, ChangeRecorder, MemoryStorage } from '../../changes/index.js'
+import { ChangeFiles, ChangeLog, ChangeReader, ChangeRecorder, MemoryStorage } from '../../changes/index.js'
 import { lanAddress } from '../../cluster/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { RoleDeps, ServerChangeLog } from './role.js'
@@ -26,7 +26,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
       const { Kind, Action, Node } = change
       if (Kind === 'raft' && Action === 'removed' && Node !== undefined) changeLog.serverRemoved(Node)
     },
-    read: (query, signal) => changeLog.read(query, signal),
+    read: new ChangeReader({ storage, changeLog, server, clock }).read,
     otherServers: () =>
       catalog.members
         .servers()

@@ -75,7 +75,7 @@ export const command: CliCommand = {
     if (report.Truncated) io.err('Earlier changes are not shown; narrow the selection, or raise -limit.\n')
     io.err(missingServers(report))
     if (isFollowing) await follow(client, query, report, io, isJson)
-    else if (report.Changes.length === 0 && !isJson) reportEmpty(io, hidden, noChanges(flags))
+    else if (report.Changes.length === 0 && !isJson) reportEmpty(io, hidden, noChanges(flags, report))
     return 0
   },
 }
@@ -89,10 +89,12 @@ function queryOf(flags: ParsedFlags): ApiQuery {
   }
 }
 
-const noChanges = (flags: ParsedFlags): string =>
-  flagValue(flags, 'key') === undefined
+function noChanges(flags: ParsedFlags, { Unresponsive }: ChangeReport): string {
+  if (Unresponsive.length > 0) return 'Nothing was found, but the search is incomplete.'
+  return flagValue(flags, 'key') === undefined
     ? 'No changes match.'
     : 'No changes match. Servers record only the keys under change_log.key_prefixes.'
+}
 
 async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSignal) {
   const response = await client.request('GET', '/v1/changes', query, undefined, signal)

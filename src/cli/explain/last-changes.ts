@@ -14,12 +14,12 @@ export async function recentChanges(
   datacenter: string,
 ): Promise<readonly ChangeRow[]> {
   if (service === '') return []
-  const query = { service, limit: '1000', dc: datacenter || undefined }
-  const report = client.get<ChangeReport>('/v1/changes', query, AbortSignal.timeout(timeoutMs))
-  return report.then(
-    ({ Changes }) => Changes,
-    () => [],
-  )
+  const query = { service, limit: '1000', timeout: '500ms', dc: datacenter || undefined }
+  // Unlike `get`, this does not print the hint for a token that may read no changes.
+  return client
+    .request('GET', '/v1/changes', query, undefined, AbortSignal.timeout(timeoutMs))
+    .then(({ status, body }) => (status === 200 ? (JSON.parse(body) as ChangeReport).Changes : []))
+    .catch(() => [])
 }
 
 /** Adds each instance's last change that matters, and the last removal of one that is gone if that is the latest. */

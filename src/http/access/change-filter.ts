@@ -19,6 +19,15 @@ export class ChangeFilter {
     return this.#filter.hasFiltered
   }
 
+  /** Whether the caller may read any kind of object. An instance requires the permission for its node too. */
+  get canReadAny(): boolean {
+    const { authorizer } = this.#caller
+    return (
+      (['node', 'session', 'query', 'key'] as const).some(resource => authorizer.allowsSome(resource, 'read'))
+      || (['acl', 'keyring', 'operator'] as const).some(resource => this.#allows(resource))
+    )
+  }
+
   canRead({ Kind, Node = '', Service = '', Name = '' }: ChangeEntry): boolean {
     const filter = this.#filter
     switch (Kind) {

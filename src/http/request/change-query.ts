@@ -6,12 +6,17 @@ import type { RequestQuery } from './query.js'
 
 const defaultLimit = 100
 const maxChangesPerResponse = 10_000
+/** How long a server searches its log, in milliseconds. */
+const maxSearchMs = 4000
 
 /** Times are Unix milliseconds. */
 export interface ChangeSelection {
   readonly since: number
   readonly until: number
   readonly limit: number
+  readonly timeout: number
+  /** Returns false for a line of JSON that cannot match. */
+  readonly mayMatch: (line: string) => boolean
   readonly matches: (entry: ChangeEntry) => boolean
 }
 
@@ -33,7 +38,15 @@ export function readChangeSelection(query: RequestQuery, now: number): ChangeSel
   const since = readTime('since', query.first('since'), now) ?? -Infinity
   const until = readTime('until', query.first('until'), now) ?? Infinity
   if (until < since) throw invalid('until', query.first('until'), 'later than since')
+  const timeout = query.first('timeout') === '' ? maxSearchMs : (parseAge(query.first('timeout')) ?? 0)
+  if (timeout === 0 || timeout > maxSearchMs)
+    throw invalid('timeout', query.first('timeout'), `a duration of at most ${maxSearchMs / 1000}s`)
+  const hasService = lineFilter(service)
+  const hasOther = lineFilter(node || accessor || (prefix ?? ''))
   return {
+    timeout,
+    // The change of a node with too many services to list concerns every service.
+    mayMatch: line => (hasService(line) || !line.includes('"Service')) && hasOther(line),
     since,
     until,
     limit,
@@ -41,6 +54,14 @@ export function readChangeSelection(query: RequestQuery, now: number): ChangeSel
     matches: entry =>
       entry.Kind === 'gap' || ((entry.Kind === 'snapshot' || matchesObject(entry)) && matchesToken(entry)),
   }
+}
+
+/** Returns a test for the lines that contain the start of a name in any case, or a gap or restore. */
+function lineFilter(name: string): (line: string) => boolean {
+  // These characters need no escape in JSON, and a dot in a pattern also matches itself.
+  const [start] = /^[\w./-]{1,64}/.exec(name) ?? []
+  const pattern = start === undefined ? undefined : new RegExp(`"(?:${start}|gap"|snapshot")`, 'i')
+  return line => pattern?.test(line) ?? true
 }
 
 const concernsService = (entry: ChangeEntry, service: string): boolean =>

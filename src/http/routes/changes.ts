@@ -13,6 +13,7 @@ import { readChangeSelection } from '../request/change-query.js'
 import { json, type ApiResponse } from '../response/api-response.js'
 import type { ApiRequest, Route } from '../route.js'
 import { changeJson } from '../serializers/change-json.js'
+import { agentHeader } from '../middleware/forwarding.js'
 
 const parameters = {
   service: 'Only the changes of this service, and of the nodes that had it.',
@@ -23,6 +24,7 @@ const parameters = {
   until: 'Only earlier changes, in the same forms.',
   limit: 'How many of the newest changes to return. Default: 100.',
   after: 'The `Cursor` of an earlier response, to get only the changes since then.',
+  timeout: 'How long to search; at most `4s`, which is the default. A gap with `TimedOut` marks what was not searched.',
 }
 
 /** `/v1/changes`: the change logs of all servers. Not in Consul. */
@@ -42,8 +44,8 @@ export const changeRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-/** How long a server may take to search its log, in milliseconds. */
-const timeoutMs = 5000
+/** How long a server may take to respond after its search has timed out, in milliseconds. */
+const responseMs = 1000
 
 /** One server's share of a response. Its cursor is `SERVER.FILE.OFFSET`. */
 interface ServerChanges {
@@ -58,12 +60,21 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   const { query, caller } = request
   if (changeLog === undefined) throw new MusterError('CHANGES_UNAVAILABLE', 'only a server has a change log')
   if (query.first('accessor') !== '') checkPermission(caller, 'acl', 'read')
-  const { limit } = readChangeSelection(query, clock.now())
+  const { limit, timeout } = readChangeSelection(query, clock.now())
+  const filter = new ChangeFilter(caller)
+  if (!filter.canReadAny) {
+    const headers = aclFilterHeaders({ leftOut: true, isEmpty: true }, caller, changeResources)
+    return json({ Changes: [], Truncated: false, Unresponsive: [], Cursor: '' }, 200, headers)
+  }
   const others = query.has('local') ? [] : changeLog.otherServers()
   const own = { id: agent.nodeId, name: settings().nodeName }
   const done = new AbortController()
+  const stop = (): void => {
+    done.abort()
+  }
+  request.abortSignal().addEventListener('abort', stop)
   const attempt = (read: Promise<ServerChanges>): Promise<ServerChanges | undefined> =>
-    waitAtMost(clock, timeoutMs, read).catch((error: unknown) => {
+    waitAtMost(clock, timeout + responseMs, read).catch((error: unknown) => {
       if (errorCode(error) === 'CHANGES_BUSY') throw error
       log.debug("failed to read a server's change log", { error: errorMessage(error) })
       return undefined
@@ -72,11 +83,11 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     attempt(readOwn(deps, changeLog, request, done.signal)),
     ...others.map(async server => (server.isDown ? undefined : attempt(readOther(server, request, done.signal)))),
   ]).finally(() => {
-    done.abort()
+    request.abortSignal().removeEventListener('abort', stop)
+    stop()
   })
   const servers = [own, ...others]
   const entries = mergeEntries(results.map(result => result?.entries ?? []))
-  const filter = new ChangeFilter(caller)
   const body = {
     Changes: entries.slice(-limit).map(changeJson),
     Truncated: entries.length > limit || results.some(result => result?.isTruncated),
@@ -108,6 +119,7 @@ async function readOwn(
   const { entries, isTruncated, end } = await changeLog.read(
     {
       ...selection,
+      caller: `${request.cause().address ?? ''} ${request.caller.token?.accessor ?? ''}`,
       after: file === undefined ? undefined : { file: Number(file), offset: Number(offset) },
       // What is redacted must not select an entry either.
       matches: entry => selection.matches(entry) && filter.canRead(entry) && selection.matches(filter.redact(entry)),
@@ -125,13 +137,16 @@ async function readOwn(
 /** The other server filters by the caller's token itself. */
 async function readOther(
   server: ReturnType<ChangeLogs['otherServers']>[number],
-  { query, caller }: ApiRequest,
+  { query, caller, cause }: ApiRequest,
   signal: AbortSignal,
 ): Promise<ServerChanges> {
   const forwarded = [...query.entries()].filter(([name]) => Object.hasOwn(parameters, name))
   const search = new URLSearchParams(forwarded.map(([name, value]): [string, string] => [name, value]))
   // The recovery token has no accessor, and must not leave this agent.
   const headers = caller.token === undefined || caller.secret === '' ? [] : [tokenHeader, tokenForHeader(caller.secret)]
+  // The other server shares its disk between callers, which it tells apart by their addresses too.
+  const { address } = cause()
+  if (address !== undefined) headers.push('x-forwarded-for', address, agentHeader, 'server')
   const response = await server.request(
     { method: 'GET', target: `/v1/changes?local&${search.toString()}`, headers },
     signal,

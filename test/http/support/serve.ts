@@ -69,11 +69,11 @@ export async function serve(
   const logs = new TestLogHub(options.debug)
   const metrics = new RecordingMetrics()
   const access = options.acl === true ? aclFor(t, catalog, settings) : {}
-  const { changeLog, recorder } = recordCommits(t, catalog, { server: settings.nodeName, keyPrefixes: [''] })
+  const { reader, recorder } = recordCommits(t, catalog, { server: settings.nodeName, keyPrefixes: [''] })
   const server = createHttpServer({
     changeLog: {
       record: recorder.record,
-      read: (query, signal) => changeLog.read(query, signal),
+      read: reader.read,
       otherServers: options.otherServers ?? (() => []),
     },
     stopAgent: () => Promise.resolve(undefined),
