@@ -26,6 +26,8 @@ interface GrowingFile extends LogFile {
  * shipper can follow them. Writes are not flushed to the disk.
  */
 export class ChangeFiles implements ChangeStorage {
+  /** Earlier files describe another catalog. They are neither listed nor appended to, but expire like the others. */
+  firstId = 0
   readonly #directory: string
   readonly #clock: Clock
   readonly #usageOf: (directory: string) => Promise<DiskUsage>
@@ -63,14 +65,8 @@ export class ChangeFiles implements ChangeStorage {
     this.#files = files
   }
 
-  async list(): Promise<GrowingFile[]> {
-    const files: GrowingFile[] = []
-    for (const name of (await unlessMissing(fs.readdir(this.#directory))) ?? []) {
-      const id = /^changes-([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1]
-      const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
-      if (stats?.isFile() === true) files.push({ id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
-    }
-    return files.sort((a, b) => a.id - b.id)
+  async list(): Promise<readonly LogFile[]> {
+    return (await this.#listAll()).filter(({ id }) => id >= this.firstId)
   }
 
   readBackward(file: LogFile, from: number, takeTurn?: TakeTurn): AsyncIterable<LineChunk> {
@@ -85,12 +81,22 @@ export class ChangeFiles implements ChangeStorage {
     return path.join(this.#directory, `changes-${id}.jsonl`)
   }
 
+  async #listAll(): Promise<GrowingFile[]> {
+    const files: GrowingFile[] = []
+    for (const name of (await unlessMissing(fs.readdir(this.#directory))) ?? []) {
+      const id = /^changes-([1-9]\d{0,14})\.jsonl$/.exec(name)?.[1]
+      const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
+      if (stats?.isFile() === true) files.push({ id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
+    }
+    return files.sort((a, b) => a.id - b.id)
+  }
+
   /** Lists the files, and ends a line that a crash or a failed write has left incomplete. */
   async #resume(): Promise<GrowingFile[]> {
     await fs.mkdir(this.#directory, 0o700).catch((error: unknown) => {
       if (errorCode(error) !== 'EEXIST') throw error
     })
-    const files = await this.list()
+    const files = await this.#listAll()
     const last = files.at(-1)
     if (last !== undefined && (await endOfLines(this, last, 0)) < last.size) {
       await fs.appendFile(this.#pathOf(last), '\n')
@@ -102,8 +108,9 @@ export class ChangeFiles implements ChangeStorage {
   #fileToWrite(files: GrowingFile[], { maxBytes, maxAge }: Retention): GrowingFile {
     const now = Math.floor(this.#clock.now())
     const last = files.at(-1)
-    if (last !== undefined && last.size < maxBytes * fileShare && now - last.id < maxAge * fileShare) return last
-    const next = { id: Math.max(now, (last?.id ?? 0) + 1), size: 0, modifiedAt: now }
+    const isOpen = last !== undefined && last.id >= this.firstId
+    if (isOpen && last.size < maxBytes * fileShare && now - last.id < maxAge * fileShare) return last
+    const next = { id: Math.max(now, this.firstId, (last?.id ?? 0) + 1), size: 0, modifiedAt: now }
     files.push(next)
     return next
   }

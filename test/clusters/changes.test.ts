@@ -9,6 +9,7 @@ import { commandLine } from '../support/command-line.js'
 import { startCommand } from '../support/running-command.js'
 import { mountSmallDisk } from '../support/small-disk.js'
 import { until } from '../support/until.js'
+import { startSingleServer } from './single-server.js'
 
 const root = '10000000-0000-4000-8000-000000000001'
 const deploy = { SecretID: '10000000-0000-4000-8000-000000000002', AccessorID: '5c0b6b1e-0000-4000-8000-000000000002' }
@@ -136,6 +137,30 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
   )
   for (const secret of [root, deploy.SecretID, key, nextKey, 'hunter2', 'muster1_'])
     t.notOk(files.join().includes(secret))
+})
+
+t.test("a single server's changes are the cluster's history only if the cluster has its catalog", async t => {
+  const { cluster, server: first } = await startSingleServer(t)
+  const second = await (await cluster.add({ name: 's2', role: 'server', expect: 1 })).start()
+  for (const agent of [first, second]) {
+    await until('it is registered', async () => (await agent.cli('services', 'register', '-name=web')).code === 0)
+    await agent.cli('services', 'deregister', '-id=web')
+  }
+  Object.assign(second, { flags: [`-retry-join=${first.address}`], expect: undefined })
+  for (const time of ['after the join', 'after a restart']) {
+    await second.stop()
+    await second.start()
+    await cluster.waitForMembers({ s1: 'alive', s2: 'alive' })
+    const { Changes } = await until('both servers respond', async () => {
+      const report = await first.get<ChangeReport>('/v1/changes?service=web')
+      return report.Unresponsive.length === 0 && report
+    })
+    t.strictSame(
+      Changes.filter(({ Kind }) => Kind === 'service').map(({ Node }) => Node),
+      ['s1', 's1'],
+      time,
+    )
+  }
 })
 
 t.test('a nearly full disk stops the change log, but no write', async t => {

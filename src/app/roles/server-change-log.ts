@@ -4,13 +4,15 @@ import { ChangeFiles, ChangeLog, ChangeReader, ChangeRecorder, MemoryStorage } f
 import { lanAddress } from '../../cluster/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { RoleDeps, ServerChangeLog } from './role.js'
+import { changeLogStart } from './change-log-start.js'
 
 /** Opens this server's change log, which records what the catalog commits from now on. */
 export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog {
   const { settings, nodeId, rpc, secrets, clock, metrics, problems, closers } = deps
   const { nodeName: server, dataDir } = settings
   const log = deps.log.child('changes')
-  const storage = settings.dev ? new MemoryStorage() : new ChangeFiles(path.join(dataDir, 'changes'), clock)
+  const files = settings.dev ? undefined : new ChangeFiles(path.join(dataDir, 'changes'), clock)
+  const storage = files ?? new MemoryStorage()
   const changeLog = new ChangeLog({ storage, settings: settings.changeLog, server, clock, log, metrics })
   const recorder = new ChangeRecorder({ changeLog, catalog, server, secrets, clock, log })
   if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
@@ -39,7 +41,12 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
           request: (request, signal) => rpc.client.request(lanAddress(info), request, signal),
         })),
     start: () => {
+      const setStart = (): void => {
+        if (files !== undefined) files.firstId = changeLogStart({ settings, clock, log })
+      }
+      setStart()
       changeLog.start(wasServer)
+      catalog.whenLoaded.then(setStart, () => undefined)
     },
     update: next => {
       changeLog.settings = next.changeLog
