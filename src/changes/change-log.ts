@@ -1,13 +1,12 @@
 import type { Clock, Timer } from '../lib/async/clock.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
-import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 import type { Problem } from '../lib/problem.js'
 import type { Counter, Logger, Metrics } from '../lib/telemetry/index.js'
 import { count } from '../lib/text/count.js'
 import type { ChangeEntry } from '../model/changes.js'
 import { gapEntry } from './entry.js'
 import { bytesPerPeriod, Repeats } from './repeats.js'
-import type { ChangeStorage, Retention } from './storage.js'
+import { diskRemedy, failureText, type ChangeStorage, type Retention } from './storage.js'
 
 export interface ChangeLogSettings extends Retention {
   readonly enabled: boolean
@@ -98,16 +97,17 @@ export class ChangeLog {
     if (this.#repeats.size >= maxDifferentChanges) this.#startPeriod(Infinity)
   }
 
-  /** Records that another server has taken its log with it. */
-  serverRemoved(node: string): void {
-    const reason = 'the server was removed from the cluster, so the changes that it recorded may be missing'
-    this.append({ ...this.#gap(0, this.#deps.clock.now(), reason), Node: node })
+  /** Records that another server has taken with it what it recorded after `copiedUntil`, which is 0 if unknown. */
+  serverRemoved(node: string, copiedUntil: number): void {
+    const rest = copiedUntil > 0 ? 'and its log has a copy' : 'so the changes that it recorded may be missing'
+    const reason = `the server was removed from the cluster, ${rest}`
+    this.append({ ...this.#gap(copiedUntil, this.#deps.clock.now(), reason), Node: node })
   }
 
   /** Records that entries were lost. */
   drop(entries: number, cause: string, since = this.#deps.clock.now()): void {
     if (!this.settings.enabled) return
-    if (this.#loss === undefined) this.#deps.log.warn('failed to record changes', { error: cause, remedy })
+    if (this.#loss === undefined) this.#deps.log.warn('failed to record changes', { error: cause, remedy: diskRemedy })
     this.#dropped.add(entries)
     const { since: earlier = since, entries: before = 0 } = this.#loss ?? {}
     this.#loss = { since: Math.min(since, earlier), entries: before + entries, cause }
@@ -117,7 +117,13 @@ export class ChangeLog {
   readonly problems = (): readonly Problem[] => {
     if (this.#loss === undefined) return []
     return [
-      { code: 'change-log-gap', subject: 'change log', cause: lossText(this.#loss), remedy, since: this.#loss.since },
+      {
+        code: 'change-log-gap',
+        subject: 'change log',
+        cause: lossText(this.#loss),
+        remedy: diskRemedy,
+        since: this.#loss.since,
+      },
     ]
   }
 
@@ -213,11 +219,5 @@ export class ChangeLog {
   }
 }
 
-const remedy = 'check the space, speed and permissions of the directory "changes" in the data directory'
-
 const lossText = ({ entries, cause }: Loss): string =>
   `${entries === 0 ? 'changes' : count(entries, 'change')} could not be recorded: ${cause}`
-
-/** Omits the path, since every token may read a gap. */
-const failureText = (error: unknown): string =>
-  error instanceof MusterError ? errorMessage(error) : `writing failed with ${errorCode(error) ?? 'an error'}`

@@ -1,4 +1,4 @@
-import type { ChangeEntry } from '../model/changes.js'
+import { entryKey, type ChangeEntry } from '../model/changes.js'
 
 /** Revisions order the writes of different servers exactly, even if their clocks differ. */
 const isBefore = (a: ChangeEntry, b: ChangeEntry): boolean =>
@@ -15,3 +15,15 @@ export const mergeEntries = (lists: readonly (readonly ChangeEntry[])[]): readon
     }
     return merged.concat(right.slice(at))
   }, [])
+
+/** Removes from each list what an earlier list has. Two servers may both search a file while its copy moves. */
+export function withoutDuplicates(lists: readonly (readonly ChangeEntry[])[]): readonly (readonly ChangeEntry[])[] {
+  const firstList = new Map<string, number>()
+  return lists.map((list, at) =>
+    list.filter(entry => {
+      const key = entryKey(entry)
+      if (!firstList.has(key)) firstList.set(key, at)
+      return firstList.get(key) === at
+    }),
+  )
+}

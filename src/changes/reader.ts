@@ -1,18 +1,21 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { compareText } from '../lib/text/text-order.js'
-import type { ChangeEntry } from '../model/changes.js'
+import { entryKey, type ChangeEntry } from '../model/changes.js'
 import type { ChangeLog } from './change-log.js'
 import { gapEntry } from './entry.js'
 import { mergeEntries } from './merge.js'
 import { endOfLines } from './read-backward.js'
 import { SearchTurns, type TakeTurn } from './search-turns.js'
 import { FileSearch, type FileQuery, type SearchResult } from './search.js'
-import { fileShare, totalSize, type ChangeStorage, type LogFile, type Position } from './storage.js'
+import { fileShare, isOwn, totalSize, type ChangeStorage, type LogFile, type Position } from './storage.js'
+import type { ChangeCopier } from './copies/copier.js'
 
 export interface ChangeReaderDeps {
   readonly storage: ChangeStorage
   readonly changeLog: Pick<ChangeLog, 'settings' | 'flush' | 'unwritten'>
+  /** Absent on a server without other servers. */
+  readonly copier?: Pick<ChangeCopier, 'served'> | undefined
   /** This server's node name. */
   readonly server: string
   readonly clock: Clock
@@ -23,6 +26,8 @@ export interface ChangeQuery extends Omit<FileQuery, 'takeTurn' | 'isOutOfTime'>
   readonly caller: string
   /** After this many milliseconds, the result has the entries found so far, and a gap for the rest. */
   readonly timeout: number
+  /** Whether to include the copies of files that their own server cannot search. Not together with `after`. */
+  readonly withCopies: boolean
 }
 
 /** The newest entries that match, oldest first. */
@@ -63,21 +68,29 @@ export class ChangeReader {
   }
 
   async #read(query: ChangeQuery & FileQuery): Promise<ChangePage> {
-    const { storage, changeLog } = this.#deps
+    const { storage, changeLog, copier } = this.#deps
     const { after, limit, matches, takeTurn } = query
     await changeLog.flush()
     const all = await takeTurn(() => storage.list())
-    const { files, end } = await this.#withEnd(all, after, takeTurn)
-    const { lists, late, unsearched } = await this.#search.run(files, query)
+    const { files, end } = await this.#withEnd(all.filter(isOwn), after, takeTurn)
+    const copies = query.withCopies && copier && !all.every(isOwn) ? await copier.served(all) : []
+    const { lists, late, unsearched } = await this.#search.run(
+      [...files, ...copies].sort((a, b) => a.id - b.id),
+      query,
+    )
     // A reader that follows the log gets these when they are written.
     const unwritten = after === undefined ? changeLog.unwritten().filter(matches) : []
     const isSummary = ({ Skipped }: ChangeEntry): boolean => Skipped !== undefined
     const [own = [], ...others] = lists.map(list => list.filter(entry => !isSummary(entry)))
+    // A server that was removed and has returned may have its summaries both in its own files and in a copy.
+    const distinct = new Map(
+      [...lists.flat().filter(isSummary), ...late, ...unwritten].map(one => [entryKey(one), one]),
+    )
     const entries = mergeEntries([
       unsearched === undefined ? [] : [this.#timeoutGap(unsearched, query)],
       [...(unsearched === undefined ? this.#deletedGap(all, query) : []), ...own],
       ...others,
-      [...lists.flat().filter(isSummary), ...late, ...unwritten].sort((a, b) => compareText(a.Time, b.Time)),
+      [...distinct.values()].sort((a, b) => compareText(a.Time, b.Time)),
     ])
     return { entries: entries.slice(-limit), isTruncated: entries.length > limit, end }
   }
@@ -93,8 +106,8 @@ export class ChangeReader {
   /** Returns a gap if the query needs files that were deleted for their size. */
   #deletedGap(files: readonly LogFile[], { since, after }: FileQuery): readonly ChangeEntry[] {
     const isFull = totalSize(files) > this.#deps.changeLog.settings.maxBytes * (1 - 2 * fileShare)
-    const oldest = Math.min(...files.map(({ id }) => id))
-    const isNeeded = isFull && oldest > Math.max(since, after?.file ?? 0)
+    const oldest = Math.min(...files.map(file => (isOwn(file) ? file.id : file.modifiedAt)))
+    const isNeeded = isFull && oldest > since && (after === undefined || (after.file > 0 && oldest > after.file))
     return isNeeded ? [this.#gap(oldest, 'earlier changes were deleted because of change_log.max_bytes')] : []
   }
 

@@ -1,4 +1,5 @@
 import type { TakeTurn } from './search-turns.js'
+import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 
 /** A point in a storage, between two lines. */
 export interface Position {
@@ -24,6 +25,8 @@ export interface LogFile {
   readonly modifiedAt: number
 }
 
+export const isOwn = ({ copyOf }: LogFile): boolean => copyOf === undefined
+
 export const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)
 
 /** Complete lines, newest first. `end` is the offset after the newest. */
@@ -45,3 +48,9 @@ export interface ChangeStorage {
   /** Records that no line is missing. */
   close(): Promise<void>
 }
+
+export const diskRemedy = 'check the space, speed and permissions of the directory "changes" in the data directory'
+
+/** Omits the path, since every token may read a gap. */
+export const failureText = (error: unknown): string =>
+  error instanceof MusterError ? errorMessage(error) : `writing failed with ${errorCode(error) ?? 'an error'}`

@@ -1,5 +1,5 @@
 export * from './types.js'
-export { requiresNodeWrite, openToAgents } from './rpc-requirements.js'
+export { requiresNodeWrite, openToAgents, serversOnly } from './rpc-requirements.js'
 export { RpcAccess, type RpcTokenResolver } from './rpc-access.js'
 export { ClusterKey } from './cluster-key.js'
 export { decorateMembership } from './decorate-membership.js'

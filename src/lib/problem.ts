@@ -17,6 +17,7 @@ export const problemSeverities = {
   'disk-nearly-full': 'warning',
   'disk-full': 'error',
   'change-log-gap': 'warning',
+  'change-log-copy-failed': 'warning',
   'template-failed': 'error',
   'template-waiting': 'warning',
   'source-unreachable': 'error',

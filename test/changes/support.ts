@@ -31,7 +31,15 @@ export function startChangeLog(options: Options = {}) {
   const changeLog = new ChangeLog({ storage, settings, server, clock, log, metrics })
   changeLog.start(Promise.resolve(wasServer))
   const reader = new ChangeReader({ storage, changeLog, server, clock })
-  const all = { since: 0, until: Infinity, after: undefined, limit: 100_000, caller: '', timeout: Infinity }
+  const all = {
+    since: 0,
+    until: Infinity,
+    after: undefined,
+    limit: 100_000,
+    caller: '',
+    withCopies: false,
+    timeout: Infinity,
+  }
   const read = (query: Partial<Parameters<ChangeReader['read']>[0]> = {}) =>
     reader.read({ ...all, mayMatch: () => true, matches: () => true, ...query }, new AbortController().signal)
   const entries = async (): Promise<readonly ChangeEntry[]> => (await read()).entries

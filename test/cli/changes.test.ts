@@ -84,7 +84,7 @@ t.test('control characters are escaped in both formats, and missing entries are 
   t.strictSame(await commandLine(['changes', '-service', 'web', '-since', '2h'], { port }), {
     code: 0,
     out: '2026-01-31 03:12:04  web on n1  critical  \\u001b[2J\\u009b\\nforged\n',
-    err: 'Earlier changes are not shown; narrow the selection, or raise -limit.\nWarning: the changes that s2 recorded are missing: no response.\n',
+    err: 'Earlier changes are not shown; narrow the selection, or raise -limit.\nWarning: no response from s2. Changes recorded there are missing unless another server has copied them.\n',
   })
   t.strictSame(requests, ['GET /v1/changes?service=web&since=2h'])
   const { out } = await commandLine(['changes', '-format=json'], { port })

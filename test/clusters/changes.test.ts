@@ -119,9 +119,7 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
 
   const [, , s3] = agents
   await s3.crash()
-  await until('the server is reported as missing', async () =>
-    (await changes()).err.includes('that s3 recorded are missing'),
-  )
+  await until('the server is reported as missing', async () => (await changes()).err.includes('no response from s3'))
   await s3.start()
   await expect(/log of s3 gap the server stopped unexpectedly/)
   await until('the server can leave', () => call(s3, 'PUT', 'agent/leave').then(() => true))

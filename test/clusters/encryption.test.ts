@@ -57,6 +57,7 @@ t.test(
 )
 
 const serverOnlyMethods = [
+  ...['changes/inventory', 'changes/read'],
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['servers/check-ports', 'servers/compare-log'],

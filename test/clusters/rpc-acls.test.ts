@@ -37,6 +37,8 @@ const expected: Readonly<Record<string, Expected>> = {
   'acl/challenge': { gets: 'open', body: () => ({ id: '' }) },
   'acl/decide': { gets: 'unverified', body: () => ({ nodeId: 'x', method: 'GET', target: '/', challenge: 'x' }) },
   'acl/token': { gets: 'blind' },
+  'changes/inventory': { gets: 'refused' },
+  'changes/read': { gets: 'refused' },
   'coordinate/ping': open,
   'coordinate/update': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1', coordinate }) },
   'event/since': { gets: 'blind', body: () => ({ since: 0 }) },

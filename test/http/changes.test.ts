@@ -196,8 +196,8 @@ t.test("the caller's token goes to the other servers, but the recovery token doe
   t.strictSame((await changes(served, `node=a&token=${secret}`)).Unresponsive, ['a server'])
   await changes(served, '', 'recovery')
   t.strictSame(sent, [
-    ['/v1/changes?local&node=a', ['x-consul-token', secret, ...from]],
-    ['/v1/changes?local&', from],
+    ['/v1/changes?local&copies&node=a', ['x-consul-token', secret, ...from]],
+    ['/v1/changes?local&copies&', from],
   ])
 })
 

@@ -3,7 +3,7 @@ import path from 'node:path'
 
 /** Returns the names of all RPC methods between agents, from the string literals in the source. */
 export function rpcMethodNames(): readonly string[] {
-  const files = ['src/cluster', 'src/store'].flatMap(area =>
+  const files = ['src/cluster', 'src/store', 'src/app/roles'].flatMap(area =>
     fs.readdirSync(area, { recursive: true }).map(name => path.join(area, String(name))),
   )
   files.push('src/compat/server-times.ts')

@@ -5,6 +5,8 @@ import { lanAddress } from '../../cluster/index.js'
 import { sameName } from '../../lib/text/same-name.js'
 import type { RoleDeps, ServerChangeLog } from './role.js'
 import { changeLogStart } from './change-log-start.js'
+import { openCopier } from './change-log-copies.js'
+import { isSingleServer } from '../../config/index.js'
 
 /** Opens this server's change log, which records what the catalog commits from now on. */
 export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog {
@@ -15,6 +17,8 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   const storage = files ?? new MemoryStorage()
   const changeLog = new ChangeLog({ storage, settings: settings.changeLog, server, clock, log, metrics })
   const recorder = new ChangeRecorder({ changeLog, catalog, server, secrets, clock, log })
+  const isCopied = files !== undefined && settings.changeLog.enabled && !isSingleServer(settings)
+  const copier = isCopied ? openCopier(deps, catalog, files, changeLog) : undefined
   if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
   problems.add(changeLog.problems)
   closers.add('change log', () => changeLog.close())
@@ -25,10 +29,11 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   return {
     record: (change, cause) => {
       recorder.record(change, cause)
-      const { Kind, Action, Node } = change
-      if (Kind === 'raft' && Action === 'removed' && Node !== undefined) changeLog.serverRemoved(Node)
+      const { Kind, Action, Node, ID = '' } = change
+      if (Kind === 'raft' && Action === 'removed' && Node !== undefined)
+        changeLog.serverRemoved(Node, copier?.serverRemoved(ID) ?? 0)
     },
-    read: new ChangeReader({ storage, changeLog, server, clock }).read,
+    read: new ChangeReader({ storage, changeLog, copier, server, clock }).read,
     otherServers: () =>
       catalog.members
         .servers()
@@ -46,7 +51,10 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
       }
       setStart()
       changeLog.start(wasServer)
-      catalog.whenLoaded.then(setStart, () => undefined)
+      catalog.whenLoaded.then(setStart).then(
+        () => copier?.run(),
+        () => undefined,
+      )
     },
     update: next => {
       changeLog.settings = next.changeLog

@@ -14,6 +14,7 @@ import { table } from '../output/table.js'
 import { localTime } from './local-time.js'
 import type { ChangeReport } from './report.js'
 import { timeWindow } from './time-window.js'
+import { entryKey } from '../../model/changes.js'
 
 const pollMs = 1000
 /** The most that the servers return. */
@@ -118,11 +119,13 @@ function printChanges(io: Io, { Changes }: ChangeReport, isJson: boolean): void 
 const missingServers = ({ Unresponsive }: ChangeReport): string =>
   Unresponsive.length === 0
     ? ''
-    : `Warning: the changes that ${printable(Unresponsive.join(', '))} recorded are missing: no response.\n`
+    : `Warning: no response from ${printable(Unresponsive.join(', '))}. Changes recorded there are missing unless another server has copied them.\n`
 
 /** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
 async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
   let [after, warning] = [first.Cursor, missingServers(first)]
+  // A server that returns sends again what was shown from its copy.
+  const shown = new Set(first.Changes.map(entryKey))
   const warn = (text: string): void => {
     if (text !== warning) io.err(text)
     warning = text
@@ -132,7 +135,7 @@ async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, i
     try {
       const { report } = await fetchChanges(client, { ...query, after, limit: followLimit }, io.interrupted)
       if (report.Truncated) io.err('Warning: some changes are not shown, because there were too many at once.\n')
-      printChanges(io, report, isJson)
+      printChanges(io, { ...report, Changes: report.Changes.filter(one => !shown.has(entryKey(one))) }, isJson)
       warn(missingServers(report))
       after = report.Cursor
     } catch (error) {

@@ -1,4 +1,4 @@
-import { isChangeEntry, mergeEntries } from '../../changes/index.js'
+import { isChangeEntry, mergeEntries, withoutDuplicates } from '../../changes/index.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { list, text } from '../../lib/data/field-values.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -35,8 +35,12 @@ export const changeRoutes = (deps: RouteDeps): readonly Route[] => [
     GET: {
       summary: 'List recent changes',
       details:
-        '`Changes` has the [entries](../change-log.md), oldest first. `Unresponsive` names the servers whose entries are missing, and `Truncated` is true if more than `limit` match.',
-      parameters: { ...parameters, local: "Only this server's own entries." },
+        '`Changes` has the [entries](../change-log.md), oldest first. `Unresponsive` names the servers whose entries are missing unless another server has a copy, and `Truncated` is true if more than `limit` match.',
+      parameters: {
+        ...parameters,
+        local: "Only this server's own entries.",
+        copies: 'With `local`, also the entries of its copies that no other server can return.',
+      },
       requires: { checkedByHandler: '`acl:read` to see who made a change' },
       filtersBy: changeResources,
       handler: request => changes(deps, request),
@@ -87,7 +91,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     stop()
   })
   const servers = [own, ...others]
-  const entries = mergeEntries(results.map(result => result?.entries ?? []))
+  const entries = mergeEntries(withoutDuplicates(results.map(result => result?.entries ?? [])))
   const body = {
     Changes: entries.slice(-limit).map(changeJson),
     Truncated: entries.length > limit || results.some(result => result?.isTruncated),
@@ -113,12 +117,14 @@ async function readOwn(
   request: ApiRequest,
   signal: AbortSignal,
 ): Promise<ServerChanges> {
-  const selection = readChangeSelection(request.query, clock.now())
+  const { query } = request
+  const selection = readChangeSelection(query, clock.now())
   const filter = new ChangeFilter(request.caller)
   const [, file, offset] = cursorOf(request, agent.nodeId)?.split('.') ?? []
   const { entries, isTruncated, end } = await changeLog.read(
     {
       ...selection,
+      withCopies: query.first('after') === '' && (query.has('copies') || !query.has('local')),
       caller: `${request.cause().address ?? ''} ${request.caller.token?.accessor ?? ''}`,
       after: file === undefined ? undefined : { file: Number(file), offset: Number(offset) },
       // What is redacted must not select an entry either.
@@ -148,7 +154,7 @@ async function readOther(
   const { address } = cause()
   if (address !== undefined) headers.push('x-forwarded-for', address, agentHeader, 'server')
   const response = await server.request(
-    { method: 'GET', target: `/v1/changes?local&${search.toString()}`, headers },
+    { method: 'GET', target: `/v1/changes?local&copies&${search.toString()}`, headers },
     signal,
   )
   const { Changes, Truncated, Unresponsive, Cursor } = fieldsOf(response.status === 200 && JSON.parse(response.body))

@@ -1,0 +1,45 @@
+import type { AgentInfo, Catalog } from '../../catalog/index.js'
+import { lanAddress, serversOnly } from '../../cluster/index.js'
+import { MessageReader } from '../../cluster/rpc/index.js'
+import { errorCode, MusterError } from '../../lib/errors.js'
+import type { RoleDeps } from './role.js'
+
+const timeout = 3000
+
+/** Calls between the servers of a datacenter whose responses ACLs do not filter, so that no token may make them. */
+export class ServerCalls {
+  readonly #deps: Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc'>
+  readonly #catalog: Catalog
+
+  constructor(deps: Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc'>, catalog: Catalog) {
+    this.#deps = deps
+    this.#catalog = catalog
+  }
+
+  handle(method: string, handler: (request: MessageReader) => Promise<object> | object): void {
+    const { settings, nodeId, rpc } = this.#deps
+    rpc.server.handle(method, serversOnly, async (body, { isServer }) => {
+      const request = new MessageReader(body, `a call of ${method}`)
+      // Until the cluster key exists, every caller counts as a server.
+      const canVerify = this.#catalog.loaded && (!settings.acl.enabled || Boolean(this.#catalog.clusterKey.get()))
+      if (canVerify && isServer() && request.text('to') === nodeId) return handler(request)
+      throw new MusterError('CLUSTER_SERVERS_ONLY', `only servers of this cluster may call ${method}`, { status: 403 })
+    })
+  }
+
+  /** Resolves to undefined if the server lacks the method. Rejects if another server has taken its address. */
+  async call(server: AgentInfo, method: string, body: object = {}): Promise<MessageReader | undefined> {
+    try {
+      const response = await this.#deps.rpc.client.call(
+        lanAddress(server),
+        method,
+        { to: server.id, ...body },
+        { timeout },
+      )
+      return new MessageReader(response, `the response to ${method}`)
+    } catch (error) {
+      if (errorCode(error) === 'CLUSTER_UNKNOWN_METHOD') return undefined
+      throw error
+    }
+  }
+}
