@@ -35,7 +35,7 @@ t.test('every console example in the docs outside the tutorials prints the outpu
   )
   const blocks = documents
     .flatMap(({ name }) => blocksOf(name, 'console'))
-    // The production tests run the blocks that name their machines.
+    // The production tests, and those of the fleet status, cover the blocks that name their machines.
     .filter(({ text }) => !text.startsWith('# On '))
     .filter(({ where }) => !inTutorials.has(where))
   return runBlocks(t, { blocks, before: example })

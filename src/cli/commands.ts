@@ -324,6 +324,11 @@ const access: readonly CommandEntry[] = [
 
 const troubleshooting: readonly CommandEntry[] = [
   {
+    name: 'status',
+    summary: 'Show whether all agents are healthy and run what their files say',
+    load: () => import('./status/command.js'),
+  },
+  {
     name: 'doctor',
     summary: 'Diagnose common problems and suggest fixes',
     load: () => import('./doctor/command.js'),

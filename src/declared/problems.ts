@@ -53,6 +53,7 @@ export function failureProblems(
         cause: `the ${kind.replace('-', ' ')} ${JSON.stringify(name)}: ${cause}`,
         remedy,
         at,
+        visibility: () => ({ requires: [{ resource, name }], otherwise: section }),
       }
     })
 }

@@ -37,6 +37,7 @@ import type { UnreadResponses } from './response/unread-responses.js'
 import type { FragmentsFor } from './reads/fragments-for.js'
 import type { ChangeReader } from '../changes/index.js'
 import type { RecordChange } from '../model/changes.js'
+import type { FleetFacts } from '../fleet/index.js'
 
 export interface AclEndpointDeps {
   readonly permissions: TokenPermissions
@@ -118,6 +119,9 @@ export interface ChangeLogs extends Pick<ChangeReader, 'read'> {
   }[]
 }
 
+/** Collects the problem reports of all servers, and with `withClients` also those of their client agents. */
+export type FleetSource = (withClients: boolean) => Promise<Pick<FleetFacts, 'responses' | 'voters'>>
+
 /** The agent's side of `muster init`. Both reject with INIT_REJECTED if it cannot become the first server. */
 export interface ClusterInitSteps {
   plan(bind: string): Promise<InitPlan>
@@ -179,6 +183,8 @@ export interface RouteDeps {
   readonly joinTokens?: JoinTokenIssuer | undefined
   /** Undefined on a client agent. */
   readonly changeLog?: ChangeLogs | undefined
+  /** Absent on a client agent. */
+  readonly fleet?: FleetSource | undefined
   readonly templates?: TemplateReports | undefined
   /** Undefined on a client agent. */
   readonly declarations?: DeclarationReports | undefined

@@ -72,6 +72,19 @@ export const problemSeverities = {
 
 export type ProblemCode = keyof typeof problemSeverities
 
+/** The permission to read one name, or all names with a prefix. `secrets` stands for `acl:write`. */
+export interface ReadPermission {
+  readonly resource: 'node' | 'service' | 'key' | 'query' | 'acl' | 'secrets'
+  readonly name: string
+  readonly isPrefix?: boolean
+}
+
+/** Who may see the subject of a problem. Other callers get `otherwise` as its subject, or do not see the problem. */
+export interface ProblemVisibility {
+  readonly requires: readonly ReadPermission[]
+  readonly otherwise?: string | undefined
+}
+
 /** Something that is wrong with an agent now. */
 export interface Problem {
   readonly code: ProblemCode
@@ -83,4 +96,6 @@ export interface Problem {
   readonly since?: number | undefined
   /** The position in a config file, if the problem is in one. */
   readonly at?: { readonly file: string; readonly line: number } | undefined
+  /** Required if its source hides the problem or its subject from some callers, so that the servers can do the same. */
+  readonly visibility?: () => ProblemVisibility
 }

@@ -13,6 +13,7 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 const decisions = {
   /** Without the word, the command would act on or report about something else than the user named. */
   error: [
+    'status',
     ...['agent', 'ready', 'stop', 'leave', 'checks', 'maint: -enable', 'monitor', 'changes', 'debug', 'explain: web'],
     ...['plan', 'plan: old new'],
     ...['catalog nodes', 'catalog services', 'event: -name=deploy payload', 'init', 'keygen', 'keyring: -install=a'],

@@ -57,7 +57,7 @@ t.test(
 )
 
 const serverOnlyMethods = [
-  ...['changes/inventory', 'changes/read'],
+  ...['changes/inventory', 'changes/read', 'fleet/reports'],
   ...['keyring/change', 'keyring/datacenter', 'keyring/list', 'member/investigate'],
   ...['reads/current', 'reads/follow', 'refusals/list'],
   ...['servers/check-ports', 'servers/compare-log'],

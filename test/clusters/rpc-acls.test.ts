@@ -42,6 +42,7 @@ const expected: Readonly<Record<string, Expected>> = {
   'coordinate/ping': open,
   'coordinate/update': { gets: 'refused', requires: 'node:write s1', body: () => ({ node: 's1', coordinate }) },
   'event/since': { gets: 'blind', body: () => ({ since: 0 }) },
+  'fleet/reports': { gets: 'refused' },
   'join/hello': open,
   'keyring/change': { gets: 'absent' },
   'keyring/datacenter': { gets: 'absent' },

@@ -1,5 +1,7 @@
 import assert from 'node:assert'
+import { setTimeout } from 'node:timers/promises'
 import t from 'tap'
+import type { ChangeReport } from '../../src/cli/changes/report.js'
 import { until } from '../support/until.js'
 import { runOnMachines, typedLines } from './chapter.js'
 import type { FleetMachine } from './machine.js'
@@ -103,9 +105,42 @@ t.test('the commands in docs/production.md install and restore a cluster on fres
     t.match(await request('/v1/acl/tokens'), 'Permission denied')
   })
 
+  const untilStatus = (code: number, pattern: RegExp) =>
+    until(`the status matches ${pattern}`, async () => {
+      const result = await at(0).sh('muster status')
+      assert.ok(result.code === code && pattern.test(result.out), JSON.stringify(result))
+      return true
+    })
+  const untilFine = () => untilStatus(0, /3 of 3 are healthy.*every agent runs.*the last snapshot is/s)
+  await untilFine()
+  await client.get('sed -i s/port:/prot:/ /etc/muster/shop.json5')
+  await untilStatus(2, /client1 +\/etc\/muster\/shop\.json5:1 is invalid/)
+  await client.get('sed -i s/prot:/port:/ /etc/muster/shop.json5')
+  await untilFine()
+  await at(1).get('systemctl stop muster')
+  await untilStatus(2, /2 of 3 are healthy; one more failure stops writes\. server2 failed/)
+  t.match((await client.sh('muster doctor')).out, /servers: 2 of 3 are healthy.* failed/)
+  await at(1).get('systemctl start muster')
+  await untilFine()
+
+  await at(2).get(`MUSTER_HTTP_TOKEN=${token} muster acl policy create -name recorded-on-server3 -rules 'acl = "read"'`)
+  const history = async () => {
+    const { Changes } = JSON.parse(await admin('muster changes -limit=10000 -format=json')) as ChangeReport
+    return Changes.map(change => JSON.stringify(change))
+  }
+  const recorded = await history()
+  // The age from which an entry must survive.
+  await setTimeout(10_000)
   await reinstall(t, fleet, deb, [2])
   await runOnMachines(t, section('Replace a server'), fleet)
   await isHealthy('the replacement')
+  t.match(recorded.join(), 'recorded-on-server3')
+  t.strictSame(
+    (await history()).filter(change => recorded.includes(change)).sort(),
+    recorded.sort(),
+    'no change is lost',
+  )
+  await untilFine()
 
   await loseServers(t, fleet, deb, '/etc')
   const routesToServers = (verb: string) => later.get(`for n in 1 2 3; do ip route ${verb} blackhole 10.0.0.$n; done`)

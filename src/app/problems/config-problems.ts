@@ -1,6 +1,6 @@
 import type { AgentApi } from '../../agent/index.js'
 import { fileAndLine } from '../../config/index.js'
-import { ConfigFilter, visibleOverrides } from '../../http/index.js'
+import { ConfigFilter, diagnosticPermissions, overridePermission, visibleOverrides } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { orNone } from '../../lib/text/or-none.js'
 import type { ProblemSource } from './problem-list.js'
@@ -18,14 +18,21 @@ export const configProblems =
     const paths = new Set(files.map(({ path }) => path))
     const inFiles = diagnostics
       .filter(({ code }) => code !== 'certificate-expiry')
-      .map(({ severity, at, message, hint, since }): Problem => ({
-        code: severity === 'error' ? 'config-error' : 'config-warning',
-        subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
-        cause: message,
-        remedy: hint ?? 'correct the file; "muster validate" shows the line',
-        since,
-        at,
-      }))
+      .map((diagnostic): Problem => {
+        const { severity, at, message, hint, since } = diagnostic
+        return {
+          code: severity === 'error' ? 'config-error' : 'config-warning',
+          subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
+          cause: message,
+          remedy: hint ?? 'correct the file; "muster validate" shows the line',
+          since,
+          at,
+          visibility: () => ({
+            requires: diagnosticPermissions(diagnostic, files, agent),
+            otherwise: 'the configuration',
+          }),
+        }
+      })
     const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
       code: 'restart-required',
       subject: key,
@@ -44,13 +51,17 @@ export const overrideProblems =
   (agent: Pick<AgentApi, 'overrides' | 'settings'>): ProblemSource =>
   caller => {
     const overrides = visibleOverrides(agent, caller)
-    const problems = overrides.slice(0, maxOverrides).map(({ kind, id, action, at, since }): Problem => ({
+    const visibilityOf = (start: number, end?: number) => () => ({
+      requires: overrides.slice(start, end).map(one => overridePermission(one, agent.settings.nodeName)),
+    })
+    const problems = overrides.slice(0, maxOverrides).map(({ kind, id, action, at, since }, index): Problem => ({
       code: 'config-overridden',
       subject: `${kind} ${JSON.stringify(id)}`,
       cause: `it is declared at ${fileAndLine(at)}, but is overridden: a client ${action} it through the API at ${new Date(since).toISOString()}`,
       remedy: '"muster reload" restores it; with reject_api_overrides, the agent rejects such requests',
       since,
       at,
+      visibility: visibilityOf(index, index + 1),
     }))
     if (overrides.length <= maxOverrides) return problems
     const rest: Problem = {
@@ -58,6 +69,7 @@ export const overrideProblems =
       subject: 'configuration',
       cause: `${overrides.length - maxOverrides} more services and checks are overridden; /v1/agent/overrides lists them`,
       remedy: '"muster reload" restores all of them',
+      visibility: visibilityOf(0),
     }
     return [...problems, rest]
   }

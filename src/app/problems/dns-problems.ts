@@ -1,6 +1,7 @@
 import type { DnsServer } from '../../dns/index.js'
 import type { Problem } from '../../lib/problem.js'
 import type { ProblemSource } from './problem-list.js'
+import { readAll } from '../../model/acl/read-permissions.js'
 
 /** The services that DNS currently answers with unhealthy instances, because of `dns_config.serve_critical`. */
 export const dnsProblems =
@@ -22,6 +23,13 @@ export const dnsProblems =
         subject,
         cause: `a lookup of ${subject} finds no healthy instance, so DNS answers with those whose checks fail`,
         remedy: `repair the service or its checks; "muster explain ${subject}" shows them`,
+        visibility: () => ({
+          requires: [
+            { resource: 'service', name },
+            { resource: 'node', name: readable.node.node },
+            ...(datacenter === '' ? [] : [readAll('secrets')]),
+          ],
+        }),
       })
     }
     return [...problems.values()]

@@ -3,6 +3,8 @@ import { unrestrictedCaller } from '../../policy/index.js'
 import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
 import { maskMessage, noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
+import { ProblemSummarizer, type ProblemReport } from '../../fleet/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 
 /**
  * Returns the current problems of one component that the caller may see. Computes them from state, so that none
@@ -13,6 +15,7 @@ export type ProblemSource = (caller: Caller) => readonly Problem[]
 /** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
   readonly #sources: ProblemSource[] = []
+  readonly #summarizer = new ProblemSummarizer()
   readonly #secrets: SecretMask
 
   constructor(metrics: Metrics, secrets = noSecrets) {
@@ -40,6 +43,18 @@ export class ProblemList {
   #unmasked(caller: Caller): readonly Problem[] {
     const rank = ({ code }: Problem): number => Number(problemSeverities[code] !== 'error')
     return this.#sources.flatMap(source => source(caller)).sort((a, b) => rank(a) - rank(b))
+  }
+
+  /** The summaries for the servers. Undefined if a source fails, which must not stop the heartbeats. */
+  report(clock: Clock): ProblemReport | undefined {
+    try {
+      const mask = (text: string): string => maskMessage(text, this.#secrets)
+      // A server that accepts the report ends this problem.
+      const problems = this.#unmasked(unrestrictedCaller).filter(({ code }) => code !== 'no-servers')
+      return this.#summarizer.summarize(problems, mask, clock.now())
+    } catch {
+      return undefined
+    }
   }
 
   /** One line that names only codes, since every local user can read it. '' without problems. */

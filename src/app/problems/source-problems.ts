@@ -3,6 +3,7 @@ import { diagnosticText } from '../../config/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { ProblemSource } from './problem-list.js'
+import { readAll } from '../../model/acl/read-permissions.js'
 
 /** An unreachable container engine, and containers whose labels have errors or warnings. */
 export const sourceProblems =
@@ -16,6 +17,7 @@ export const sourceProblems =
         subject: readsAll ? (diagnostic.at?.file ?? name) : name,
         cause: readsAll ? diagnosticText(diagnostic) : 'the details require service:read on all services',
         remedy: 'correct the labels of the container, and create it again',
+        visibility: () => ({ requires: [readAll('service')], otherwise: name }),
       }))
       if (failure === undefined) return containers
       const engine: Problem = {
@@ -37,10 +39,11 @@ export const reapedServiceProblems =
     agent
       .reapedServices()
       .filter(({ name }) => authorizer.allows('service', 'read', name))
-      .map(({ id, origin, checkId, since }) => ({
+      .map(({ id, name, origin, checkId, since }) => ({
         code: 'service-deregistered',
         subject: `service ${JSON.stringify(id)}`,
         cause: `it is declared at ${originText(origin)}, but deregister_critical_service_after removed it because its check ${JSON.stringify(checkId)} was critical`,
         remedy: 'run "muster reload" to register it again; without that key, it would return as soon as it is healthy',
         since,
+        visibility: () => ({ requires: [{ resource: 'service', name }] }),
       }))

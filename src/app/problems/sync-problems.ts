@@ -1,5 +1,5 @@
 import { originText, type Agent, type Persistence } from '../../agent/index.js'
-import { visibleDenials } from '../../http/index.js'
+import { denialPermissions, visibleDenials } from '../../http/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import { withoutRedundantChecks } from '../../model/acl/sync-denials.js'
@@ -13,12 +13,14 @@ export const deniedSyncProblems =
   (agent: Agent): ProblemSource =>
   caller => {
     const denials = withoutRedundantChecks(visibleDenials(agent, caller), denial => denial)
-    return denials.map(({ kind, id, origin, permission, reason, fix }): Problem => {
+    return denials.map((denial): Problem => {
+      const { kind, id, origin, permission, reason, fix } = denial
       const subject = `${kind} ${JSON.stringify(id)}`
       const declared = origin === undefined ? '' : ` (${originText(origin)})`
       const cause = `${subject}${declared} is not synced to the catalog, which requires ${permission}: ${reason}`
+      const visibility = () => ({ requires: denialPermissions(denial, agent.settings.nodeName) })
       // The servers register a member's node themselves, so only its metadata is missing.
-      return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix }
+      return { code: kind === 'node' ? 'sync-node-denied' : 'sync-denied', subject, cause, remedy: fix, visibility }
     })
   }
 

@@ -162,6 +162,7 @@ function openMembership(
     guard: rpc.guard,
     probeKey: deps.probeKey,
     machine: deps.machine,
+    problemReport: () => deps.problems.report(clock),
     agentRpc: rpc.agentRpc,
     server: rpc.server,
     port: settings.ports.serfLan,

@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { StallClock } from '../../lib/async/stall-clock.js'
 import type { ConfigLoad, Settings } from '../../config/index.js'
 import type { DnsServerDeps } from '../../dns/index.js'
-import type { ChangeLogs, Forwarding, JoinTokenIssuer } from '../../http/index.js'
+import type { ChangeLogs, FleetSource, Forwarding, JoinTokenIssuer } from '../../http/index.js'
 import type { Logger, Metrics } from '../../lib/telemetry/index.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
@@ -99,6 +99,8 @@ export interface AgentRole {
   readonly joinTokens?: JoinTokenIssuer
   /** Absent on a client agent. */
   readonly changeLog?: ServerChangeLog
+  /** Absent on a client agent. */
+  readonly fleet?: FleetSource
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

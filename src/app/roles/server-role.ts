@@ -45,6 +45,8 @@ import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
+import { openFleet } from './server-fleet.js'
+import { readProblemReport, ReportTable } from '../../fleet/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerBackend {
@@ -91,6 +93,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const declarations = openDeclarations(deps, catalog, referencesOf(wan, callers))
   const externalChecks = openExternalChecks(deps, catalog, declarations, () => membership)
   const probeKey = openProbeKey(deps)
+  const reports = new ReportTable(clock)
   const membership: ClusterMembership = new ClusterMembership({
     self: () => listedServer(selfServer(settings, nodeId, rpc.server), settings),
     expect: settings.bootstrapExpect,
@@ -99,6 +102,9 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     calls: rpc,
     probeKey,
     machine: deps.machine,
+    onProblemReport: (id, report, ttl) => {
+      reports.set(id, readProblemReport(report), ttl)
+    },
     hostResponds,
     ...(rpc.server.ports.wan > 0 && { wan }),
     encrypted: deps.identities.agent.keyring !== undefined,
@@ -169,6 +175,12 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     mirror,
     snapshots,
     changeLog,
+    fleet: openFleet(deps, {
+      catalog,
+      reports,
+      snapshots,
+      operator: store === 'raft' ? membership.operator : undefined,
+    }),
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: isSingleServer,

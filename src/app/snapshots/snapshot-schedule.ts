@@ -64,6 +64,10 @@ export class SnapshotSchedule {
     this.#settings = settings
   }
 
+  get isEnabled(): boolean {
+    return this.#settings.directory !== ''
+  }
+
   /** NaN if there is no snapshot. */
   get ageSeconds(): number {
     return (this.#deps.clock.monotonic() - (this.#progress?.savedAt ?? Number.NaN)) / 1000

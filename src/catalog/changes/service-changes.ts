@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
+import { isMaintenanceCheck, serfHealthCheckId } from '../../model/catalog/health.js'
 import type { Change } from '../../model/changes.js'
 import { decodeCheck, decodeNode, decodeService } from '../entry-codec.js'
 import { keyComponents, nodeKey, serviceKey } from '../keys.js'
@@ -51,7 +51,7 @@ function statusChange(plan: PlannedRows, before: Check | undefined, after: Check
     check.serviceId === ''
       ? { Node: check.node, Services: serviceNames(plan.state, check.node) }
       : { Node: check.node, Service: check.serviceName, ServiceID: check.serviceId }
-  if (isMaintenance(id))
+  if (isMaintenanceCheck(id))
     return { Kind: 'maintenance', Action: after ? 'enabled' : 'disabled', ...owner, ID: id, Detail: after?.notes }
   return {
     Kind: 'check',
@@ -63,14 +63,12 @@ function statusChange(plan: PlannedRows, before: Check | undefined, after: Check
   }
 }
 
-const isMaintenance = (id: string): boolean => id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)
-
 /** Whether the change of the check's service, node or member covers it. */
 function isImplied(plan: PlannedRows, { node, id, serviceId }: Check, isNew: boolean): boolean {
   if (isDeleted(plan, nodeKey(node))) return true
   if (serviceId !== '') {
     const comesWithService = isNew && plan.state.services.get(node, serviceId) === undefined
-    return comesWithService ? !isMaintenance(id) : isDeleted(plan, serviceKey(node, serviceId))
+    return comesWithService ? !isMaintenanceCheck(id) : isDeleted(plan, serviceKey(node, serviceId))
   }
   const owner = written(plan, nodeKey(node), decodeNode) ?? nodeNamed(plan.state, node)
   return id === serfHealthCheckId && actionOnMember(plan, owner?.id ?? '') !== undefined

@@ -23,6 +23,7 @@ import { examineTemplateUnits } from './units.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { styled, type Style } from '../output/style.js'
+import { examineServers } from './servers.js'
 
 const examinations: readonly Examination[] = [
   examinePorts,
@@ -38,7 +39,7 @@ const examinations: readonly Examination[] = [
 export const command: CliCommand = {
   usage: 'doctor [options] [PATH...]',
   description:
-    'Lists the current problems of the agent. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Unless you specify paths, it reads the files of the agent that runs on this machine, or else those in /etc/muster.',
+    'Lists the current problems of the agent, and the servers that are down. Also checks, with or without an agent, the configuration files, the ports, DNS forwarding, etcd, certificates, disk, limits, the clock and the muster-template units. Suggests a fix for each and changes nothing. Unless you specify paths, it reads the files of the agent that runs on this machine, or else those in /etc/muster.',
   exits: [
     [0, 'no problems found, except possibly warnings'],
     [1, 'a problem was found'],
@@ -82,7 +83,11 @@ async function examine(client: ApiClient, flags: ParsedFlags, io: Io): Promise<r
   })
   const context = { client, isReachable }
   const findings = [...inFiles, ...(finding === undefined ? [] : [finding])]
-  findings.push(...(await examineAgent(context)), ...(await examineProblems(context)))
+  findings.push(
+    ...(await examineAgent(context)),
+    ...(await examineProblems(context)),
+    ...(await examineServers(context)),
+  )
   if (settings === undefined) return findings
   // Any user's process may have responded as the agent, and must not make root run the etcd program of its files.
   const allowed = examinations.filter(one => one !== examineEtcd || areSame(paths, known))

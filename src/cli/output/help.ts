@@ -8,7 +8,7 @@ import { wrap } from './wrap.js'
 
 const dailyCommands = [
   ...['agent', 'ready', 'validate', 'plan', 'reload'],
-  ...['checks', 'maint', 'members', 'explain', 'doctor', 'changes', 'monitor', 'version'],
+  ...['status', 'checks', 'maint', 'members', 'explain', 'doctor', 'changes', 'monitor', 'version'],
 ]
 
 const groups = Object.entries({

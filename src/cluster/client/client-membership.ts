@@ -35,6 +35,8 @@ export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps
   /** The secret that this agent shares with the servers to authenticate their liveness probes and its responses. */
   readonly probeKey: string
   readonly machine: Machine
+  /** Returns the summary of this agent's problems for a heartbeat. */
+  readonly problemReport?: () => object | undefined
   /** Receives handshakes from agents that join through this one. The handler is registered in the constructor. */
   readonly server: RpcServer
   readonly startJoin: readonly string[]
@@ -104,7 +106,13 @@ export class ClientMembership implements Membership, ReadinessSource {
     const search = new ServerSearch({ ...options, cache: this.cache, joiner: this.#joiner })
     this.#heartbeats = new HeartbeatSender({
       pool,
-      message: () => ({ info: self(), tags: tags(), probeKey, ...machineFields(machine) }),
+      message: () => ({
+        info: self(),
+        tags: tags(),
+        probeKey,
+        ...machineFields(machine),
+        problemReport: options.problemReport?.(),
+      }),
       clock,
       random,
       log,

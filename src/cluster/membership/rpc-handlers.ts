@@ -19,9 +19,10 @@ import {
   readSender,
 } from './membership-messages.js'
 import { notLeaderError } from './session-renewals.js'
-import { memberMethods, type HeartbeatResponse, type MemberListResponse } from './types.js'
+import { memberMethods, type HeartbeatResponse, type MemberListResponse, type MembershipOptions } from './types.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
 
-export interface MembershipRpcDeps {
+export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onProblemReport'> {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
   readonly lists: Pick<MemberLists, 'respond'>
   readonly heartbeats: HeartbeatProcessor
@@ -73,6 +74,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     const ttl = await heartbeats.beat(beat, replaced => {
       checkPermission(caller, 'node', 'write', replaced.name)
     })
+    deps.onProblemReport?.(beat.info.id, fieldsOf(body).problemReport, timings(ttl).markerMs)
     const { members } = catalog
     return {
       ttl,

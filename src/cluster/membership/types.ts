@@ -47,6 +47,8 @@ export interface MembershipOptions {
   /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string
   readonly machine: Machine
+  /** Receives the unvalidated problem report of each accepted heartbeat, and for how many ms it is valid. */
+  readonly onProblemReport?: ((id: string, report: unknown, ttl: number) => void) | undefined
   /** Whether a host is up: true if a TCP connection succeeds or gets ECONNREFUSED. Never rejects. */
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   /** How long a failed member stays listed. */
@@ -76,6 +78,8 @@ export interface Heartbeat {
   readonly isAddressLost?: boolean
   /** Whether a server has found another running agent with this node ID. */
   readonly isClone?: boolean
+  /** Only sent. Servers hold it in memory, apart from the member. */
+  readonly problemReport?: object | undefined
 }
 
 /** The response to `member/heartbeat`. Times are in milliseconds. */

@@ -10,6 +10,8 @@ import {
   type ObjectDefinition,
 } from '../../config/index.js'
 import { sectionOfType } from '../../model/catalog/declared.js'
+import { allowsReads, readAll } from '../../model/acl/read-permissions.js'
+import type { ReadPermission } from '../../lib/problem.js'
 
 type AgentState = Pick<AgentApi, 'services' | 'settings'>
 
@@ -26,8 +28,7 @@ export class ConfigFilter {
     // The holder of the local credential can read the files themselves.
     this.#caller = caller.local === undefined ? caller : unrestrictedCaller
     this.#agent = agent
-    this.#readsAllEntries =
-      this.#caller.authorizer.allowsAll('service', 'read') && this.#canRead({ kind: 'check', serviceId: '' })
+    this.#readsAllEntries = this.#canRead({ kind: 'unknown' })
   }
 
   get readsAllKeys(): boolean {
@@ -89,30 +90,44 @@ export class ConfigFilter {
   }
 
   #canRead(subject: FileSubject): boolean {
-    const { authorizer } = this.#caller
-    switch (subject.kind) {
-      case 'service':
-        return authorizer.allows('service', 'read', subject.name)
-      case 'check': {
-        if (subject.serviceId === '') return authorizer.allows('node', 'read', this.#agent.settings.nodeName)
-        const name = this.#agent.services().get(subject.serviceId)?.definition.name
-        return name === undefined ? this.#readsAllEntries : authorizer.allows('service', 'read', name)
-      }
-      case 'acl':
-        return authorizer.allows('acl', 'read')
-      case 'key':
-      case 'query':
-      case 'node':
-        return authorizer.allows(subject.kind, 'read', subject.name)
-      case 'prefix':
-        return authorizer.allowsAll('key', 'read', subject.name)
-      case 'unchecked':
-        return this.readsAllKeys
-      case 'any-node':
-        return authorizer.allowsAll('node', 'read')
-      case 'unknown':
-        return this.#readsAllEntries
+    return allowsReads(this.#caller.authorizer, permissionsFor(subject, this.#agent))
+  }
+}
+
+/** What a caller needs in order to see in which file a diagnostic is. */
+export function diagnosticPermissions(
+  { code, at, other }: Diagnostic,
+  files: readonly LoadedFile[],
+  agent: AgentState,
+): readonly ReadPermission[] {
+  const subjects = files.flatMap(({ path, subjects }) => (path === at?.file || path === other?.file ? subjects : []))
+  if (code === 'alias-circle') subjects.push({ kind: 'unknown' })
+  return subjects.flatMap(subject => (subject.kind === 'unchecked' ? [] : permissionsFor(subject, agent)))
+}
+
+function permissionsFor(subject: FileSubject, agent: AgentState): readonly ReadPermission[] {
+  const ownNode = { resource: 'node', name: agent.settings.nodeName } as const
+  switch (subject.kind) {
+    case 'service':
+    case 'key':
+    case 'query':
+    case 'node':
+      return [{ resource: subject.kind, name: subject.name }]
+    case 'check': {
+      if (subject.serviceId === '') return [ownNode]
+      const name = agent.services().get(subject.serviceId)?.definition.name
+      return name === undefined ? [readAll('service'), ownNode] : [{ resource: 'service', name }]
     }
+    case 'acl':
+      return [readAll('acl')]
+    case 'prefix':
+      return [{ resource: 'key', name: subject.name, isPrefix: true }]
+    case 'unchecked':
+      return [readAll('key')]
+    case 'any-node':
+      return [readAll('node')]
+    case 'unknown':
+      return [readAll('service'), ownNode]
   }
 }
 

@@ -26,6 +26,7 @@ import { changeRoutes } from './changes.js'
 import { coordinateRoutes } from './coordinate.js'
 import { declaredRoutes } from './declared.js'
 import { eventRoutes } from './event.js'
+import { fleetStatusRoutes } from './fleet-status.js'
 import { healthRoutes } from './health.js'
 import { internalUiRoutes } from './internal-ui.js'
 import { kvRoutes } from './kv.js'
@@ -76,6 +77,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   queryRoutes,
   declaredRoutes,
   statusRoutes,
+  fleetStatusRoutes,
   snapshotRoutes,
   operatorRaftRoutes,
   operatorAutopilotRoutes,

@@ -114,6 +114,7 @@ class AgentHttpServer implements HttpServer {
       init: options.init,
       joinTokens: options.joinTokens,
       changeLog: options.changeLog,
+      fleet: options.fleet,
       webUi: options.webUi,
       templates: options.templates,
       declarations: options.declarations,

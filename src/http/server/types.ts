@@ -63,6 +63,7 @@ export interface HttpServerOptions {
   readonly init?: RouteDeps['init']
   readonly joinTokens?: RouteDeps['joinTokens']
   readonly changeLog?: RouteDeps['changeLog']
+  readonly fleet?: RouteDeps['fleet']
   /** Looks up a name in this agent's DNS server, even if that does not listen. */
   readonly traceDns?: RouteDeps['traceDns']
   readonly templates?: TemplateReports | undefined

@@ -10,6 +10,9 @@ export const nodeMaintenanceCheckId = '_node_maintenance'
 /** Check ID prefix of a service's maintenance marker, followed by the service ID. */
 export const serviceMaintenancePrefix = '_service_maintenance:'
 
+export const isMaintenanceCheck = (id: string): boolean =>
+  id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)
+
 /** The output of the liveness check of a node that is alive without heartbeats. Every release's CLI compares it. */
 export const silentAgentOutput = 'Agent is not in contact with a server; the results of its checks are frozen'
 

@@ -32,6 +32,8 @@ export const free = [
   'ready',
   'snapshot decode',
   'snapshot inspect',
+  // Shows what the token may read. test/clusters/fleet-status.test.ts covers that.
+  'status',
   'template reload',
   'template stop',
   'tls ca create',

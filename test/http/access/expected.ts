@@ -382,6 +382,7 @@ const ofKeys: Readonly<Record<string, readonly Expected[]>> = {
 const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   'GET /': [{ requires: 'nothing' }],
   'HEAD /': [{ requires: 'nothing' }],
+  'GET /v1/status/fleet': [{ requires: 'anybody' }],
   'GET /v1/status/leader': [{ requires: 'nothing' }],
   'GET /v1/status/peers': [{ requires: 'nothing' }],
   'GET /v1/snapshot': [{ requires: may('acl:write') }],

@@ -76,6 +76,7 @@ export async function serve(
       read: reader.read,
       otherServers: options.otherServers ?? (() => []),
     },
+    fleet: () => Promise.resolve({ responses: new Map(), voters: undefined }),
     stopAgent: () => Promise.resolve(undefined),
     enroll: () => Promise.resolve(false),
     settings,

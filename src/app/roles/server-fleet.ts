@@ -1,0 +1,72 @@
+import type { Catalog, MemberRecord } from '../../catalog/index.js'
+import type { ClusterOperator } from '../../cluster/index.js'
+import { MessageReader } from '../../cluster/rpc/index.js'
+import {
+  readProblemReport,
+  type FleetFacts,
+  type HeldReport,
+  type ReportTable,
+  type ServerReports,
+} from '../../fleet/index.js'
+import type { FleetSource } from '../../http/index.js'
+import { fieldsOf } from '../../lib/data/plain-data.js'
+import type { SnapshotSchedule } from '../snapshots/snapshot-schedule.js'
+import type { RoleDeps } from './role.js'
+import { ServerCalls } from './server-calls.js'
+
+const method = 'fleet/reports'
+
+interface FleetSources {
+  readonly catalog: Catalog
+  readonly reports: ReportTable
+  readonly snapshots: Pick<SnapshotSchedule, 'isEnabled' | 'ageSeconds'>
+  /** Undefined if the servers do not run Raft. */
+  readonly operator: Pick<ClusterOperator, 'raft'> | undefined
+}
+
+/** Serves this server's problem reports to the other servers, and collects theirs. That needs no leader. */
+export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operator }: FleetSources): FleetSource {
+  const { nodeId, problems, clock } = deps
+  const calls = new ServerCalls(deps, catalog)
+  const local = (withClients: boolean): ServerReports => {
+    const report = problems.report(clock)
+    const age = Number.isNaN(snapshots.ageSeconds) ? undefined : snapshots.ageSeconds * 1000
+    return {
+      reports: [...(report ? [{ id: nodeId, age: 0, report }] : []), ...(withClients ? reports.list() : [])],
+      snapshots: snapshots.isEnabled ? { age } : undefined,
+    }
+  }
+  calls.handle(method, request => local(request.flag('withClients')))
+  const collect = async (withClients: boolean): Promise<Pick<FleetFacts, 'responses' | 'voters'>> => {
+    const responses = new Map<string, ServerReports | undefined>()
+    const request = async ({ info }: MemberRecord): Promise<void> => {
+      const message = await calls.call(info, method, { withClients })
+      responses.set(info.id, message && readServerReports(message))
+    }
+    const others = catalog.members
+      .servers()
+      .filter(({ info, state }) => info.id !== nodeId && state !== 'failed' && state !== 'left')
+    await Promise.allSettled(others.map(request))
+    const raft = await operator?.raft({ stale: true })
+    return { responses: responses.set(nodeId, local(withClients)), voters: raft?.servers.filter(({ voter }) => voter) }
+  }
+  // Requests that arrive together share the calls.
+  const pending = new Map<boolean, ReturnType<FleetSource>>()
+  return withClients => {
+    const result = pending.get(withClients) ?? collect(withClients).finally(() => pending.delete(withClients))
+    pending.set(withClients, result)
+    return result
+  }
+}
+
+function readServerReports(message: MessageReader): ServerReports {
+  const snapshots = message.has('snapshots') ? message.object('snapshots') : undefined
+  const readHeld = (value: unknown): readonly HeldReport[] => {
+    const [held, report] = [new MessageReader(value, 'a problem report'), readProblemReport(fieldsOf(value).report)]
+    return report === undefined ? [] : [{ id: held.text('id'), age: held.number('age'), report }]
+  }
+  return {
+    reports: message.list('reports', Infinity, readHeld).flat(),
+    snapshots: snapshots && { age: snapshots.has('age') ? snapshots.number('age') : undefined },
+  }
+}

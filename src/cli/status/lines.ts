@@ -1,0 +1,63 @@
+import { count } from '../../lib/text/count.js'
+import { printable } from '../../lib/text/printable.js'
+import { shortAge } from '../../lib/time/short-age.js'
+import type { AgentGroup, FleetProblem, FleetStatus, ServiceStatus } from '../../model/fleet-status.js'
+import { table } from '../output/table.js'
+import { wrap } from '../output/wrap.js'
+
+const maxRows = 20
+const maxNames = 2
+const labelWidth = 10
+
+/** Formats the status as labelled sections. `width` is that of the terminal, if there is one. */
+export function statusLines({ Summary, Agents, Problems, Services, Time }: FleetStatus, width = Infinity): string {
+  const room = Math.max(30, width - labelWidth)
+  const sentence = (text: string): readonly string[] => wrap(printable(text), room)
+  const more = (all: number): readonly string[] =>
+    all > maxRows ? [`and ${all - maxRows} more; see -format=json`] : []
+  const rows = (groups: readonly AgentGroup[]): readonly string[] => {
+    const cells = groups
+      .slice(0, maxRows)
+      .map(({ Nodes, Message, Since }) => [
+        nodesText(Nodes),
+        Since === undefined ? Message : `${Message}, since ${shortAge(Since, Time)}`,
+      ])
+    const lines = table(cells, { width: width === Infinity ? undefined : room - 2 })
+      .split('\n')
+      .slice(0, -1)
+    return [...lines, ...more(groups.length)].map(line => `  ${line}`)
+  }
+  const inFiles = Problems.filter(({ AffectsFiles }) => AffectsFiles)
+  const others = Problems.filter(({ AffectsFiles }) => !AffectsFiles)
+  const services = Services.Affected.slice(0, maxRows).map(serviceText)
+  const sections = {
+    Servers: sentence(Summary.Servers),
+    Agents: [...sentence(Summary.Agents), ...rows(Agents.Unknown)],
+    Files: [...sentence(Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
+    Problems: others.length === 0 ? [] : [problemsText(others), ...rows(others.map(withSeverity))],
+    Services: [
+      ...(services.length === 0 ? [Summary.Services] : services).flatMap(sentence),
+      ...more(Services.Down + Services.Degraded + Services.Maintenance),
+    ],
+    Backups: sentence(Summary.Backups),
+  }
+  return Object.entries(sections)
+    .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
+    .join('')
+}
+
+function nodesText(nodes: readonly string[]): string {
+  const names = nodes.slice(0, maxNames).join(', ')
+  return nodes.length === 1 ? names : `${nodes.length} agents (${names}${nodes.length > maxNames ? ', ...' : ''})`
+}
+
+const problemsText = (problems: readonly FleetProblem[]): string =>
+  `on ${count(new Set(problems.flatMap(({ Nodes }) => Nodes)).size, 'agent')}:`
+
+const withSeverity = (problem: FleetProblem): AgentGroup => ({
+  ...problem,
+  Message: `${problem.Severity}: ${problem.Message}`,
+})
+
+const serviceText = ({ State, Message, Check }: ServiceStatus): string =>
+  State === 'maintenance' && Check !== undefined ? `${Message}: ${Check.Output}` : Message

@@ -1,0 +1,6 @@
+export { readProblemReport, type ProblemReport } from './report.js'
+export { ReportTable, type HeldReport, type ServerReports } from './report-table.js'
+export { instanceCounts, servicesByHealth } from './services.js'
+export type { FleetFacts } from './facts.js'
+export { fleetStatus } from './status.js'
+export { ProblemSummarizer } from './summarizer.js'

@@ -1,0 +1,84 @@
+// One line for each kind of problem, in which % stands for its subject. Problems with equal lines are listed together.
+import type { ProblemCode } from '../lib/problem.js'
+
+/** With these problems, an agent does not run what its files say. */
+const fileTexts = {
+  'config-error': '% is invalid',
+  'config-overridden': '% is overridden through the API',
+  'restart-required': 'the new value of % requires a restart',
+  'not-listening': 'not listening: %',
+  'sync-denied': 'ACLs deny the registration of %',
+  'sync-behind': 'its changes do not reach the catalog',
+  'service-deregistered': '% was deregistered because it was critical for too long',
+  'template-failed': 'the template for % fails',
+  'template-waiting': 'the template for % waits for a key',
+  'declared-conflict': "the servers' files differ in %",
+  'declared-rejected': 'a declaration in % is not applied',
+  'declared-unreadable': 'the files for a declaration in % cannot be read',
+  'declared-unchecked': 'the checks of a declared node do not run',
+  'acl-unapplied': 'an ACL object in % is not applied',
+} as const
+
+const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, string>> = {
+  'config-warning': '% has a warning',
+  'address-lost': 'the machine has lost the address %',
+  'address-family': 'a cluster port does not listen on %',
+  'certificate-expiring': 'a certificate in % expires soon',
+  'certificate-expired': 'a certificate in % has expired',
+  'sync-node-denied': "ACLs deny updates of the node's metadata",
+  'registrations-unsaved': 'registrations cannot be persisted in %',
+  'disk-nearly-full': 'the disk of % is nearly full',
+  'disk-full': 'the disk of % is full',
+  'change-log-gap': 'the change log cannot be written',
+  'change-log-copy-failed': 'copies of other change logs cannot be written',
+  'source-unreachable': 'the container engine at % is unreachable',
+  'source-error': 'a container is not registered as its labels say: %',
+  'source-warning': 'a label of a container is ignored: %',
+  'views-stale': 'the cached data of % is old',
+  'dns-serving-critical': 'DNS answers for % with failing instances',
+  'request-flood': 'the requests of % saturate the agent',
+  'rate-limited': '% exceeds a rate limit',
+  'watch-limit': '% has too many watches',
+  'server-overloaded': 'the server is overloaded',
+  'not-enrolled': 'the agent is not enrolled',
+  'no-servers': 'no server accepts its heartbeats',
+  'cluster-mismatch': '% belongs to another cluster',
+  'cluster-changed': 'the agent has just moved to this cluster',
+  'node-awaited': 'agents of the restored snapshot have not returned',
+  'no-leader': 'the servers have no leader',
+  'node-name-retained': 'the agent runs under its previous host name',
+  'node-rejected': 'the cluster rejects the server',
+  'server-unreachable': 'a port to another server is closed',
+  'data-diverged': '% has writes that the cluster lacks',
+  'etcd-unreachable': 'etcd at % is unreachable',
+  'etcd-near-quota': 'etcd is near its quota',
+  'etcd-full': 'etcd is full, and rejects writes',
+  'snapshot-failed': 'the last snapshot to % has failed',
+  'snapshot-overdue': 'a snapshot to % is overdue',
+  'declared-unusable': 'a query in % has an invalid token',
+  'declared-failover': 'a query in % cannot fail over',
+  'declared-host-name': 'a host name in % is not resolved',
+  'acl-previous-token': 'a previous management token is still valid',
+  'acl-unbound-tokens': 'some agent tokens are not bound to their node',
+  'acl-binding-ignored': 'an old agent ignores the binding of tokens',
+  'acl-replication-failing': 'ACL replication from % fails',
+  'catalog-unused': '% has data that the cluster lacks',
+  'move-failed': 'the catalog could not be moved to etcd',
+  'mirror-failing': 'the mirror cannot read from %',
+  'mirror-incomplete': 'the mirror can no longer read some entries of %',
+  'mirror-refused': 'the mirror copies nothing, to protect the data',
+  'mirror-unprotected': 'mirrored data is served without a token',
+  'mirror-exclusion': 'mirror.kv_exclude is not in effect',
+  'export-failing': 'the export to % fails',
+  'export-conflict': 'a machine is not exported, because its name is taken',
+  'export-held': 'Consul has copies of unknown nodes',
+  'export-unprotected': 'Consul would serve exported data without a token',
+  'export-stopped': 'the export is off, but Consul still has its copies',
+}
+
+const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts, ...otherTexts }))
+
+export const affectsFiles = (code: string): boolean => Object.hasOwn(fileTexts, code)
+
+export const problemText = (code: string, subject: string): string =>
+  texts.get(code)?.replace('%', () => subject) ?? `${code}: ${subject}`

@@ -1,0 +1,125 @@
+import { isPassing, worstStatus, type CatalogReads, type Check, type Instance } from '../catalog/index.js'
+import { nextTurn } from '../lib/async/next-turn.js'
+import type { AclAuthorizer } from '../model/acl/access.js'
+import { isMaintenanceCheck } from '../model/catalog/health.js'
+import type { ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
+import { timeText, type FleetFacts } from './facts.js'
+
+const instancesPerTurn = 2000
+const maxOutputLength = 200
+
+/** Worst first. An instance in maintenance has that state whatever its checks say. */
+const instanceStates = ['critical', 'warning', 'maintenance', 'passing'] as const
+type InstanceState = (typeof instanceStates)[number]
+
+interface ServiceHealth extends Readonly<Record<InstanceState, number>> {
+  readonly name: string
+  readonly instances: readonly Instance[]
+  readonly total: number
+  /** The instances whose checks let DNS list them. */
+  readonly healthy: number
+}
+
+function stateOf(instance: Instance): InstanceState {
+  if (isPassing(instance)) return 'passing'
+  if (worstStatus(instance.checks) !== 'critical') return 'warning'
+  return instance.checks.some(({ id }) => isMaintenanceCheck(id)) ? 'maintenance' : 'critical'
+}
+
+export function instanceCounts(
+  instances: readonly Instance[],
+  onlyPassing: boolean,
+): Omit<ServiceHealth, 'name' | 'instances'> {
+  const counts = { critical: 0, warning: 0, maintenance: 0, passing: 0 }
+  for (const instance of instances) counts[stateOf(instance)]++
+  return { ...counts, total: instances.length, healthy: counts.passing + (onlyPassing ? 0 : counts.warning) }
+}
+
+/** Returns the services that the caller may read, by ascending share of healthy instances. */
+export async function servicesByHealth(
+  catalog: Pick<CatalogReads, 'services' | 'health' | 'members'>,
+  authorizer: AclAuthorizer,
+  onlyPassing: boolean,
+): Promise<readonly ServiceHealth[]> {
+  const services: ServiceHealth[] = []
+  let counted = 0
+  for (const { name } of [...catalog.services.names()]) {
+    if (!authorizer.allows('service', 'read', name)) continue
+    const all = catalog.health.instances(name)
+    const instances = all.filter(({ node }) => authorizer.allows('node', 'read', node.node))
+    if (instances.length > 0) services.push({ name, instances, ...instanceCounts(instances, onlyPassing) })
+    if ((counted += all.length) < instancesPerTurn) continue
+    counted = 0
+    await nextTurn()
+  }
+  // A service whose only machine was shut down is no longer in the catalog, but it is down.
+  for (const { name, node } of catalog.services.removed()) {
+    const isVisible = authorizer.allows('service', 'read', name) && authorizer.allows('node', 'read', node)
+    if (isVisible && isDown(catalog, node)) services.push({ name, instances: [], ...instanceCounts([], onlyPassing) })
+  }
+  const share = ({ healthy, total }: ServiceHealth): number => healthy / Math.max(total, 1)
+  return services.sort((a, b) => share(a) - share(b))
+}
+
+/** Whether a node's agent has left or failed. A service that was removed from a running node is not missing. */
+function isDown({ members }: Pick<CatalogReads, 'members'>, node: string): boolean {
+  const agents = members.named(node)
+  return agents.length > 0 && agents.every(({ state }) => state !== 'alive')
+}
+
+/** Leaves out `consul`, whose instances are the servers. */
+export async function servicesStatus(
+  { catalog, onlyPassing }: FleetFacts,
+  authorizer: AclAuthorizer,
+  limit: number,
+): Promise<ServicesStatus> {
+  const all = (await servicesByHealth(catalog, authorizer, onlyPassing)).filter(({ name }) => name !== 'consul')
+  const affected = all.filter(({ passing, total }) => passing < Math.max(total, 1))
+  const inState = (state: ServiceStatus['State']) => affected.filter(service => serviceState(service) === state)
+  const [down, degraded, maintenance] = [inState('down'), inState('degraded'), inState('maintenance')]
+  return {
+    Total: all.length,
+    Down: down.length,
+    Degraded: degraded.length,
+    Maintenance: maintenance.length,
+    Affected: [...down, ...degraded, ...maintenance].slice(0, limit).map(serviceStatus),
+  }
+}
+
+function serviceState({ healthy, critical, warning, maintenance }: ServiceHealth): ServiceStatus['State'] {
+  if (maintenance > 0 && critical + warning === 0) return 'maintenance'
+  return healthy === 0 ? 'down' : 'degraded'
+}
+
+function serviceStatus(service: ServiceHealth): ServiceStatus {
+  const { name, total, healthy, warning, maintenance } = service
+  const parts = [
+    total === 0
+      ? `${name} has no instance, because its last machine is gone`
+      : `${name} has ${healthy} of ${total} healthy instances`,
+    ...(warning > 0 ? [`${warning} with a warning`] : []),
+    ...(maintenance > 0 ? [`${maintenance} in maintenance`] : []),
+  ]
+  const check = worstCheck(service)
+  const output = check && (isMaintenanceCheck(check.id) ? check.notes : check.output)
+  const [Output = ''] =
+    output
+      ?.trim()
+      .slice(0, maxOutputLength)
+      .split(/[\r\n]/, 1) ?? []
+  return {
+    Name: name,
+    State: serviceState(service),
+    Instances: total,
+    Healthy: healthy,
+    Maintenance: maintenance,
+    Message: parts.join(', '),
+    Check: check && { Node: check.node, CheckID: check.id, Output, Since: timeText(check.since) },
+  }
+}
+
+function worstCheck(service: ServiceHealth): Check | undefined {
+  const state = instanceStates.find(one => service[one] > 0)
+  const { checks = [] } = service.instances.find(instance => stateOf(instance) === state) ?? {}
+  return checks.find(({ id, status }) => (state === 'maintenance' ? isMaintenanceCheck(id) : status === state))
+}

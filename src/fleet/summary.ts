@@ -1,0 +1,76 @@
+// The sentences that the command and the web UI both show.
+import { isBefore05 } from '../compat/before-0-5.js'
+import { shortAge } from '../lib/time/short-age.js'
+import type { FleetStatus, UnhealthyServer } from '../model/fleet-status.js'
+
+type StatusParts = Omit<FleetStatus, 'State' | 'Summary'>
+
+const maxVersions = 4
+
+export const summaryOf = (status: StatusParts): FleetStatus['Summary'] => ({
+  Servers: serversText(status),
+  Agents: agentsText(status),
+  Files: filesText(status),
+  Services: servicesText(status),
+  Backups: backupsText(status),
+})
+
+const is = (number: number): string => (number === 1 ? 'is' : 'are')
+
+const serverTexts: Readonly<Record<UnhealthyServer['Status'], string>> = {
+  'failed': 'failed',
+  'restarting': 'stopped for a restart',
+  'unresponsive': 'does not respond',
+  'no-leader': 'has no leader',
+}
+
+function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy }, Time }: StatusParts): string {
+  if (Total === 1 && Healthy === 1) return 'the only server is healthy'
+  const more = Healthy < Total ? ' more' : ''
+  const margin =
+    FailureTolerance === 0 ? `one${more} failure stops writes` : `${FailureTolerance}${more} can fail without an outage`
+  const each = Unhealthy.map(({ Node, Status, Since }) => {
+    const hasAge = Since !== undefined && (Status === 'failed' || Status === 'restarting')
+    return ` ${Node === 'a server' ? 'A server' : Node} ${serverTexts[Status]}${hasAge ? ` ${shortAge(Since, Time)} ago` : ''}.`
+  })
+  return `${Healthy} of ${Total} ${is(Healthy)} healthy; ${FailureTolerance < 0 ? 'that is too few for writes' : margin}.${each.join('')}`
+}
+
+function agentsText({ Agents: { Alive, Failed, Versions } }: StatusParts): string {
+  if (Alive + Failed === 0) return 'unknown, because the token may not read any node'
+  const versions = Versions.slice(0, maxVersions).map(({ Version, Count }) => {
+    const [runs, reports] = Count === 1 ? ['runs', 'does not report'] : ['run', 'do not report']
+    return `${Count} ${runs} ${Version}${isBefore05(Version) ? ` and ${reports}` : ''}`
+  })
+  if (Versions.length > maxVersions) versions.push('the others run other versions')
+  const last = versions.pop()
+  const list = last === undefined ? '' : ` ${versions.length > 0 ? `${versions.join(', ')}, and ` : ''}${last}.`
+  return `${Alive} alive${Failed > 0 ? `, ${Failed} failed` : ''}.${list}`
+}
+
+function filesText({ Agents: { Alive, Failed, Reporting, Differing } }: StatusParts): string {
+  const unknown = Alive + Failed - Reporting
+  if (Reporting === 0) return 'unknown'
+  if (Differing > 0)
+    return Differing === 1
+      ? '1 agent does not run what its files say'
+      : `${Differing} agents do not run what their files say`
+  if (unknown === 0) return 'every agent runs what its files say'
+  const known = Reporting === 1 ? '1 agent runs what its files say' : `${Reporting} agents run what their files say`
+  return `${known}, and ${unknown} ${is(unknown)} unknown`
+}
+
+function servicesText({ Services: { Total, Down, Degraded, Maintenance }, Filtered }: StatusParts): string {
+  if (Total === 0) return Filtered ? 'none that the token may read' : 'none are registered'
+  const parts = Object.entries({ 'down': Down, 'degraded': Degraded, 'in maintenance': Maintenance })
+    .filter(([, number]) => number > 0)
+    .map(([state, number]) => `${number} ${is(number)} ${state}`)
+  return parts.join(', ') || (Filtered ? 'all that the token may read are healthy' : 'all are healthy')
+}
+
+function backupsText({ Backups: { State, LastSnapshot }, Time }: StatusParts): string {
+  if (State !== 'scheduled') return State === 'unknown' ? State : 'no server schedules snapshots'
+  return LastSnapshot === undefined
+    ? 'no snapshot has been saved yet'
+    : `the last snapshot is ${shortAge(LastSnapshot, Time)} old`
+}

@@ -1,0 +1,190 @@
+import fs from 'node:fs'
+import t, { type Test } from 'tap'
+import { Catalog, memberAlive, memberLeft, memberRestarting, membersFailed, register } from '../../src/catalog/index.js'
+import { statusLines } from '../../src/cli/status/lines.js'
+import { fleetStatus, ProblemSummarizer, type HeldReport, type ServerReports } from '../../src/fleet/index.js'
+import type { Problem } from '../../src/lib/problem.js'
+import { hours } from '../../src/lib/time/duration.js'
+import { unrestrictedCaller } from '../../src/policy/index.js'
+import { openMemoryStore } from '../../src/store/index.js'
+import { callerAllowed } from '../support/caller.js'
+import { FakeClock } from '../support/fake-clock.js'
+
+const idOf = (name: string): string => `a0000000-0000-4000-8000-${Buffer.from(name).toString('hex').padStart(12, '0')}`
+
+/** Three healthy servers. Reports arrive at s1 unless another server is named. */
+async function newFleet(t: Test) {
+  const [store, clock] = [openMemoryStore(), new FakeClock()]
+  const catalog = await Catalog.open({ store, clock })
+  t.teardown(() => store.close())
+  const responses = new Map<string, ServerReports | undefined>()
+  const join = (name: string, build = '0.5.0') => {
+    const addresses = { address: '10.0.0.1', wanAddress: '', ports: { raft: 0, lan: 1, wan: 0 } }
+    const info = { id: idOf(name), name, datacenter: 'dc1', ...addresses, build, server: /^s\d/.test(name) }
+    return catalog.execute(memberAlive({ info, tags: {} }))
+  }
+  const report = (name: string, problems: readonly Partial<Problem>[] = [], server = 's1', age = 0): void => {
+    const all = problems.map((one): Problem => ({
+      code: 'config-error',
+      subject: 'a.json:4',
+      cause: '',
+      remedy: '',
+      ...one,
+    }))
+    const held: HeldReport = {
+      id: idOf(name),
+      age,
+      report: new ProblemSummarizer().summarize(all, String, clock.now()),
+    }
+    const reports = [held, ...(responses.get(idOf(server))?.reports ?? [])]
+    responses.set(idOf(server), { reports, snapshots: { age: 41 * 60_000 } })
+  }
+  const voters = ['s1', 's2', 's3'].map(node => ({ id: idOf(node), node }))
+  for (const { node } of voters) {
+    await join(node)
+    report(node, [], node, 1)
+  }
+  const instance = (node: string, name: string, status: string, id = name) =>
+    catalog.execute(
+      register({
+        node,
+        address: '10.0.0.9',
+        service: { name },
+        checks: [{ id, name, serviceId: name, status, notes: 'rebuild' }],
+      }),
+    )
+  const status = ({ authorizer } = unrestrictedCaller) =>
+    fleetStatus({ catalog, responses, voters, onlyPassing: false, now: clock.now() }, authorizer)
+  return { catalog, clock, responses, voters, join, report, instance, status }
+}
+
+t.test('the status names what is wrong, with one line for equal problems', async t => {
+  const { catalog, clock, responses, voters, join, report, instance, status } = await newFleet(t)
+  await catalog.execute(membersFailed([idOf('s3')], hours(1), clock.now() - 240_000))
+  responses.delete(idOf('s3'))
+  voters.pop()
+  await join('old', '0.4.0')
+  for (const [index, name] of ['web1', 'web2', 'web3', 'db'].entries()) {
+    await join(name)
+    if (name !== 'db') report(name, [{ since: clock.now() - index * 60_000 }])
+  }
+  report('db', [
+    { code: 'config-overridden', subject: 'service "$&\u001b"' },
+    { code: 'disk-nearly-full', subject: '/data' },
+  ])
+  await instance('x', 'pay', 'critical')
+  await instance('x', 'cart', 'warning')
+  await instance('x', 'mail', 'critical', '_service_maintenance:mail')
+  await instance('x', 'fine', 'passing')
+  t.equal(
+    statusLines(await status()),
+    `Servers   2 of 3 are healthy; one more failure stops writes. s3 failed 4m ago.
+Agents    7 alive, 1 failed. 6 run 0.5.0, and 1 runs 0.4.0 and does not report.
+            old  unknown, because releases before 0.5.0 do not report
+            s3   failed, since 4m
+Files     4 agents do not run what their files say:
+            3 agents (web1, web2, ...)  a.json:4 is invalid, since 2m
+            db                          service "$&\\u001b" is overridden through the API, since 0s
+Problems  on 1 agent:
+            db  warning: the disk of /data is nearly full, since 0s
+Services  pay has 0 of 1 healthy instances
+          cart has 1 of 1 healthy instances, 1 with a warning
+          mail has 0 of 1 healthy instances, 1 in maintenance: rebuild
+Backups   the last snapshot is 41m old
+`,
+  )
+})
+
+t.test('the example in the manual is the output for such a fleet', async t => {
+  const { catalog, clock, responses, join, report, instance, status } = await newFleet(t)
+  await catalog.execute(membersFailed([idOf('s2')], hours(1), clock.now() - 240_000))
+  responses.delete(idOf('s2'))
+  const invalid = { subject: '/etc/muster/shop.json5:4', since: clock.now() - 12 * 60_000 }
+  for (let i = 1; i <= 210; i++) {
+    const name = i <= 40 ? `web-${i}` : `db-${i - 40}`
+    await join(name)
+    report(name, i <= 40 ? [invalid] : [], 's1', 1)
+  }
+  report('db-2', [{ code: 'config-overridden', subject: 'service "postgres"', since: clock.now() - hours(3) }])
+  for (const node of ['x', 'y', 'z']) await instance(node, 'payments', 'critical')
+  const [, example] = /\$ muster status\n([^`]+)/.exec(fs.readFileSync('docs/status.md', 'utf8')) ?? []
+  t.equal(statusLines(await status()).replaceAll('s2', 'server2'), example)
+})
+
+t.test('the state is ok only if every agent has reported, and nothing needs action', async t => {
+  const absence = { reason: 'restarting', since: 0, until: 1, leaves: false } as const
+  const table: readonly (readonly [string, string, (fleet: Awaited<ReturnType<typeof newFleet>>) => unknown])[] = [
+    [
+      'ok',
+      'a warning',
+      ({ report }) => {
+        report('c1', [{ code: 'config-warning' }])
+      },
+    ],
+    [
+      'ok',
+      'an earlier report on another server',
+      ({ report }) => {
+        report('c1', [{}], 's2', 5000)
+      },
+    ],
+    ['ok', 'an agent that has left', ({ catalog }) => catalog.execute(memberLeft(idOf('c1'), hours(1)))],
+    [
+      'ok',
+      'a degraded service',
+      ({ instance }) => Promise.all([instance('x', 'a', 'critical'), instance('y', 'a', 'passing')]),
+    ],
+    ['ok', 'maintenance', ({ instance }) => instance('x', 'a', 'critical', '_service_maintenance:a')],
+    ['unknown', 'an agent without a report', ({ join }) => join('c2')],
+    ['unknown', 'a restarting agent', ({ catalog }) => catalog.execute(memberRestarting(idOf('c1'), absence))],
+    ['unknown', 'a server of an earlier release', ({ responses }) => responses.set(idOf('s2'), undefined)],
+    [
+      'failing',
+      'a later report on another server',
+      ({ report }) => {
+        report('c1', [{}], 's2')
+      },
+    ],
+    [
+      'failing',
+      'a pending restart',
+      ({ report }) => {
+        report('c1', [{ code: 'restart-required' }])
+      },
+    ],
+    [
+      'failing',
+      'any error',
+      ({ report }) => {
+        report('c1', [{ code: 'disk-full' }])
+      },
+    ],
+    ['failing', 'a failed agent', ({ catalog }) => catalog.execute(membersFailed([idOf('c1')], hours(1)))],
+    ['failing', 'a server that does not respond', ({ responses }) => responses.delete(idOf('s2'))],
+    ['failing', 'a voter that is no member', ({ voters }) => voters.push({ id: idOf('s4'), node: 's4' })],
+    ['failing', 'a service that is down', ({ instance }) => instance('x', 'a', 'critical')],
+  ]
+  for (const [expected, name, change] of table) {
+    const fleet = await newFleet(t)
+    await fleet.join('c1')
+    fleet.report('c1', [], 's1', 1000)
+    await change(fleet)
+    t.equal((await fleet.status()).State, expected, name)
+  }
+})
+
+t.test('what a token may not read is unknown to it, and is not named', async t => {
+  const { responses, join, report, instance, status } = await newFleet(t)
+  await join('client')
+  report('client', [{}])
+  await instance('x', 'payments', 'critical')
+  t.match(await status(callerAllowed()), { State: 'unknown', Filtered: true, Backups: { State: 'unknown' } })
+  const withoutAgent = await status(callerAllowed('node:read:*'))
+  t.match(withoutAgent, { State: 'unknown', Agents: { Unknown: [{ Code: 'denied' }] }, Summary: { Files: 'unknown' } })
+  t.notMatch(JSON.stringify(withoutAgent), /a\.json|payments/)
+  t.match((await status(callerAllowed('agent:read:client'))).Problems, [{ Message: 'a.json:4 is invalid' }])
+  responses.delete(idOf('s2'))
+  const anonymous = await status(callerAllowed())
+  t.match(anonymous.Summary.Servers, 'A server does not respond.')
+  t.notMatch(JSON.stringify(anonymous), /s\d|client|a\.json|payments/)
+})
