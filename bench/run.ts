@@ -39,6 +39,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   encrypt: () => import('./encrypt.js'),
   page: () => import('./web-ui.js'),
   scale: () => import('./scale.js'),
+  status: () => import('./status.js'),
   overload: () => import('./overload.js'),
   growth: () => import('./growth.js'),
   outages: () => import('./outages.js'),

@@ -12,6 +12,7 @@ export type FleetCommand =
   | { readonly type: 'query' }
   | { readonly type: 'status' }
   | { readonly type: 'relapses' }
+  | { readonly type: 'problem' }
 
 export interface FleetResponse {
   readonly id: number

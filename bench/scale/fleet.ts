@@ -76,6 +76,11 @@ export class Fleet {
     return this.#count('relapses')
   }
 
+  /** Makes every agent report the same invalid file. */
+  async addProblem(): Promise<void> {
+    await this.#count('problem')
+  }
+
   async close(): Promise<void> {
     this.#stopReports()
     const running = this.#processes.filter(child => child.kill('SIGKILL'))
@@ -83,7 +88,7 @@ export class Fleet {
     fs.rmSync(this.#directory, { recursive: true, force: true })
   }
 
-  async #count(type: 'query' | 'status' | 'relapses'): Promise<number> {
+  async #count(type: 'query' | 'status' | 'relapses' | 'problem'): Promise<number> {
     const failures = await Promise.all(this.#processes.map(child => this.#send(child, { type })))
     return failures.reduce((sum, one) => sum + one, 0)
   }

@@ -99,6 +99,11 @@ function takeRelapses(): number {
 async function run(command: FleetCommand): Promise<number> {
   if (command.type === 'status') return [...agents.values()].filter(one => !isConnected(one)).length
   if (command.type === 'relapses') return takeRelapses()
+  if (command.type === 'problem') {
+    const problem = { code: 'config-error', subject: '/etc/muster/shop.json5:4', cause: '', remedy: '' } as const
+    for (const { problems } of agents.values()) problems.add(() => [problem])
+    return 0
+  }
   if (command.type === 'query') {
     let failures = 0
     for (const [number, daemon] of [...agents]) if (!(await resolves(number, daemon)) && agents.has(number)) failures++

@@ -1,0 +1,50 @@
+import { program } from '../test/support/agent-process.js'
+import { Cluster, populate } from '../test/support/cluster.js'
+import { until } from '../test/support/until.js'
+import type { FleetStatus } from '../src/model/fleet-status.js'
+import { run as runProgram } from '../test/support/run.js'
+import { Fleet } from './scale/fleet.js'
+import { commandOf } from './support/launch.js'
+import { row } from './support/row.js'
+import { createApplicationToken, securedSettings } from './support/secured.js'
+
+const rounds = 15
+
+/** Times `muster status` with encryption and ACLs. Each simulated agent has ten services, and reports a problem. */
+export async function run(agents = 2500): Promise<void> {
+  const cluster = new Cluster()
+  let fleet: Fleet | undefined
+  try {
+    // All simulated agents connect from one address. Hundreds share an event loop, which slows their handshakes.
+    const limits = { rpc_max_conns_per_client: 0, rpc_handshake_timeout: '30s' }
+    const conf = { 'agent.json': { ...securedSettings, limits } }
+    await populate(cluster, { servers: 3, flags: ['-log-level=warn'], conf, command: commandOf(program) })
+    const server = await cluster.leader()
+    fleet = new Fleet(agents, cluster.servers, (await createApplicationToken(server)).SecretID)
+    await fleet.start(agents)
+    await fleet.addProblem()
+    await until(
+      'all have reported',
+      async () => (await server.get<FleetStatus>('/v1/status/fleet')).Agents.Differing === agents,
+    )
+    const times = { status: [] as number[], version: [] as number[] }
+    for (let round = 0; round < rounds; round++)
+      for (const [command, expected] of [
+        ['status', 2],
+        ['version', 0],
+      ] as const) {
+        const startedAt = performance.now()
+        const { code, err } = await runProgram(process.execPath, [program, command], {
+          env: { MUSTER_HTTP_ADDR: server.url },
+        })
+        if (code !== expected) throw new Error(`${command} exited with ${code}: ${err}`)
+        times[command].push(Math.round(performance.now() - startedAt))
+      }
+    const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[rounds >> 1]
+    const notes = `slowest ${Math.max(...times.status)} ms; muster version: ${median(times.version)} ms`
+    row('status', `muster status, ${agents} agents that all report a problem`, `${median(times.status)} ms`, notes)
+  } finally {
+    await fleet?.close()
+    await cluster.close()
+  }
+}
