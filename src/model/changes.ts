@@ -54,6 +54,8 @@ export interface ChangeEntry extends Change {
   /** The method and route, without the rest of the path. */
   readonly Request?: string | undefined
   readonly Actor?: ChangeActor | undefined
+  /** The reader may not see the actor. Only in responses. */
+  readonly ActorHidden?: true | undefined
   /** The store did not confirm the write, which may have been applied all the same. */
   readonly Uncertain?: true | undefined
   /** This change repeats so often that the next ones are summarized. */

@@ -18,6 +18,8 @@ import { ServicePage } from './pages/service.js'
 import { Services } from './pages/services.js'
 import { Sessions } from './pages/sessions.js'
 import { Templates } from './pages/templates.js'
+import { ChangesPage } from './pages/changes.js'
+import { LoginGate } from './pages/acl/login-gate.js'
 
 type Page = (name: string) => ComponentChildren
 
@@ -26,6 +28,7 @@ const pages = {
   overview: () => <Overview />,
   services: name => (name === '' ? <Services /> : <ServicePage name={name} />),
   nodes: name => (name === '' ? <Nodes /> : <NodePage name={name} />),
+  changes: () => <ChangesPage />,
   kv: () => <KeyValue />,
   sessions: () => <Sessions />,
   queries: () => <Queries />,
@@ -65,7 +68,7 @@ export function App() {
         </div>
       )}
       <main id="main" tabIndex={-1}>
-        {pages[current](name)}
+        {current === 'access' ? pages.access() : <LoginGate>{pages[current](name)}</LoginGate>}
       </main>
       <Footer />
       <KeyboardShortcuts />

@@ -17,6 +17,7 @@ export const texts = {
     overview: 'Overview',
     services: 'Services',
     nodes: 'Nodes',
+    changes: 'Changes',
     kv: 'Key/value',
     sessions: 'Sessions',
     queries: 'Queries',
@@ -52,16 +53,21 @@ export const texts = {
   remove: 'Delete',
   ago: (time: string) => `${time} ago`,
   units: { second: 's', minute: 'min', hour: 'h', day: 'd' },
-  status: { passing: 'passing', warning: 'warning', critical: 'critical' },
+  status: { passing: 'passing', warning: 'warning', critical: 'critical', maintenance: 'maintenance' },
   count,
   changes: {
     title: 'Changes in the last 24 hours',
     table: 'Changes, newest first',
     columns: ['When', 'What', 'Change', 'Cause'],
     none: 'Nothing has changed.',
-    more: 'For earlier changes, run muster changes.',
+    noMatch: 'No changes that you may read match.',
+    more: 'Show earlier changes',
+    truncated: 'Earlier changes are not shown. Narrow the selection, or set "Until".',
+    zone: (zone: string) => `Times are in ${zone}.`,
+    filters: { service: 'Service', node: 'Node', since: 'Since', until: 'Until' },
     unavailable: 'The change log is not available.',
-    unresponsive: (servers: string) => `The changes that ${servers} recorded are missing: no response.`,
+    unresponsive: (servers: string) =>
+      `No response from ${servers}. Changes recorded there are missing unless another server has copied them.`,
   },
   sync: {
     denied: (kind: string, id: string, permission: string) =>
@@ -88,8 +94,8 @@ export const texts = {
     instances: (number: number) => count(number, 'instance'),
     shown: (shown: number, all: number) =>
       shown === all ? count(all, 'service') : `${shown.toLocaleString('en')} of ${count(all, 'service')}`,
-    health: (passing: number, warning: number, critical: number) =>
-      `${count(passing, 'check')} passing, ${warning} warning, ${critical} critical`,
+    healthy: (healthy: number, all: number) => `${healthy} of ${all} healthy`,
+    inMaintenance: (number: number) => `${number} in maintenance`,
     noChecks: 'no checks',
   },
   service: {
@@ -118,7 +124,8 @@ export const texts = {
     maintain: 'Start maintenance',
     maintained: 'End maintenance',
     maintainReason: 'Maintenance enabled from the web UI',
-    maintainHint: 'Excludes it from query results until you end maintenance',
+    maintainHint: 'It is left out of DNS and of queries for healthy instances until you end the maintenance.',
+    reason: 'Reason',
     deregister: 'Deregister',
     deregisterConfirm: (id: string) => `Deregister ${id}?`,
     deregisterDetail: 'It was registered through the API and stays removed until it is registered again.',

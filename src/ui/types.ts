@@ -4,6 +4,9 @@
 
 export type Status = 'passing' | 'warning' | 'critical'
 
+/** The API reports maintenance mode as a critical check. The UI shows it as a state of its own. */
+export type HealthState = Status | 'maintenance'
+
 /** An entry of `/v1/internal/ui/services`. */
 export interface ServiceSummary {
   readonly Name: string
@@ -11,6 +14,8 @@ export interface ServiceSummary {
   readonly Nodes: readonly string[]
   readonly ExternalSources: readonly string[]
   readonly InstanceCount: number
+  /** Servers before 0.5.0 count only checks. */
+  readonly Instances?: Readonly<Record<'Healthy' | 'Passing' | 'Warning' | 'Critical' | 'Maintenance', number>>
   readonly ChecksPassing: number
   readonly ChecksWarning: number
   readonly ChecksCritical: number
@@ -177,6 +182,31 @@ export interface AgentProblem {
   readonly Since?: string
   readonly File?: string
   readonly Line?: number
+}
+
+export interface AgentGroupJson {
+  readonly Code: string
+  readonly Message: string
+  readonly Nodes: readonly string[]
+  readonly Since?: string
+  readonly Severity?: 'error' | 'warning'
+}
+
+export interface AffectedServiceJson {
+  readonly Name: string
+  readonly State: 'down' | 'degraded' | 'maintenance'
+  readonly Message: string
+  readonly Check?: Pick<CheckJson, 'Node' | 'CheckID' | 'Output'> & { readonly Since?: string }
+}
+
+/** `/v1/status/fleet` */
+export interface FleetJson {
+  readonly Summary: Readonly<Record<string, string>>
+  readonly Servers: { readonly Unhealthy: readonly { readonly Node: string; readonly Status: string }[] }
+  readonly Agents: { readonly Unknown: readonly AgentGroupJson[] }
+  readonly Problems: readonly AgentGroupJson[]
+  readonly Services: { readonly Affected: readonly AffectedServiceJson[] }
+  readonly Filtered: boolean
 }
 
 /** `/v1/agent/sync` */

@@ -69,6 +69,7 @@ t.test('a token sees only the changes that it may read, and the actor only with 
   await served.put('/v1/catalog/deregister', { Node: 'a' }, { headers })
   const visible = await changes(served, '', reader.secret)
   t.strictSame(lines(visible), ['a registered', 'web on a registered', 'a deregistered'])
+  t.match(visible.Changes[0], { ActorHidden: true, Message: /the caller is hidden without acl:read$/ })
   t.notMatch(JSON.stringify(visible.Changes), /"db"|deploy|127\.0\.0\.1|n1/)
   t.strictSame(lines(await changes(served, 'service=db', reader.secret)), [], 'nor which node had another service')
   t.equal((await changes(served, 'limit=3', reader.secret)).Truncated, false)

@@ -7,6 +7,7 @@ import { manyServices } from './stories/many.js'
 import { allPages } from './stories/pages.js'
 import { belowPath } from './stories/proxy.js'
 import { startBrowser } from './support/browser.js'
+import { fleet } from './stories/fleet.js'
 
 // The tests share a browser, since starting it takes longer than any of them.
 const browser = await startBrowser(t)
@@ -15,6 +16,9 @@ void t.test('the web UI updates as files change, a service fails and the agent r
   filesAndAgent(t, browser),
 )
 void t.test('the web UI reports a service that is overridden through the API', t => overriddenService(t, browser))
+void t.test("the web UI shows other machines' problems, maintenance and the datacenter's changes", t =>
+  fleet(t, browser),
+)
 void t.test('the web UI shows Docker services, invalid labels and a Docker outage', t => containers(t, browser))
 void t.test("the web UI's KV editor reports a concurrent change to the edited key", t => keyConflict(t, browser))
 void t.test('the web UI shows declared keys as read-only, and the origins of keys and queries', t =>

@@ -74,7 +74,7 @@ export class ChangeFilter {
       ...(entry.Kind === 'gap' && entry.Node !== undefined && { Node: this.serverName(entry.Node) }),
       Services: entry.Services?.filter(name => authorizer.allows('service', 'read', name)),
       Detail: visibleDetail(entry, authorizer),
-      Actor: this.#allows('acl') ? entry.Actor : undefined,
+      ...(entry.Actor !== undefined && !this.#allows('acl') && { Actor: undefined, ActorHidden: true }),
     }
   }
 

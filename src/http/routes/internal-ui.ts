@@ -15,6 +15,7 @@ import { checkJson, healthEntryJson, nodeServiceJson } from '../serializers/cata
 import { jsonList } from '../response/body-serializer.js'
 import { localityJson } from '../../model/catalog/locality.js'
 import type { Fragments } from '../serializers/fragments.js'
+import { instanceCounts } from '../../fleet/index.js'
 
 /** `/v1/internal/ui/*`: aggregated node, service and session data for the web UI. */
 export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -41,17 +42,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
       handler: request => node(deps, request),
     },
   },
-  {
-    path: '/v1/internal/ui/services',
-    accepts: 'forwarded',
-    GET: {
-      summary: 'List service summaries',
-      parameters: { ...filter, ...waiting },
-      requires: 'nothing',
-      filtersBy: ['node', 'service'],
-      handler: request => services(deps, request),
-    },
-  },
+  servicesRoute(deps),
   countsRoute(deps),
   {
     path: '/v1/internal/ui/sessions',
@@ -78,6 +69,19 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
     },
   },
 ]
+
+const servicesRoute = (deps: RouteDeps): Route => ({
+  path: '/v1/internal/ui/services',
+  accepts: 'forwarded',
+  GET: {
+    summary: 'List service summaries',
+    details: '`Instances` counts the instances by state. `Healthy` are those whose checks let DNS list them.',
+    parameters: { ...filter, ...waiting },
+    requires: 'nothing',
+    filtersBy: ['node', 'service'],
+    handler: request => services(deps, request),
+  },
+})
 
 const countsRoute = (deps: RouteDeps): Route => ({
   path: '/v1/internal/ui/counts',
@@ -185,7 +189,7 @@ function node(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
 function services(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { catalog, reads, settings, filterWork } = deps
   const filter = itemFilter(request.query, 'healthEntry', filterWork)
-  const { datacenter } = settings()
+  const { datacenter, dns } = settings()
   return reads.respond(request, {
     topic: catalog.topics.all(),
     coarse: true,
@@ -208,7 +212,11 @@ function services(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
           for (const { name, instance } of chosen) {
             addTo(byName, name, instance)
           }
-          return builtJson(JSON.stringify([...byName].map(([name, instances]) => summary(name, instances, datacenter))))
+          return builtJson(
+            JSON.stringify(
+              [...byName].map(([name, instances]) => summary(name, instances, datacenter, dns.onlyPassing)),
+            ),
+          )
         },
       )
     },
@@ -216,7 +224,7 @@ function services(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
 }
 
 /** Summarizes a service's instances. A node check counts once, however many instances run on the node. */
-function summary(name: string, instances: readonly Instance[], datacenter: string) {
+function summary(name: string, instances: readonly Instance[], datacenter: string, onlyPassing: boolean) {
   const checks = new Map<string, Check>(
     instances.flatMap(one => one.checks.map(check => [`${check.node}\0${check.id}`, check] as const)),
   )
@@ -225,6 +233,7 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
     instances.map(({ service }) => service.meta?.['external-source'] ?? '').filter(source => source !== ''),
   )
   const kind = instances[0]?.service.kind ?? ''
+  const { healthy, passing, warning, critical, maintenance } = instanceCounts(instances, onlyPassing)
   return {
     ...(kind !== '' && { Kind: kind }),
     Name: name,
@@ -233,6 +242,7 @@ function summary(name: string, instances: readonly Instance[], datacenter: strin
     Nodes: [...new Set(instances.map(one => one.node.node))],
     ExternalSources: [...sources],
     InstanceCount: instances.length,
+    Instances: { Healthy: healthy, Passing: passing, Warning: warning, Critical: critical, Maintenance: maintenance },
     ChecksPassing: count('passing'),
     ChecksWarning: count('warning'),
     ChecksCritical: count('critical'),

@@ -32,6 +32,7 @@ function messageOf(entry: ChangeEntry): string {
     isStatus ? `check ${JSON.stringify(Name)}${Detail === undefined ? '' : `: ${Detail}`}` : Detail,
     Reason,
     Request === undefined ? undefined : `by ${Actor === undefined ? '' : actorText(Actor)}${Request}`,
+    Request !== undefined && entry.ActorHidden ? 'the caller is hidden without acl:read' : undefined,
     Date.parse(Since) > 0 ? `changes since ${Since} may be missing` : undefined,
     entry.Uncertain && 'the write was not confirmed, and may not have been applied',
     entry.Frequent && 'this repeats often, so the next ones are summarized',

@@ -32,13 +32,12 @@ export function useAction(): {
 interface ActionProps {
   readonly label: string
   readonly work: () => Promise<unknown>
-  readonly hint?: string
   /** If set, asks for confirmation first. */
   readonly confirmation?: { readonly title: string; readonly detail: ComponentChildren }
 }
 
 /** A button that runs an API action and shows its error. */
-export function Action({ label, work, hint, confirmation }: ActionProps) {
+export function Action({ label, work, confirmation }: ActionProps) {
   const { isBusy, failure, run } = useAction()
   const [isConfirming, setConfirming] = useState(false)
   return (
@@ -47,7 +46,6 @@ export function Action({ label, work, hint, confirmation }: ActionProps) {
         type="button"
         class={confirmation === undefined ? '' : 'danger'}
         disabled={isBusy}
-        title={hint}
         onClick={() => {
           if (confirmation === undefined) void run(work)
           else setConfirming(true)

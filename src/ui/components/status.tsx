@@ -1,14 +1,21 @@
-import type { CheckJson, Status } from '../types.js'
+import type { CheckJson, HealthState } from '../types.js'
 import { texts } from '../texts.js'
 
-const shapes: Readonly<Record<Status, string>> = {
+const shapes: Readonly<Record<HealthState, string>> = {
   passing: 'M8 1a7 7 0 1 1 0 14A7 7 0 0 1 8 1m3.200 4.300L7 9.500 4.900 7.400 3.800 8.500 7 11.700l5.300-5.300z',
   warning: 'M8 1.500 15.200 14.500H.800zM7.200 6v4.200h1.600V6zm0 5.200v1.600h1.600v-1.600z',
   critical: 'M1.500 1.500h13v13h-13zM5 3.900 3.900 5l3 3-3 3L5 12.100l3-3 3 3 1.100-1.100-3-3 3-3L11 3.900l-3 3z',
+  maintenance: 'M8 1a7 7 0 1 1 0 14A7 7 0 0 1 8 1M5.400 5v6h1.800V5zm3.400 0v6h1.800V5z',
 }
 
 /** Shows a status as an icon, color and label. With `iconOnly`, only screen readers get the label. */
-export function StatusMark({ status, iconOnly = false }: { readonly status: Status; readonly iconOnly?: boolean }) {
+export function StatusMark({
+  status,
+  iconOnly = false,
+}: {
+  readonly status: HealthState
+  readonly iconOnly?: boolean
+}) {
   return (
     <span class={`status ${status}`}>
       <svg viewBox="0 0 16 16" width="14" height="14" aria-hidden="true">
@@ -19,26 +26,29 @@ export function StatusMark({ status, iconOnly = false }: { readonly status: Stat
   )
 }
 
-/** Returns the worst status of the checks; passing if there are none. */
-export const worst = (checks: readonly Pick<CheckJson, 'Status'>[]): Status =>
-  (['critical', 'warning'] as const).find(status => checks.some(one => one.Status === status)) ?? 'passing'
+/** Worst first. */
+export const healthStates = ['critical', 'warning', 'maintenance', 'passing'] as const
 
-interface Counts {
-  readonly passing: number
-  readonly warning: number
-  readonly critical: number
-}
+type CheckState = Pick<CheckJson, 'CheckID' | 'Status'>
 
-/** A bar of check counts by status. Segments differ in pattern as well as color. */
-export function HealthBar({ passing, warning, critical }: Counts) {
-  const all = passing + warning + critical
-  if (all === 0) return <span class="faint">{texts.services.noChecks}</span>
+export const stateOf = ({ CheckID, Status }: CheckState): HealthState =>
+  Status === 'critical' && /^_(node_maintenance$|service_maintenance:)/.test(CheckID) ? 'maintenance' : Status
+
+/** Returns the state of an instance with these checks. Checks are expected to fail during maintenance. */
+export const worst = (checks: readonly CheckState[]): HealthState =>
+  (['maintenance', 'critical', 'warning'] as const).find(state => checks.some(one => stateOf(one) === state))
+  ?? 'passing'
+
+/** A bar of instances or checks by state. Segments differ in pattern as well as color. */
+export function HealthBar({ noun, count }: { readonly noun: string; readonly count: (state: HealthState) => number }) {
+  const states = healthStates.filter(state => count(state) > 0)
+  if (states.length === 0) return <span class="faint">{texts.services.noChecks}</span>
+  const label = states.map(state => `${texts.count(count(state), noun)}: ${texts.status[state]}`).join(', ')
   return (
-    <span class="health" role="img" aria-label={texts.services.health(passing, warning, critical)}>
-      {Object.entries({ critical, warning, passing }).map(
-        ([status, number]) =>
-          number > 0 && <i key={status} class={status} style={{ width: `${(100 * number) / all}%` }} />,
-      )}
+    <span class="health" role="img" aria-label={label} title={label}>
+      {states.map(state => (
+        <i key={state} class={state} style={{ flexGrow: count(state) }} />
+      ))}
     </span>
   )
 }

@@ -37,3 +37,7 @@ export function clockText(at: number): string {
   const isToday = time.toDateString() === new Date().toDateString()
   return isToday ? time.toLocaleTimeString() : time.toLocaleString()
 }
+
+/** Formats a time in the browser's zone, as `2026-01-31T03:12:04`. */
+export const localTimestamp = (time: Date): string =>
+  new Date(time.getTime() - time.getTimezoneOffset() * 60_000).toISOString().slice(0, 19)

@@ -1,10 +1,12 @@
+import { useEffect, useRef } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { Table } from '../components/table.js'
-import { Ago } from '../components/time.js'
+import { localTimestamp } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import type { Live } from '../live/live.js'
-import { datacenter } from '../route.js'
+import { datacenter, linkTo, queryParam, setQueryParam } from '../route.js'
 import { texts } from '../texts.js'
+import { LoadedData } from '../components/loaded-data.js'
 
 interface ChangesJson {
   readonly Changes: readonly Readonly<Record<'Time' | 'Subject' | 'Action' | 'Message', string>>[]
@@ -31,23 +33,94 @@ export function Changes({
   return (
     <section aria-labelledby="changes">
       <h2 id="changes">{words.title}</h2>
-      {response.state === 'ready' ? <ChangeTable {...response.data} /> : <p class="faint">{words.unavailable}</p>}
+      {response.state === 'ready' ? (
+        <ChangeTable {...response.data} none={words.none} />
+      ) : (
+        <p class="faint">{words.unavailable}</p>
+      )}
+      <p>
+        <a href={linkTo(['changes'], { [kind]: name })}>{words.more}</a>
+      </p>
     </section>
   )
 }
 
-function ChangeTable({ Changes: changes, Truncated, Unresponsive }: ChangesJson) {
+const refreshMs = 5000
+
+/** The changes of the datacenter, newest first. */
+export function ChangesPage() {
+  const selection = Object.fromEntries(Object.keys(words.filters).map(name => [name, queryParam(name)]))
+  const path = withQuery('/v1/changes', { ...selection, limit: '200', dc: datacenter.value })
+  // A search can read the whole log, so it is repeated only when there is a new change.
+  const newest = useData<ChangesJson>(
+    withQuery('/v1/changes', { ...selection, since: '1m', until: '', limit: '1', dc: datacenter.value }),
+    '',
+    refreshMs,
+  )
+  const version =
+    newest.state === 'ready' ? [newest.data.Changes[0]?.Time, ...newest.data.Unresponsive].join() : newest.state
+  const response = useData<ChangesJson>(newest.state === 'loading' ? undefined : path, version)
+  return (
+    <>
+      <h1>{texts.menu.changes}</h1>
+      <div class="filters">
+        {Object.entries(words.filters).map(([name, label]) => (
+          <Filter key={name} name={name} label={label} />
+        ))}
+      </div>
+      <p class="sum">{words.zone(new Intl.DateTimeFormat().resolvedOptions().timeZone)}</p>
+      <LoadedData of={response}>
+        {data => (
+          <>
+            <ChangeTable {...data} none={words.noMatch} />
+            {data.Truncated && <p class="faint">{words.truncated}</p>}
+          </>
+        )}
+      </LoadedData>
+    </>
+  )
+}
+
+/** The URL has times in UTC, so that a shared link means the same in every zone. */
+function Filter({ name, label }: { readonly name: string; readonly label: string }) {
+  const isTime = name === 'since' || name === 'until'
+  const value = queryParam(name)
+  const input = useRef<HTMLInputElement>(null)
+  // Setting the value on every render would discard what the user is typing.
+  useEffect(() => {
+    const time = new Date(value)
+    if (input.current === null || input.current === document.activeElement) return
+    input.current.value = isTime && !Number.isNaN(time.getTime()) ? localTimestamp(time) : value
+  }, [value])
+  return (
+    <label class="field">
+      {label}
+      <input
+        ref={input}
+        {...(isTime ? { type: 'datetime-local', max: '9999-12-31T23:59' } : { type: 'text' })}
+        autocomplete="off"
+        onChange={({ currentTarget: { value: typed } }) => {
+          setQueryParam(name, isTime && typed !== '' ? new Date(typed).toISOString() : typed.trim())
+        }}
+      />
+    </label>
+  )
+}
+
+function ChangeTable({ Changes: changes, Unresponsive, none }: ChangesJson & { readonly none: string }) {
   return (
     <>
       {Unresponsive.length > 0 && <p class="notice">{words.unresponsive(Unresponsive.join(', '))}</p>}
       {changes.length === 0 ? (
-        <p class="faint">{words.none}</p>
+        Unresponsive.length === 0 && <p class="faint">{none}</p>
       ) : (
         <Table label={words.table} columns={words.columns} stacks>
           {changes.toReversed().map(({ Time, Subject, Action, Message }, at) => (
             <tr key={at}>
               <td>
-                <Ago at={Time} />
+                <time dateTime={Time} title={Time}>
+                  {localTimestamp(new Date(Time)).replace('T', ' ')}
+                </time>
               </td>
               <td>{Subject}</td>
               <td>{Action}</td>
@@ -56,7 +129,6 @@ function ChangeTable({ Changes: changes, Truncated, Unresponsive }: ChangesJson)
           ))}
         </Table>
       )}
-      {Truncated && <p class="faint">{words.more}</p>}
     </>
   )
 }

@@ -1,6 +1,6 @@
 import { withQuery } from '../api.js'
 import { datacenter } from '../route.js'
-import { StatusMark } from '../components/status.js'
+import { stateOf, StatusMark } from '../components/status.js'
 import { Ago, clockText } from '../components/time.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
@@ -72,7 +72,7 @@ function CheckDetails({
   return (
     <>
       <div class="check">
-        <StatusMark status={Status} />
+        <StatusMark status={stateOf({ CheckID, Status })} />
         <strong>{isAgentCheck ? words.ofNode : Name}</strong>
         <span class="faint">
           {Type} {!['', '0s'].includes(Interval) && words.every(Interval)}

@@ -3,13 +3,14 @@ import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
 import { Action } from '../components/action.js'
 import { OriginLink } from '../components/origin.js'
-import { StatusMark, worst } from '../components/status.js'
+import { stateOf, StatusMark, worst } from '../components/status.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
 import { Checks, TagChecks } from './checks.js'
 import { Overrides } from './overrides.js'
 import { useState } from 'preact/hooks'
+import { MaintenanceButton } from './maintenance.js'
 
 const { service: words } = texts
 
@@ -24,6 +25,7 @@ interface InstanceProps {
 export function InstanceDetails({ instance: { Node, Service, Checks: checks }, isOpen, agent }: InstanceProps) {
   const [open, setOpen] = useState(isOpen)
   const address = Service.Address === '' ? Node.Address : Service.Address
+  const reason = checks.find(check => stateOf(check) === 'maintenance')?.Notes
   return (
     <details
       class="instance"
@@ -39,6 +41,7 @@ export function InstanceDetails({ instance: { Node, Service, Checks: checks }, i
           {address}:{Service.Port}
         </code>
         <span>{words.onNode(Node.Node)}</span>
+        {reason !== undefined && <span class="faint">{reason}</span>}
       </summary>
       {open && <Contents instance={{ Node, Service, Checks: checks }} agent={agent} />}
     </details>
@@ -160,18 +163,10 @@ function Actions({
 }) {
   const id = encodeURIComponent(service.ID)
   const isMaintained = checks.some(({ CheckID }) => CheckID === `_service_maintenance:${service.ID}`)
-  const maintenance = withQuery(`/v1/agent/service/maintenance/${id}`, {
-    node,
-    enable: String(!isMaintained),
-    reason: isMaintained ? '' : words.maintainReason,
-  })
+  const maintenance = withQuery(`/v1/agent/service/maintenance/${id}`, { node })
   return (
     <div class="buttons">
-      <Action
-        label={isMaintained ? words.maintained : words.maintain}
-        hint={words.maintainHint}
-        work={() => request('PUT', maintenance)}
-      />
+      <MaintenanceButton path={maintenance} isEnabled={isMaintained} labels={words} />
       {service.Origin === 'api' ? (
         <Action
           label={words.deregister}

@@ -32,7 +32,7 @@ interface MembersProps {
 }
 
 /** Returns a member's node name, without the datacenter suffix of WAN names such as `n1.dc2`. */
-export function nodeOf({ Name, Tags: { dc = '' } }: MemberJson, isWan: boolean): string {
+function nodeOf({ Name, Tags: { dc = '' } }: MemberJson, isWan: boolean): string {
   return isWan && Name.endsWith(`.${dc}`) ? Name.slice(0, -dc.length - 1) : Name
 }
 

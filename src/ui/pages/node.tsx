@@ -1,7 +1,6 @@
-import { request, withQuery } from '../api.js'
+import { withQuery } from '../api.js'
 import { queryParam, datacenter, linkTo } from '../route.js'
 import { useLive } from '../live/live.js'
-import { Action } from '../components/action.js'
 import { LoadedData, Empty } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { StatusMark, worst } from '../components/status.js'
@@ -9,6 +8,7 @@ import { texts } from '../texts.js'
 import type { CheckJson, AgentSelfJson, NodeDetailsJson } from '../types.js'
 import { Changes } from './changes.js'
 import { Checks } from './checks.js'
+import { MaintenanceButton } from './maintenance.js'
 
 const { nodes: words } = texts
 
@@ -75,13 +75,9 @@ export function NodePage({ name }: { readonly name: string }) {
 /** Applies only to this agent's node; other nodes are put into maintenance through their own agents. */
 function Maintenance({ checks }: { readonly checks: readonly CheckJson[] }) {
   const isMaintained = checks.some(({ CheckID }) => CheckID === '_node_maintenance')
-  const path = withQuery('/v1/agent/maintenance', {
-    enable: String(!isMaintained),
-    reason: isMaintained ? '' : texts.service.maintainReason,
-  })
   return (
     <div class="buttons">
-      <Action label={isMaintained ? words.maintained : words.maintain} work={() => request('PUT', path)} />
+      <MaintenanceButton path="/v1/agent/maintenance" isEnabled={isMaintained} labels={words} />
     </div>
   )
 }

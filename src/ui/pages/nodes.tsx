@@ -5,9 +5,9 @@ import { useLive, type Live } from '../live/live.js'
 import { LoadedData, Empty, EmptyResult } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
-import { HealthBar, StatusMark, worst } from '../components/status.js'
+import { HealthBar, healthStates, stateOf, StatusMark, worst } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { MemberJson, Status, NodeDetailsJson } from '../types.js'
+import type { HealthState, MemberJson, NodeDetailsJson } from '../types.js'
 import { Members } from './members.js'
 
 const { nodes: words } = texts
@@ -32,8 +32,11 @@ function NodeList({ all, of }: { readonly all: readonly NodeDetailsJson[]; reado
   const sorted = useMemo(
     () =>
       all
-        .map(node => ({ node, status: worst(node.Checks) }))
-        .sort((a, b) => order.indexOf(a.status) - order.indexOf(b.status) || (a.node.Node < b.node.Node ? -1 : 1)),
+        .map(node => ({ node, status: nodeState(node) }))
+        .sort(
+          (a, b) =>
+            healthStates.indexOf(a.status) - healthStates.indexOf(b.status) || (a.node.Node < b.node.Node ? -1 : 1),
+        ),
     [all],
   )
   const found = sorted.filter(({ node }) => matches(search, node.Node, node.Address))
@@ -60,21 +63,26 @@ function NodeList({ all, of }: { readonly all: readonly NodeDetailsJson[]; reado
   )
 }
 
-const order: readonly Status[] = ['critical', 'warning', 'passing']
+/** The maintenance of one service does not hide the failure of another. */
+function nodeState({ Checks }: NodeDetailsJson): HealthState {
+  const failing = Checks.filter(({ Status }) => Status !== 'passing')
+  const states = failing.map(({ ServiceID }) => worst(failing.filter(one => ['', ServiceID].includes(one.ServiceID))))
+  return healthStates.find(state => states.includes(state)) ?? 'passing'
+}
 
 function Row({
   node: { Node, Address, Services, Checks },
   status,
 }: {
   readonly node: NodeDetailsJson
-  readonly status: Status
+  readonly status: HealthState
 }) {
-  const count = (checkStatus: Status): number => Checks.filter(one => one.Status === checkStatus).length
+  const count = (state: HealthState): number => Checks.filter(one => stateOf(one) === state).length
   return (
     <a class="row node" href={linkTo(['nodes', Node])} data-row>
       <StatusMark status={status} iconOnly />
       <strong>{Node}</strong>
-      <HealthBar passing={count('passing')} warning={count('warning')} critical={count('critical')} />
+      <HealthBar noun="check" count={count} />
       <span class="count">{words.services(Services.length)}</span>
       <code>{Address}</code>
     </a>

@@ -1,23 +1,32 @@
+import { useState } from 'preact/hooks'
 import { withQuery } from '../api.js'
 import { datacenter, linkTo } from '../route.js'
-import { useLive } from '../live/live.js'
+import { useLive, type Live } from '../live/live.js'
 import { LoadedData } from '../components/loaded-data.js'
-import { token } from '../session.js'
+import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { AgentProblem, CheckJson, AgentConfigJson, MemberJson, ServiceSummary } from '../types.js'
+import type {
+  AgentProblem,
+  CheckJson,
+  AgentConfigJson,
+  AgentSelfJson,
+  FleetJson,
+  MemberJson,
+  ServiceSummary,
+} from '../types.js'
 import { Members, type ServerHealthJson } from './members.js'
-import { Problems, problemsOf } from './problems.js'
+import { Problems, problemsOf, type ProblemItem } from './problems.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
+import { fleetProblems } from './fleet-problems.js'
 
 const { overview } = texts
 
-/** Maximum checks listed individually; the rest are only counted. */
-const maxChecks = 50
+/** Rows that are listed at first. */
+const maxRows = 50
+const refreshMs = 3000
 
 /** `/v1/operator/autopilot/health` */
 interface ClusterHealth {
-  /** Number of servers that can fail before writes stop. */
-  readonly FailureTolerance: number
   readonly Servers: readonly ServerHealthJson[]
 }
 
@@ -27,77 +36,106 @@ interface Totals {
   readonly Checks: number
 }
 
-/** Shows problems, counts and members. For another datacenter, shows what its servers know. */
+/** Shows the status of the fleet, its problems, counts and members. */
 export function Overview() {
   const inDatacenter = { dc: datacenter.value }
   const isRemoteDatacenter = datacenter.value !== ''
-  const critical = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/critical', inDatacenter))
-  const warning = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/warning', inDatacenter))
+  const fleet = useData<FleetJson>(withQuery('/v1/status/fleet', inDatacenter), '', refreshMs)
   const members = useLive<readonly MemberJson[]>(isRemoteDatacenter ? '/v1/agent/members?wan=1' : '/v1/agent/members')
   const leader = useLive<string>(withQuery('/v1/status/leader', inDatacenter))
   const config = useLive<AgentConfigJson>(isRemoteDatacenter ? undefined : '/v1/agent/config')
-  const agentProblems = useLive<readonly AgentProblem[]>(isRemoteDatacenter ? undefined : '/v1/agent/problems')
   const health = useLive<ClusterHealth>(withQuery('/v1/operator/autopilot/health', inDatacenter))
-  const denials = useSyncDenials()
-  const failing = [critical, warning].flatMap(live => (live.state === 'ready' ? live.data : []))
-  // Failed agents are reported as members, not as checks.
-  const agentChecks = failing.filter(({ CheckID }) => CheckID === 'serfHealth')
-  const checks = failing.filter(({ CheckID }) => CheckID !== 'serfHealth')
   const servers = health.state === 'ready' ? health.data.Servers : []
+  const { LastTerm = 0, LastIndex = 0 } = servers.find(({ Leader }) => Leader) ?? {}
   const isInDatacenter = ({ Tags }: MemberJson): boolean => !isRemoteDatacenter || Tags.dc === datacenter.value
-  const agents = members.state === 'ready' ? members.data.filter(isInDatacenter) : []
   const leaderAddress = leader.state === 'ready' ? leader.data : ''
-  const problems = problemsOf({
-    hasLeader: leaderAddress !== '' || leader.state !== 'ready',
-    ofAgent: agentProblems.state === 'ready' ? agentProblems.data : [],
-    agents,
-    servers,
-    checks: checks.slice(0, maxChecks),
-    agentChecks,
-  })
-  const pending = [critical, warning, members, ...(isRemoteDatacenter ? [] : [agentProblems])].find(
-    one => one.state === 'loading',
-  )
   return (
     <>
       <h1>{overview.title}</h1>
-      <section aria-labelledby="problems">
-        {problems.length + denials.length === 0 ? (
-          <LoadedData of={pending ?? critical}>
-            {() => <NoProblems isPartial={token.value !== '' || critical.filtered === true} />}
-          </LoadedData>
-        ) : (
-          <>
-            <h2 id="problems">{overview.problems}</h2>
-            <SyncDenials denials={denials} />
-            <Problems problems={problems} />
-          </>
-        )}
-        {checks.length > maxChecks && (
-          <a href={linkTo(['services'], { status: 'critical' })}>{overview.more(checks.length - maxChecks)}</a>
-        )}
-      </section>
+      {fleet.state === 'ready' && (
+        <dl class="facts">
+          {Object.entries(fleet.data.Summary).map(([label, text]) => (
+            <>
+              <dt>{label}</dt>
+              <dd>{text}</dd>
+            </>
+          ))}
+        </dl>
+      )}
+      <NeedsAttention fleet={fleet} hasLeader={leaderAddress !== '' || leader.state !== 'ready'} />
       <Counts config={config.state === 'ready' ? config.data : undefined} />
       <section aria-labelledby="members">
         <h2 id="members">{overview.members}</h2>
-        {health.state === 'ready' && <Raft health={health.data} />}
+        {LastIndex > 0 && <p class="sum">{overview.term(LastTerm, LastIndex)}</p>}
         <LoadedData of={members}>
-          {() => <Members members={agents} leader={leaderAddress} servers={servers} isWan={isRemoteDatacenter} />}
+          {all => (
+            <Members
+              members={all.filter(isInDatacenter)}
+              leader={leaderAddress}
+              servers={servers}
+              isWan={isRemoteDatacenter}
+            />
+          )}
         </LoadedData>
       </section>
     </>
   )
 }
 
-/** Summarizes Raft health. */
-function Raft({ health: { FailureTolerance, Servers } }: { readonly health: ClusterHealth }) {
-  const { LastTerm = 0, LastIndex = 0 } = Servers.find(({ Leader }) => Leader) ?? {}
+function NeedsAttention({ fleet, hasLeader }: { readonly fleet: Live<FleetJson>; readonly hasLeader: boolean }) {
+  const [limit, setLimit] = useState(maxRows)
+  const critical = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/critical', { dc: datacenter.value }))
+  const warning = useLive<readonly CheckJson[]>(withQuery('/v1/health/state/warning', { dc: datacenter.value }))
+  const own = useLive<readonly AgentProblem[]>(datacenter.value === '' ? '/v1/agent/problems' : undefined)
+  const self = useLive<AgentSelfJson>('/v1/agent/self')
+  const denials = useSyncDenials()
+  const ownNode = own.state === 'ready' && self.state === 'ready' ? self.data.Config.NodeName : undefined
+  // The status of the fleet covers services and failed agents, but not the other checks of nodes.
+  const isListed = ({ CheckID, ServiceID }: CheckJson): boolean =>
+    fleet.state === 'refused' || (ServiceID === '' && CheckID !== 'serfHealth')
+  const problems = problemsOf({
+    hasLeader,
+    ofAgent: own.state === 'ready' ? own.data : [],
+    ofFleet:
+      fleet.state === 'ready' ? fleetProblems(fleet.data, ownNode) : fleet.state === 'refused' ? [noFleet(fleet)] : [],
+    checks: [critical, warning].flatMap(live => (live.state === 'ready' ? live.data.filter(isListed) : [])),
+  })
+  const pending = [fleet, warning].find(one => one.state === 'loading')
   return (
-    <p class="sum">
-      {overview.raft(Servers.length, FailureTolerance)} {LastIndex > 0 && overview.term(LastTerm, LastIndex)}
-    </p>
+    <section aria-labelledby="problems">
+      {problems.length + denials.length === 0 ? (
+        <LoadedData<unknown> of={pending ?? critical}>
+          {() => <NoProblems isPartial={fleet.state === 'ready' && fleet.data.Filtered} />}
+        </LoadedData>
+      ) : (
+        <>
+          <h2 id="problems">{overview.problems}</h2>
+          <SyncDenials denials={denials} />
+          <Problems problems={problems.slice(0, limit)} />
+        </>
+      )}
+      {problems.length > limit && (
+        <div class="buttons">
+          <button
+            type="button"
+            onClick={() => {
+              setLimit(Infinity)
+            }}
+          >
+            {overview.more(problems.length - limit)}
+          </button>
+        </div>
+      )}
+    </section>
   )
 }
+
+const noFleet = ({ status, message }: { readonly status: number; readonly message: string }): ProblemItem => ({
+  status: 'warning',
+  title: overview.noFleet,
+  detail: status === 404 ? overview.oldServer : message,
+  link: linkTo([status === 403 ? 'access' : 'nodes']),
+})
 
 function NoProblems({ isPartial }: { readonly isPartial: boolean }) {
   return (

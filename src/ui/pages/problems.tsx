@@ -1,14 +1,13 @@
-import { datacenter, linkTo } from '../route.js'
-import { StatusMark } from '../components/status.js'
+import { linkTo } from '../route.js'
+import { healthStates, stateOf, StatusMark } from '../components/status.js'
 import { Ago } from '../components/time.js'
 import { texts } from '../texts.js'
-import type { AgentProblem, CheckJson, MemberJson, Status } from '../types.js'
-import { nodeOf, type ServerHealthJson } from './members.js'
+import type { AgentProblem, CheckJson, HealthState } from '../types.js'
 
 const { overview } = texts
 
 export interface ProblemItem {
-  readonly status: Status
+  readonly status: HealthState
   readonly title: string
   readonly detail: string
   /** A problem that has one is shown in full. */
@@ -21,31 +20,20 @@ export interface ProblemItem {
 export interface ProblemSources {
   readonly hasLeader: boolean
   readonly ofAgent: readonly AgentProblem[]
-  readonly agents: readonly MemberJson[]
-  readonly servers: readonly ServerHealthJson[]
+  readonly ofFleet: readonly ProblemItem[]
   readonly checks: readonly CheckJson[]
-  readonly agentChecks: readonly CheckJson[]
 }
 
 /** Returns all problems, critical ones first and then by breadth of impact. */
-export function problemsOf({
-  hasLeader,
-  ofAgent,
-  agents,
-  servers,
-  checks,
-  agentChecks,
-}: ProblemSources): readonly ProblemItem[] {
+export function problemsOf({ hasLeader, ofAgent, ofFleet, checks }: ProblemSources): readonly ProblemItem[] {
   const all = [
     ...(hasLeader || ofAgent.some(({ Code }) => Code === 'no-leader') ? [] : [noLeader()]),
     // Denied syncs have a notice of their own, with a command to copy.
     ...ofAgent.filter(({ Code }) => !/^sync-.*denied$/.test(Code)).map(agentProblem),
-    ...agents.filter(({ Status }) => Status === 4).map(member => memberProblem(member, agentChecks)),
-    ...agents.filter(({ Absence }) => Absence?.Reason === 'silent').map(silentProblem),
-    ...servers.filter(({ Healthy, SerfStatus }) => !Healthy && SerfStatus === 'alive').map(serverProblem),
+    ...ofFleet,
     ...checks.map(checkProblem),
   ]
-  return all.toSorted((a, b) => Number(b.status === 'critical') - Number(a.status === 'critical'))
+  return all.toSorted((a, b) => healthStates.indexOf(a.status) - healthStates.indexOf(b.status))
 }
 
 /** Each problem links to its details. */
@@ -80,47 +68,22 @@ const noLeader = (): ProblemItem => ({
   link: linkTo(['nodes']),
 })
 
-/** The failure time comes from the node's agent check. */
-function memberProblem(member: MemberJson, agentChecks: readonly CheckJson[]): ProblemItem {
-  const node = nodeOf(member, datacenter.value !== '')
-  return {
-    status: 'critical',
-    title: overview.memberFailed(node),
-    detail: overview.memberHint,
-    since: agentChecks.find(({ Node }) => Node === node)?.StatusSince,
-    link: linkTo(['nodes', node]),
-  }
-}
-
-const silentProblem = ({ Name, Absence }: MemberJson): ProblemItem => ({
-  status: 'warning',
-  title: overview.memberSilent(Name),
-  detail: overview.silentHint,
-  since: Absence?.Since,
-  link: linkTo(['nodes', Name]),
-})
-
-const serverProblem = ({ Name }: ServerHealthJson): ProblemItem => ({
-  status: 'warning',
-  title: overview.unhealthyServer(Name),
-  detail: '',
-  link: linkTo(['nodes', Name]),
-})
-
 function checkProblem({
   Node,
   CheckID,
   Name,
   Status,
   Output,
+  Notes,
   ServiceName,
   ServiceID,
   StatusSince,
 }: CheckJson): ProblemItem {
-  const output = Output.split('\n', 1)[0] ?? ''
+  const status = stateOf({ CheckID, Status })
+  const output = (status === 'maintenance' ? Notes : Output).split('\n', 1)[0] ?? ''
   const isNamed = Name !== '' && Name !== `Service '${ServiceName}' check`
   return {
-    status: Status,
+    status,
     title: ServiceName === '' ? Node : `${ServiceID} ${texts.service.onNode(Node)}`,
     detail: isNamed ? `${Name}: ${output}` : output,
     since: StatusSince,

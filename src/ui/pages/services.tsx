@@ -5,18 +5,25 @@ import { useLive, type Live } from '../live/live.js'
 import { LoadedData, Empty, EmptyResult } from '../components/loaded-data.js'
 import { Rows } from '../components/rows.js'
 import { matches, Search } from '../components/search.js'
-import { HealthBar, StatusMark } from '../components/status.js'
+import { HealthBar, healthStates, StatusMark } from '../components/status.js'
 import { texts } from '../texts.js'
-import type { ServiceSummary, Status } from '../types.js'
+import type { HealthState, ServiceSummary } from '../types.js'
 import { Overrides } from './overrides.js'
 import { SyncDenials, useSyncDenials } from './sync-denials.js'
 
 const { services: words } = texts
 
-const statuses = ['critical', 'warning', 'passing'] as const
+const fields = { critical: 'Critical', warning: 'Warning', maintenance: 'Maintenance', passing: 'Passing' } as const
 
-const statusOf = ({ ChecksCritical, ChecksWarning }: ServiceSummary): Status =>
-  ChecksCritical > 0 ? 'critical' : ChecksWarning > 0 ? 'warning' : 'passing'
+/** Whether a service has an instance in this state, or for `passing`, only such instances. */
+function hasState(service: ServiceSummary, state: HealthState): boolean {
+  const { ChecksCritical: Critical, ChecksWarning: Warning } = service
+  const counts = service.Instances ?? { Critical, Warning, Maintenance: 0 }
+  return state === 'passing' ? counts.Critical + counts.Warning + counts.Maintenance === 0 : counts[fields[state]] > 0
+}
+
+const statusOf = (service: ServiceSummary): HealthState =>
+  healthStates.find(state => hasState(service, state)) ?? 'passing'
 
 /** All services, failing ones first. */
 export function Services() {
@@ -43,7 +50,7 @@ function Statuses() {
   const selected = queryParam('status')
   return (
     <div class="choices" role="group" aria-label={texts.members.status}>
-      {(['', ...statuses] as const).map(status => (
+      {(['', ...healthStates] as const).map(status => (
         <button
           key={status}
           type="button"
@@ -86,7 +93,8 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
     () =>
       sorted.filter(
         one =>
-          (status === '' || statusOf(one) === status) && matches(search, one.Name, ...one.Tags, ...one.ExternalSources),
+          (status === '' || healthStates.some(state => state === status && hasState(one, state)))
+          && matches(search, one.Name, ...one.Tags, ...one.ExternalSources),
       ),
     [sorted, search, status],
   )
@@ -112,20 +120,27 @@ function ServiceList({ all, of }: { readonly all: readonly ServiceSummary[]; rea
 }
 
 const bySeverity = (a: ServiceSummary, b: ServiceSummary): number =>
-  statuses.indexOf(statusOf(a)) - statuses.indexOf(statusOf(b)) || (a.Name < b.Name ? -1 : 1)
+  healthStates.indexOf(statusOf(a)) - healthStates.indexOf(statusOf(b))
+  || Number(b.Instances?.Healthy === 0) - Number(a.Instances?.Healthy === 0)
+  || (a.Name < b.Name ? -1 : 1)
 
 /** Maximum tags per row; the service page shows all of them. */
 const maxTags = 6
 
 function Row({ service }: { readonly service: ServiceSummary }) {
-  const { Name, Tags, ExternalSources, InstanceCount, ChecksPassing, ChecksWarning, ChecksCritical } = service
+  const { Name, Tags, ExternalSources, InstanceCount, Instances } = service
   return (
     <a class="row service" href={linkTo(['services', Name])} data-row>
       <StatusMark status={statusOf(service)} iconOnly />
       <strong>{Name}</strong>
-      <HealthBar passing={ChecksPassing} warning={ChecksWarning} critical={ChecksCritical} />
-      <span class="count">{words.instances(InstanceCount)}</span>
+      {Instances ? <HealthBar noun="instance" count={state => Instances[fields[state]]} /> : <span />}
+      <span class="count">
+        {Instances ? words.healthy(Instances.Healthy, InstanceCount) : words.instances(InstanceCount)}
+      </span>
       <span class="tags">
+        {Instances && Instances.Maintenance > 0 && (
+          <span class="tag strong">{words.inMaintenance(Instances.Maintenance)}</span>
+        )}
         {ExternalSources.map(source => (
           <span key={source} class="tag strong">
             {source}

@@ -18,6 +18,7 @@ export const accessTexts = {
     jwtMethod: 'Auth method',
     jwtToken: 'JWT',
     anonymous: 'You have not logged in, so you see only what is available without a token.',
+    required: 'This page requires an ACL token.',
     accessor: 'Accessor',
     description: 'Description',
     policies: 'Policies',

@@ -1,5 +1,7 @@
 import { count } from './count.js'
 
+const examples = (names: readonly string[]): string => names.slice(0, 3).join(', ') + (names.length > 3 ? ', ...' : '')
+
 /** The strings for the overview and the members. */
 export const clusterTexts = {
   overview: {
@@ -28,14 +30,22 @@ export const clusterTexts = {
     fine: 'Nothing needs attention',
     fineDetail: 'All checks are passing, all files are applied and all members are alive.',
     fineToken: 'Everything that your token can read is healthy.',
-    more: (number: number) => `and ${count(number, 'more check')}`,
+    more: (number: number) => `Show ${number} more`,
     noLeader: 'The servers have no leader',
     noLeaderHint: 'Writes fail until a majority of the servers is available. See the members below',
-    memberFailed: (name: string) => `Node ${name} has failed`,
-    memberSilent: (node: string) => `${node} is not in contact with a server`,
-    silentHint: 'Its services stay listed for up to ten minutes, and the results of its checks may be outdated.',
-    memberHint: 'Its agent is not responding. Its services are excluded from query results',
-    unhealthyServer: (name: string) => `Server ${name} is lagging or not responding`,
+    agents: (nodes: readonly string[]) =>
+      nodes.length === 1 ? nodes.join() : `${count(nodes.length, 'agent')} (${examples(nodes)})`,
+    failed: (nodes: readonly string[]) =>
+      nodes.length === 1
+        ? `Node ${nodes.join()} has failed`
+        : `${count(nodes.length, 'node')} have failed (${examples(nodes)})`,
+    failedHint: 'The agent is not responding, so its services are excluded from query results',
+    silent: (agents: number) => ` ${agents === 1 ? 'is' : 'are'} not in contact with a server`,
+    silentHint: 'Services stay listed for up to ten minutes, and the results of their checks may be outdated.',
+    unhealthyServer: 'A server is not healthy',
+    reportedBy: (agents: string) => `on ${agents}, where "muster doctor" shows the cause`,
+    noFleet: 'The status of the other agents is unknown',
+    oldServer: 'The server that responded is older than 0.5.0.',
     counts: 'In the catalog',
     services: ['service', 'services'],
     instances: ['instance', 'instances'],
@@ -43,8 +53,6 @@ export const clusterTexts = {
     checks: ['check', 'checks'],
     files: ['file', 'files'],
     members: 'Members',
-    raft: (servers: number, tolerance: number) =>
-      `${count(servers, 'server')}, of which ${tolerance === 0 ? 'none' : tolerance} can fail without an outage.`,
     term: (term: number, index: number) => `Raft is at term ${term}, index ${index}.`,
   },
   members: {

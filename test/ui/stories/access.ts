@@ -31,12 +31,26 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   const { page, errors, go } = await visit(browser, agent)
   const urls: string[] = []
   page.on('request', request => urls.push(request.url()))
-  await page.getByText('You do not have permission to view this').first().waitFor()
-  await go('#/files')
-  await page.getByText('You do not have permission to do this').waitFor()
-  await page.getByText(/agent "n1"/).waitFor()
+  for (const name of [
+    '',
+    'services/web',
+    'nodes',
+    'changes',
+    'kv',
+    'sessions',
+    'queries',
+    'events',
+    'files',
+    'templates',
+  ]) {
+    await go(`#/${name}`)
+    await page.reload()
+    await page.getByText('This page requires an ACL token.').waitFor()
+    t.equal(await page.locator('.notice').count(), 0, `#/${name} has the login form, and no error`)
+  }
 
-  await page.getByRole('link', { name: 'Log in with another token' }).click()
+  await go('#/access')
+  await page.getByText('You have not logged in').waitFor()
   await page.getByText('Log in with a JWT').click()
   await page.getByLabel('Auth method').fill('ci')
   await page
@@ -54,6 +68,12 @@ export async function access(t: Test, browser: Browser): Promise<void> {
   t.match(token, /^[0-9a-f-]{36}$/, 'the token is stored for the tab')
   const exposed = JSON.stringify([urls, page.url(), await page.context().storageState()])
   t.notMatch(exposed, token, 'it is in no URL, cookie or lasting storage')
+  await go('#/files')
+  await page.getByText('You do not have permission to do this').waitFor()
+  await page.getByText(/agent "n1"/).waitFor()
+  await put('/v1/agent/service/maintenance/web?enable=true', undefined)
+  await go('#/changes')
+  await page.getByRole('row', { name: /maintenance of web.*the caller is hidden without acl:read/ }).waitFor()
   await go('#/services/db')
   await page.getByText('ACLs hide entries from your token.').waitFor()
   await go('#/services/absent')

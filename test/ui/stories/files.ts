@@ -20,7 +20,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
   await page.getByText('No service is declared yet').waitFor()
   writeConf(file, declaration('name'))
   const row = page.getByRole('listitem').filter({ hasText: 'web3' })
-  await row.getByRole('img', { name: /^2 checks passing, 0 warning, 0 critical/ }).waitFor()
+  await row.getByRole('img', { name: /^1 instance: passing$/ }).waitFor()
 
   await page.getByRole('link', { name: 'Overview' }).click()
   writeConf(file, declaration('nmae'))
@@ -32,7 +32,7 @@ export async function filesAndAgent(t: Test, browser: Browser): Promise<void> {
 
   await web.close()
   await page.goBack()
-  await page.getByRole('link', { name: /web3 on n1.*connection refused/ }).click()
+  await page.getByRole('link', { name: /web3 has 0 of 1 healthy instances on n1.*connection refused/ }).click()
   await page.getByText('Nothing: no instance passes its checks').first().waitFor()
   await page.getByText('Recent changes').first().click()
   t.match(await page.locator('.history li').allTextContents(), [/critical.*refused/, /passing/, /critical/])

@@ -15,6 +15,7 @@ export const pages = [
   ['service', '#/services/shop', 'Recent changes'],
   ['nodes', '#/nodes', 'Servers of all datacenters'],
   ['node', '#/nodes/n1', 'Services on this node'],
+  ['changes', '#/changes', 'batch on outside'],
   ['kv', '#/kv', 'locks/'],
   ['key', '#/kv?key=locks/cron', 'held by session'],
   ['new-key', '#/kv?new=1', 'Save'],
@@ -40,14 +41,13 @@ const clippedRemedies = `[...document.querySelectorAll('.problems .more:has(.rem
   .filter(one => one.scrollWidth > one.clientWidth).length`
 
 /**
- * Every page is accessible, fits a narrow window, and sends requests only to the agent. One of them is the README's
- * screenshot.
+ * Every page is accessible, fits a narrow window, and sends requests only to the agent.
  */
 export async function allPages(t: Test, browser: Browser): Promise<void> {
   const { agent, client } = await busyAgents(t)
   const { page, errors, go } = await visit(browser, agent)
   await page.getByText(/the certificate in conf\/n1.pem expires at/).waitFor()
-  await page.getByText(/cart on n1/).waitFor()
+  await page.getByText('cart has 0 of 1 healthy instances').waitFor()
   await page.getByText(/^set "recursors"/).waitFor()
   t.equal(await page.evaluate<number>(clippedRemedies), 0, 'each remedy is shown in full')
   for (const [noun, path] of [
@@ -58,7 +58,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
     await page.getByRole('link', { name: `${length} ${noun}`, exact: true }).waitFor()
   }
   await page.getByRole('cell', { name: version, exact: true }).first().waitFor()
-  await page.getByRole('link', { name: 'mail' }).waitFor()
+  await page.getByRole('link', { name: 'mail', exact: true }).waitFor()
   await client.stop('SIGKILL')
   await go('#/services/shop')
   for (const shown of ['metrics 9090', 'Priority', 'eu eu-1', 'as expected (body)', 'Tag primary: absent'])
@@ -102,7 +102,7 @@ export async function allPages(t: Test, browser: Browser): Promise<void> {
   await page.getByText('on far').first().waitFor()
   t.match(page.url(), /dc=dc2$/)
   await page.getByRole('link', { name: 'Overview' }).click()
-  await page.getByRole('link', { name: /reports on far.*connection refused/ }).waitFor()
+  await page.getByRole('link', { name: /reports has 0 of 1 .* on far.*connection refused/ }).waitFor()
   t.strictSame(errors, [])
 }
 

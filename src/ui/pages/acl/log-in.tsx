@@ -7,10 +7,10 @@ import { texts } from '../../texts.js'
 const { access: words } = texts
 
 /** Logs in with a token secret, or with a JWT through an auth method. */
-export function LogIn() {
+export function LogIn({ note = words.anonymous }: { readonly note?: string }) {
   return (
     <div class="log-in">
-      <span>{words.anonymous}</span>
+      <span>{note}</span>
       <WithSecret />
       <details>
         <summary>{words.jwt}</summary>

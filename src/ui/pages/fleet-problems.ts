@@ -1,0 +1,61 @@
+import { linkTo } from '../route.js'
+import { texts } from '../texts.js'
+import type { AffectedServiceJson, AgentGroupJson, FleetJson } from '../types.js'
+import type { ProblemItem } from './problems.js'
+
+const { overview } = texts
+
+/**
+ * Returns the rows of the overview for the status of the fleet.
+ * @param shownInFull the node whose own problems the page lists with their causes
+ */
+export function fleetProblems(
+  { Servers, Agents, Problems, Services }: FleetJson,
+  shownInFull: string | undefined,
+): readonly ProblemItem[] {
+  const failed = new Set(Agents.Unknown.flatMap(({ Code, Nodes }) => (Code === 'failed' ? Nodes : [])))
+  return [
+    ...Servers.Unhealthy.filter(({ Node }) => !failed.has(Node)).map(serverProblem),
+    ...Agents.Unknown.map(unknownAgents),
+    ...Problems.filter(({ Nodes }) => Nodes.some(node => node !== shownInFull)).map(reportedProblem),
+    ...Services.Affected.map(serviceProblem),
+  ]
+}
+
+const linkToNodes = (nodes: readonly string[]): string => linkTo(['nodes', ...(nodes.length === 1 ? nodes : [])])
+
+const serverProblem = ({ Node, Status }: FleetJson['Servers']['Unhealthy'][number]): ProblemItem => ({
+  status: 'critical',
+  title: overview.unhealthyServer,
+  detail: `${Node}: ${Status.replace('-', ' ')}`,
+  link: linkTo(['nodes']),
+})
+
+const unknownAgents = ({ Code, Message, Nodes, Since }: AgentGroupJson): ProblemItem => ({
+  status: Code === 'failed' ? 'critical' : 'warning',
+  title:
+    Code === 'failed'
+      ? overview.failed(Nodes)
+      : overview.agents(Nodes) + (Code === 'silent' ? overview.silent(Nodes.length) : ''),
+  detail: Code === 'failed' ? overview.failedHint : Code === 'silent' ? overview.silentHint : Message,
+  since: Since,
+  link: linkToNodes(Nodes),
+})
+
+const reportedProblem = ({ Severity, Message, Nodes, Since }: AgentGroupJson): ProblemItem => ({
+  status: Severity === 'error' ? 'critical' : 'warning',
+  title: Message,
+  detail: overview.reportedBy(overview.agents(Nodes)),
+  since: Since,
+  link: linkToNodes(Nodes),
+})
+
+const serviceStates = { down: 'critical', degraded: 'warning', maintenance: 'maintenance' } as const
+
+const serviceProblem = ({ Name, State, Message, Check }: AffectedServiceJson): ProblemItem => ({
+  status: serviceStates[State],
+  title: Message,
+  detail: Check === undefined ? '' : `${texts.service.onNode(Check.Node)}: ${Check.Output || Check.CheckID}`,
+  since: Check?.Since,
+  link: linkTo(['services', Name], { check: Check && `${Check.Node}/${Check.CheckID}` }),
+})

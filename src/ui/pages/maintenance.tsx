@@ -1,0 +1,91 @@
+import { useState } from 'preact/hooks'
+import { request, withQuery } from '../api.js'
+import { Action, Dialog, useAction } from '../components/action.js'
+import { texts } from '../texts.js'
+
+const { service: words } = texts
+
+interface MaintenanceProps {
+  /** The endpoint, without `enable` and `reason`. */
+  readonly path: string
+  readonly isEnabled: boolean
+  readonly labels: { readonly maintain: string; readonly maintained: string }
+}
+
+/** The button that ends maintenance mode, or prompts for a reason and starts it. */
+export function MaintenanceButton({ path, isEnabled, labels }: MaintenanceProps) {
+  const [isOpen, setOpen] = useState(false)
+  if (isEnabled)
+    return <Action label={labels.maintained} work={() => request('PUT', withQuery(path, { enable: 'false' }))} />
+  return (
+    <>
+      <button
+        type="button"
+        onClick={() => {
+          setOpen(true)
+        }}
+      >
+        {labels.maintain}
+      </button>
+      {isOpen && (
+        <ReasonDialog
+          path={path}
+          title={labels.maintain}
+          onClose={() => {
+            setOpen(false)
+          }}
+        />
+      )}
+    </>
+  )
+}
+
+function ReasonDialog({
+  path,
+  title,
+  onClose,
+}: {
+  readonly path: string
+  readonly title: string
+  readonly onClose: () => void
+}) {
+  const { isBusy, failure, run } = useAction()
+  const [reason, setReason] = useState('')
+  const start = async (): Promise<void> => {
+    await request('PUT', withQuery(path, { enable: 'true', reason: reason.trim() || words.maintainReason }))
+    onClose()
+  }
+  return (
+    <Dialog title={title} onClose={onClose}>
+      <form
+        onSubmit={event => {
+          event.preventDefault()
+          void run(start)
+        }}
+      >
+        <p>{words.maintainHint}</p>
+        <label class="field">
+          {words.reason}
+          <input
+            type="text"
+            autocomplete="off"
+            maxLength={500}
+            value={reason}
+            onInput={event => {
+              setReason(event.currentTarget.value)
+            }}
+          />
+        </label>
+        {failure}
+        <div class="buttons">
+          <button class="main" disabled={isBusy}>
+            {title}
+          </button>
+          <button type="button" onClick={onClose}>
+            {texts.cancel}
+          </button>
+        </div>
+      </form>
+    </Dialog>
+  )
+}
