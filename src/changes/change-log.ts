@@ -89,6 +89,12 @@ export class ChangeLog {
     if (this.settings.enabled) this.#startPeriod()
   }
 
+  /** Applies new settings, and soon deletes what exceeds them. */
+  update(settings: ChangeLogSettings): void {
+    this.settings = settings
+    if (settings.enabled) this.#flushAfter(flushDelayMs)
+  }
+
   append(entry: ChangeEntry): void {
     if (!this.settings.enabled) return
     const burstBytes = this.settings.maxBytes * burstShare

@@ -27,19 +27,35 @@ export function parseEntry(line: string): ChangeEntry | undefined {
   }
 }
 
-const timeStart = '{"Time":"'
-const timeLength = new Date(0).toISOString().length
+export const linesOf = (bytes: Buffer): readonly string[] => bytes.toString().split('\n')
 
-/** Returns the `Time` of a line, usually without parsing it; undefined if it has no entry. */
-export const timeIn = (line: string): string | undefined =>
-  line.startsWith(timeStart) ? line.slice(timeStart.length, timeStart.length + timeLength) : parseEntry(line)?.Time
-
-/** Like {@link timeIn}, but returns the start of a gap. */
-export const earliestTimeIn = (line: string): string | undefined =>
-  (line.includes('gap"') ? parseEntry(line)?.Since : undefined) ?? timeIn(line)
+/** Returns the times that some lines concern. Only gaps and summaries are out of order, so it parses few lines. */
+export function periodOf(bytes: Buffer): { readonly from: number; readonly to: number } {
+  const ends = [bytes.subarray(0, bytes.indexOf('\n') + 1), bytes.subarray(bytes.lastIndexOf('\n') + 1)]
+  const [first, last] = ends.map(line => parseEntry(line.toString()))
+  const isInOrder = first !== undefined && last !== undefined && !bytes.includes('gap"') && !bytes.includes('Skipped"')
+  const times = (isInOrder ? [first, last] : linesOf(bytes).map(parseEntry))
+    .flatMap(entry => [Date.parse(entry?.Time ?? ''), Date.parse(entry?.Since ?? '')])
+    .filter(time => !Number.isNaN(time))
+  return { from: Math.min(...times), to: Math.max(...times) }
+}
 
 /** Returns the entry for changes that are missing between two times, which are Unix milliseconds. */
 export function gapEntry(server: string, since: number, until: number, reason: string): ChangeEntry {
   const [Since, Time] = [new Date(since).toISOString(), new Date(until).toISOString()]
   return { Time, Server: server, Kind: 'gap', Action: 'gap', Since, Reason: reason }
 }
+
+/** Equal for an entry and its copy. */
+export const entryKey = ({
+  Time,
+  Index,
+  Server,
+  Kind,
+  Action,
+  Node,
+  Service,
+  ServiceID,
+  ID,
+  Name,
+}: ChangeEntry): string => [Time, Index, Server, Kind, Action, Node, Service, ServiceID, ID, Name].join('\0')

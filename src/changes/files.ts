@@ -145,7 +145,13 @@ export class ChangeFiles implements ChangeStorage {
       const stats = id === undefined ? undefined : await unlessMissing(fs.lstat(path.join(this.#directory, name)))
       if (stats?.isFile() === true) files.push({ copyOf, id: Number(id), size: stats.size, modifiedAt: stats.mtimeMs })
     }
-    return files.sort((a, b) => a.id - b.id)
+    // Copying the data directory resets the times, but no file was written after the next one had started.
+    const nextIds = new Map<string | undefined, number>()
+    for (const file of files.sort((a, b) => b.id - a.id)) {
+      file.modifiedAt = Math.min(file.modifiedAt, nextIds.get(file.copyOf) ?? Infinity)
+      nextIds.set(file.copyOf, file.id)
+    }
+    return files.reverse()
   }
 
   /** Lists the files, and ends a line that a crash or a failed write has left incomplete. */

@@ -7,6 +7,12 @@ const maxLinesInMemory = 10_000
 export class MemoryStorage implements ChangeStorage {
   #lines: readonly string[] = []
   #deleted = 0
+  readonly #id: number
+
+  /** @param startedAt tells the positions of this run from those of an earlier one */
+  constructor(startedAt = 0) {
+    this.#id = Math.floor(startedAt)
+  }
 
   open(): ReturnType<ChangeStorage['open']> {
     return Promise.resolve({ wasClosed: true, lastWriteAt: undefined })
@@ -20,12 +26,12 @@ export class MemoryStorage implements ChangeStorage {
   }
 
   list(): Promise<readonly LogFile[]> {
-    return Promise.resolve([{ id: 0, size: this.#deleted + this.#lines.length, modifiedAt: Infinity }])
+    return Promise.resolve([{ id: this.#id, size: this.#deleted + this.#lines.length, modifiedAt: Infinity }])
   }
 
   readBackward({ size }: LogFile, from: number): readonly LineChunk[] {
     const [start, end] = [from, size].map(offset => Math.max(0, offset - this.#deleted))
-    return [{ lines: this.#lines.slice(start, end).reverse(), end: size }]
+    return [{ bytes: Buffer.from(this.#lines.slice(start, end).join('\n')), end: size }]
   }
 
   close(): Promise<void> {

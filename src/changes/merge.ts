@@ -1,4 +1,6 @@
-import { entryKey, type ChangeEntry } from '../model/changes.js'
+import type { ChangeEntry } from '../model/changes.js'
+import { compareText } from '../lib/text/text-order.js'
+import { entryKey } from './entry.js'
 
 /** Revisions order the writes of different servers exactly, even if their clocks differ. */
 const isBefore = (a: ChangeEntry, b: ChangeEntry): boolean =>
@@ -16,8 +18,15 @@ export const mergeEntries = (lists: readonly (readonly ChangeEntry[])[]): readon
     return merged.concat(right.slice(at))
   }, [])
 
+/** Merges the results of several servers. Of their timeouts, it retains the one from which no entry is skipped. */
+export function mergeResults(lists: readonly (readonly ChangeEntry[])[]): readonly ChangeEntry[] {
+  const entries = mergeEntries(withoutDuplicates(lists))
+  const [latest] = entries.filter(({ TimedOut }) => TimedOut).sort((a, b) => compareText(b.Time, a.Time))
+  return entries.filter(entry => entry.TimedOut === undefined || entry === latest)
+}
+
 /** Removes from each list what an earlier list has. Two servers may both search a file while its copy moves. */
-export function withoutDuplicates(lists: readonly (readonly ChangeEntry[])[]): readonly (readonly ChangeEntry[])[] {
+function withoutDuplicates(lists: readonly (readonly ChangeEntry[])[]): readonly (readonly ChangeEntry[])[] {
   const firstList = new Map<string, number>()
   return lists.map((list, at) =>
     list.filter(entry => {

@@ -25,7 +25,7 @@ export async function* readLinesBackward(
       // The first line may have started earlier, so the next chunk reads it again.
       const first = start === from ? 0 : chunk.indexOf(newline) + 1
       const last = chunk.lastIndexOf(newline)
-      if (last >= 0) yield { lines: chunk.toString('utf8', first, last).split('\n').reverse(), end: start + last + 1 }
+      if (last >= 0) yield { bytes: chunk.subarray(first, last), end: start + last + 1 }
       to = start + first < to ? start + first : start
     }
   } finally {

@@ -1,12 +1,13 @@
 import type { Clock } from '../lib/async/clock.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { compareText } from '../lib/text/text-order.js'
-import { entryKey, type ChangeEntry } from '../model/changes.js'
+import type { ChangeEntry } from '../model/changes.js'
 import type { ChangeLog } from './change-log.js'
-import { gapEntry } from './entry.js'
+import { entryKey, gapEntry } from './entry.js'
 import { mergeEntries } from './merge.js'
+import { cursorAt, mergeCursors, positionsIn } from './cursor.js'
 import { endOfLines } from './read-backward.js'
-import { SearchTurns, type TakeTurn } from './search-turns.js'
+import { SearchTurns } from './search-turns.js'
 import { FileSearch, type FileQuery, type SearchResult } from './search.js'
 import { fileShare, isOwn, totalSize, type ChangeStorage, type LogFile, type Position } from './storage.js'
 import type { ChangeCopier } from './copies/copier.js'
@@ -18,15 +19,18 @@ export interface ChangeReaderDeps {
   readonly copier?: Pick<ChangeCopier, 'served'> | undefined
   /** This server's node name. */
   readonly server: string
+  readonly nodeId: string
   readonly clock: Clock
 }
 
-export interface ChangeQuery extends Omit<FileQuery, 'takeTurn' | 'isOutOfTime'> {
+export interface ChangeQuery extends Omit<FileQuery, 'after' | 'takeTurn' | 'isOutOfTime'> {
+  /** That of an earlier page, in order to get only later entries; or ''. */
+  readonly cursor: string
   /** Callers get equal shares of the disk. */
   readonly caller: string
   /** After this many milliseconds, the result has the entries found so far, and a gap for the rest. */
   readonly timeout: number
-  /** Whether to include the copies of files that their own server cannot search. Not together with `after`. */
+  /** Whether to include the copies of files that their own server cannot search. */
   readonly withCopies: boolean
 }
 
@@ -34,9 +38,10 @@ export interface ChangeQuery extends Omit<FileQuery, 'takeTurn' | 'isOutOfTime'>
 export interface ChangePage {
   readonly entries: readonly ChangeEntry[]
   readonly isTruncated: boolean
-  /** Where to continue in order to get only later entries. */
-  readonly end: Position
+  readonly cursor: string
 }
+
+const start: Position = { file: 0, offset: 0 }
 
 /** Serves queries from a server's change log. What a result may lack appears in it as a gap. */
 export class ChangeReader {
@@ -52,10 +57,16 @@ export class ChangeReader {
 
   /** @throws MusterError CHANGES_BUSY (429), or the storage's error */
   readonly read = async (query: ChangeQuery, signal: AbortSignalLike): Promise<ChangePage> => {
-    const { changeLog, clock } = this.#deps
+    const { changeLog, nodeId, clock } = this.#deps
+    const positionOf = positionsIn(query.cursor)
+    const after = ({ copyOf = nodeId }: LogFile): Position | undefined => positionOf(copyOf)
     if (!changeLog.settings.enabled) {
       const gap = this.#gap(clock.now(), 'change_log.enabled is false on this server')
-      return { entries: query.after === undefined ? [gap] : [], isTruncated: false, end: { file: 0, offset: 0 } }
+      return {
+        entries: positionOf(nodeId) === undefined ? [gap] : [],
+        isTruncated: false,
+        cursor: cursorAt(nodeId, start),
+      }
     }
     const since = Math.max(query.since, clock.now() - changeLog.settings.maxAge)
     const matches = (entry: ChangeEntry): boolean =>
@@ -63,23 +74,20 @@ export class ChangeReader {
     const deadline = clock.monotonic() + query.timeout
     const isOutOfTime = (): boolean => signal.aborted || clock.monotonic() > deadline
     return this.#turns.run(query.caller, query.limit, takeTurn =>
-      this.#read({ ...query, since, matches, takeTurn, isOutOfTime }),
+      this.#read({ ...query, since, after, matches, takeTurn, isOutOfTime }, positionOf(nodeId)),
     )
   }
 
-  async #read(query: ChangeQuery & FileQuery): Promise<ChangePage> {
+  async #read(query: ChangeQuery & FileQuery, ownPosition: Position | undefined): Promise<ChangePage> {
     const { storage, changeLog, copier } = this.#deps
-    const { after, limit, matches, takeTurn } = query
+    const { since, limit, matches, takeTurn } = query
     await changeLog.flush()
     const all = await takeTurn(() => storage.list())
-    const { files, end } = await this.#withEnd(all.filter(isOwn), after, takeTurn)
     const copies = query.withCopies && copier && !all.every(isOwn) ? await copier.served(all) : []
-    const { lists, late, unsearched } = await this.#search.run(
-      [...files, ...copies].sort((a, b) => a.id - b.id),
-      query,
-    )
+    const { files, cursor } = await this.#withCursor([...all.filter(isOwn), ...copies], query)
+    const { lists, late, unsearched } = await this.#search.run(files, query)
     // A reader that follows the log gets these when they are written.
-    const unwritten = after === undefined ? changeLog.unwritten().filter(matches) : []
+    const unwritten = ownPosition === undefined ? changeLog.unwritten().filter(matches) : []
     const isSummary = ({ Skipped }: ChangeEntry): boolean => Skipped !== undefined
     const [own = [], ...others] = lists.map(list => list.filter(entry => !isSummary(entry)))
     // A server that was removed and has returned may have its summaries both in its own files and in a copy.
@@ -88,31 +96,37 @@ export class ChangeReader {
     )
     const entries = mergeEntries([
       unsearched === undefined ? [] : [this.#timeoutGap(unsearched, query)],
-      [...(unsearched === undefined ? this.#deletedGap(all, query) : []), ...own],
+      [...(unsearched === undefined ? this.#deletedGap(all, since, ownPosition) : []), ...own],
       ...others,
       [...distinct.values()].sort((a, b) => compareText(a.Time, b.Time)),
     ])
-    return { entries: entries.slice(-limit), isTruncated: entries.length > limit, end }
+    return { entries: entries.slice(-limit), isTruncated: entries.length > limit, cursor }
   }
 
-  /** Cuts the newest file after its last complete line, since a write may be in progress. */
-  async #withEnd(files: readonly LogFile[], after: Position | undefined, takeTurn: TakeTurn) {
-    const newest = files.at(-1)
-    if (newest === undefined) return { files, end: { file: 0, offset: 0 } }
-    const size = await endOfLines(this.#deps.storage, newest, newest.id === after?.file ? after.offset : 0, takeTurn)
-    return { files: files.with(-1, { ...newest, size }), end: { file: newest.id, offset: size } }
+  /** Cuts each server's newest file after its last complete line, since a write may be in progress. */
+  async #withCursor(all: readonly LogFile[], { after, takeTurn }: FileQuery) {
+    const { storage, nodeId } = this.#deps
+    const files = all.toSorted((a, b) => a.id - b.id)
+    const cursors = [cursorAt(nodeId, start)]
+    for (const [server, newest] of new Map(files.map(file => [file.copyOf ?? nodeId, file]))) {
+      const position = after(newest)
+      const size = await endOfLines(storage, newest, newest.id === position?.file ? position.offset : 0, takeTurn)
+      files[files.indexOf(newest)] = { ...newest, size }
+      cursors.push(cursorAt(server, { file: newest.id, offset: size }))
+    }
+    return { files, cursor: mergeCursors(cursors) }
   }
 
   /** Returns a gap if the query needs files that were deleted for their size. */
-  #deletedGap(files: readonly LogFile[], { since, after }: FileQuery): readonly ChangeEntry[] {
+  #deletedGap(files: readonly LogFile[], since: number, after: Position | undefined): readonly ChangeEntry[] {
     const isFull = totalSize(files) > this.#deps.changeLog.settings.maxBytes * (1 - 2 * fileShare)
     const oldest = Math.min(...files.map(file => (isOwn(file) ? file.id : file.modifiedAt)))
     const isNeeded = isFull && oldest > since && (after === undefined || (after.file > 0 && oldest > after.file))
     return isNeeded ? [this.#gap(oldest, 'earlier changes were deleted because of change_log.max_bytes')] : []
   }
 
-  #timeoutGap(unsearched: NonNullable<SearchResult['unsearched']>, { until }: FileQuery): ChangeEntry {
-    const time = unsearched === 'late' ? until : Math.min(unsearched, this.#deps.clock.now())
+  #timeoutGap(unsearched: NonNullable<SearchResult['unsearched']>, { since, until }: FileQuery): ChangeEntry {
+    const time = unsearched === 'late' ? Math.min(since, until) : Math.min(unsearched, this.#deps.clock.now())
     const rest =
       unsearched === 'late'
         ? 'it may lack gaps and summaries that were recorded later; run it again'

@@ -1,6 +1,6 @@
 import { evictOldest } from '../lib/data/evict-oldest.js'
 import type { ChangeEntry } from '../model/changes.js'
-import { earliestTimeIn, parseEntry, timeIn } from './entry.js'
+import { linesOf, parseEntry, periodOf } from './entry.js'
 import type { TakeTurn } from './search-turns.js'
 import type { ChangeStorage, LogFile, Position } from './storage.js'
 
@@ -8,8 +8,8 @@ import type { ChangeStorage, LogFile, Position } from './storage.js'
 export interface FileQuery {
   readonly since: number
   readonly until: number
-  /** A position in the server's own files. */
-  readonly after: Position | undefined
+  /** Returns how far the reader has got in the entries of the server that recorded a file. */
+  readonly after: (file: LogFile) => Position | undefined
   /** The search of a server's files ends when it has found more entries than this. */
   readonly limit: number
   /** Returns false for a line that need not be parsed. */
@@ -31,7 +31,6 @@ export interface SearchResult {
 const maxKnownFiles = 1000
 /** A file system may round the time of a file, or have a clock of its own. */
 const fileTimeSlackMs = 60_000
-const endOfTime = '9999-12-31T23:59:59.999Z'
 
 /** Searches the files of a change log, from the newest entry back. */
 export class FileSearch {
@@ -47,7 +46,7 @@ export class FileSearch {
   async run(files: readonly LogFile[], query: FileQuery): Promise<SearchResult> {
     const { since, until, after, limit } = query
     const relevant = files.filter(
-      ({ id, modifiedAt }) => modifiedAt + fileTimeSlackMs >= since && id >= (after?.file ?? 0),
+      file => file.modifiedAt + fileTimeSlackMs >= since && file.id >= (after(file)?.file ?? 0),
     )
     const remaining = relevant.filter(({ id }) => id <= until)
     const lists = new Map<string | undefined, ChangeEntry[]>([[undefined, []]])
@@ -79,7 +78,7 @@ export class FileSearch {
     const known = this.#earliest.get(key)
     const skipped = known !== undefined && known.time > query.until ? known : { size: 0, time: Infinity }
     const { stoppedAt, earliest, end = skipped.size } = await this.#read(file, skipped.size, query, found)
-    if (earliest !== undefined && query.after === undefined)
+    if (earliest !== undefined && query.after(file) === undefined)
       evictOldest(this.#earliest.set(key, { size: end, time: Math.min(earliest, skipped.time) }), maxKnownFiles)
     return stoppedAt === undefined
   }
@@ -91,30 +90,27 @@ export class FileSearch {
     { since, until, after, limit, mayMatch, matches, takeTurn, isOutOfTime }: FileQuery,
     found: ChangeEntry[],
   ): Promise<{ readonly stoppedAt?: number; readonly earliest?: number; readonly end?: number | undefined }> {
-    const first = new Date(since).toISOString()
-    const last = until < Date.parse(endOfTime) ? new Date(until).toISOString() : undefined
-    const start = Math.max(from, file.id === after?.file ? after.offset : 0)
-    let earliest = endOfTime
+    const position = after(file)
+    const start = Math.max(from, file.id === position?.file ? position.offset : 0)
+    let earliest = Infinity
     let end: number | undefined
     for await (const chunk of this.#storage.readBackward(file, start, takeTurn)) {
-      if (isOutOfTime()) return { stoppedAt: writtenAt(chunk.lines) ?? file.modifiedAt }
+      if (isOutOfTime()) return { stoppedAt: writtenAt(linesOf(chunk.bytes)) ?? file.modifiedAt }
+      const period = periodOf(chunk.bytes)
       end ??= chunk.end
-      for (const line of chunk.lines) {
-        const time = last && earliestTimeIn(line)
-        if (time !== undefined && time < earliest) earliest = time
-        if ((time ?? '') > (last ?? '') || (timeIn(line) ?? '') < first || !mayMatch(line)) continue
-        const entry = parseEntry(line)
+      earliest = Math.min(earliest, period.from)
+      if (period.from > until || period.to < since) continue
+      for (const line of linesOf(chunk.bytes).toReversed()) {
+        const entry = mayMatch(line) ? parseEntry(line) : undefined
         if (entry !== undefined && matches(entry) && found.push(entry) > limit) return {}
       }
     }
-    return { earliest: Date.parse(earliest), end }
+    return { earliest, end }
   }
 }
 
-/** When the newest of some lines was written. A summary has an earlier time. */
+/** When the last of some lines was written. A summary has an earlier time. */
 function writtenAt(lines: readonly string[]): number | undefined {
-  const times = lines
-    .map(parseEntry)
-    .flatMap(entry => (entry?.Skipped === undefined && Date.parse(entry?.Time ?? '')) || [])
-  return times[0]
+  const last = lines.map(parseEntry).findLast(entry => entry !== undefined && entry.Skipped === undefined)
+  return Date.parse(last?.Time ?? '') || undefined
 }

@@ -29,9 +29,9 @@ export const isOwn = ({ copyOf }: LogFile): boolean => copyOf === undefined
 
 export const totalSize = (files: readonly LogFile[]): number => files.reduce((sum, { size }) => sum + size, 0)
 
-/** Complete lines, newest first. `end` is the offset after the newest. */
+/** Complete lines without the last newline, valid until the next read. `end` is the offset after them. */
 export interface LineChunk {
-  readonly lines: readonly string[]
+  readonly bytes: Buffer
   readonly end: number
 }
 

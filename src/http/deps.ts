@@ -112,7 +112,6 @@ export interface JoinTokenIssuer {
 export interface ChangeLogs extends Pick<ChangeReader, 'read'> {
   readonly record: RecordChange
   otherServers(): readonly {
-    readonly id: string
     readonly name: string
     readonly isDown: boolean
     readonly request: RouteDeps['dispatch']

@@ -88,17 +88,3 @@ export type RecordChange = (change: Change, cause: Cause) => void
 /** Whether a change applies to everything on its node. */
 export const isOfWholeNode = ({ Kind, Service }: Change): boolean =>
   Service === undefined && (Kind === 'node' || Kind === 'check' || Kind === 'maintenance')
-
-/** Equal for an entry and its copy. */
-export const entryKey = ({
-  Time,
-  Index,
-  Server,
-  Kind,
-  Action,
-  Node,
-  Service,
-  ServiceID,
-  ID,
-  Name,
-}: ChangeEntry): string => [Time, Index, Server, Kind, Action, Node, Service, ServiceID, ID, Name].join('\0')

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { ChangeFiles, MemoryStorage, mergeEntries } from '../../src/changes/index.js'
+import { ChangeFiles, MemoryStorage, mergeEntries, mergeResults } from '../../src/changes/index.js'
 import type { ChangeStorage } from '../../src/changes/storage.js'
 import { deferred } from '../../src/lib/async/deferred.js'
 import { systemClock, type Clock } from '../../src/lib/async/clock.js'
@@ -142,6 +142,46 @@ t.test('entries older than max_age are deleted', async t => {
   )
 })
 
+t.test('the oldest file is deleted first, also after all file times were reset', async t => {
+  const { directory } = onDisk(t)
+  const now = Date.now()
+  const copy = (id: number) => `00000000-0000-4000-8000-000000000000-${id}.copy`
+  const names = [`changes-${now - 1000}.jsonl`, copy(now - 9000), copy(now - 8000)]
+  fs.mkdirSync(directory)
+  for (const [at, name] of names.entries()) {
+    fs.writeFileSync(path.join(directory, name), '\n'.repeat(400))
+    fs.utimesSync(path.join(directory, name), 0, now / 1000 + at)
+  }
+  await new ChangeFiles(directory, systemClock).append([], { maxBytes: 1000, maxAge: 3_600_000 })
+  t.strictSame(fs.readdirSync(directory).sort(), [names[2], names[0]])
+})
+
+t.test('a new retention applies without a write', async t => {
+  const clock = new FakeClock()
+  const storage = new MemoryStorage()
+  const { changeLog } = startChangeLog({ clock, storage })
+  await clock.advance(1000)
+  const appends = t.capture(storage, 'append', () => Promise.resolve())
+  changeLog.update({ ...changeLog.settings, maxBytes: 5 })
+  await clock.advance(1000)
+  t.match(appends.args(), [{ 1: { maxBytes: 5 } }])
+})
+
+t.test('merged results have an entry that two servers found once, and only the latest timeout', async t => {
+  const at = (minute: number, more = {}) =>
+    entry(systemClock, `${minute}`, { Time: `2026-01-01T00:0${minute}:00.000Z`, ...more })
+  const timedOut = { TimedOut: true }
+  t.strictSame(
+    names(
+      mergeResults([
+        [at(1, timedOut), at(2), at(4)],
+        [at(3, timedOut), at(4), at(5)],
+      ]),
+    ),
+    ['2', '3', '4', '5'],
+  )
+})
+
 t.test('other files in the directory are neither read nor deleted', async t => {
   const { directory } = onDisk(t)
   fs.mkdirSync(path.join(directory, 'changes-1.jsonl'), { recursive: true })
@@ -182,13 +222,13 @@ t.test('a log whose gap could not be written is not marked as complete', async t
 for (const kind of ['files', 'memory'])
   t.test(`a reader that follows a log in ${kind} gets each entry once`, async t => {
     const { changeLog, read } = kind === 'files' ? onDisk(t).start({ maxBytes: 1_000_000 }) : startChangeLog()
-    let { end } = await read()
+    let { cursor } = await read()
     for (const count of [1, 0, 1500, 3]) {
       const expected = Array.from({ length: count }, (_, i) => `${count}-${i}`)
       for (const id of expected) changeLog.append(entry(systemClock, id, { Detail: 'x'.repeat(99) }))
-      const page = await read({ after: end })
+      const page = await read({ cursor })
       t.strictSame(names(page.entries), expected)
-      end = page.end
+      cursor = page.cursor
     }
     await changeLog.close()
   })

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
-import { ChangeCopier, ChangeFiles, ChangeReader, type PeerServer } from '../../src/changes/index.js'
+import { ChangeCopier, ChangeFiles, ChangeReader, mergeCursors, type PeerServer } from '../../src/changes/index.js'
 import { systemClock, type Clock } from '../../src/lib/async/clock.js'
 import { newRandom } from '../support/seeded.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -38,7 +38,7 @@ function newServers(t: Test, maxBytes = 100_000_000) {
     const files = new ChangeFiles(directory, clock, () => Promise.resolve(disk))
     const { changeLog, log } = startChangeLog({ storage: files, clock, server: id, maxBytes })
     const copier = new ChangeCopier({ self: id, files, changeLog, servers: () => peersOf(id), clock, log })
-    const { read } = new ChangeReader({ storage: files, changeLog, copier, server: id, clock })
+    const { read } = new ChangeReader({ storage: files, changeLog, copier, server: id, nodeId: id, clock })
     const record = (count: number, name?: string): Promise<void> => {
       const entry = { Time: new Date().toISOString(), Server: id, Kind: 'key', Action: 'created' } as const
       for (let i = 0; i < count; i++)
@@ -52,7 +52,7 @@ function newServers(t: Test, maxBytes = 100_000_000) {
   }
   let added = 0
   const add = (
-    id = `${String(++added).padStart(8, '0')}-0000-4000-8000-000000000000`,
+    id = `00000000-0000-4000-8000-${String(++added).padStart(12, '0')}`,
     directory = temporaryDirectory(t),
   ) => {
     const server = start(id, directory)
@@ -64,10 +64,11 @@ function newServers(t: Test, maxBytes = 100_000_000) {
     for (let round = 0; round < 4; round++) await Promise.all(running().map(({ copier }) => copier.round()))
   }
   /** The indexes that the running servers return, including any duplicates. */
-  const listed = async (): Promise<readonly number[]> => {
-    const all = { since: 0, until: Infinity, after: undefined, limit: 50_000, caller: '', timeout: Infinity }
+  const listed = async (reader = { cursor: '' }): Promise<readonly number[]> => {
+    const all = { since: 0, until: Infinity, ...reader, limit: 50_000, caller: '', timeout: Infinity }
     const query = { ...all, withCopies: true, mayMatch: () => true, matches: () => true }
     const pages = await Promise.all(running().map(({ read }) => read(query, new AbortController().signal)))
+    reader.cursor = mergeCursors([reader.cursor, ...pages.map(({ cursor }) => cursor)])
     return pages.flatMap(({ entries }) => entries.flatMap(({ Index }) => Index ?? [])).sort((a, b) => a - b)
   }
   const totalBytes = (suffix: string) => running().reduce((sum, { bytes }) => sum + bytes(suffix), 0)
@@ -84,6 +85,8 @@ t.test(
     const first = add()
     for (let i = 0; i < 2; i++) add()
     let recordedBytes = 0
+    const follower = { cursor: '' }
+    const followed: number[] = []
     for (let step = 0; step < 20; step++) {
       recordedBytes -= totalBytes('.jsonl')
       for (const { record } of servers) await record(step === 0 ? 2500 : Math.floor(random() * 3))
@@ -93,6 +96,8 @@ t.test(
       const lost = [...servers][Math.floor(random() * servers.size)] ?? first
       lost.disk.isUp = false
       t.equal((await listed()).join(), upTo(counts.entries).join(), `step ${step}: listed once`)
+      followed.push(...(await listed(follower)))
+      t.equal(followed.join(), upTo(counts.entries).join(), `step ${step}: followed once`)
       if (random() < 0.5) await settle()
       if (step % 3 === 0) lost.disk.isUp = true
       else if (servers.delete(lost)) add(step % 3 === 1 ? lost.id : undefined)

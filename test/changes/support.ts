@@ -30,11 +30,11 @@ export function startChangeLog(options: Options = {}) {
   const [log, metrics] = [new RecordingLog(), new RecordingMetrics()]
   const changeLog = new ChangeLog({ storage, settings, server, clock, log, metrics })
   changeLog.start(Promise.resolve(wasServer))
-  const reader = new ChangeReader({ storage, changeLog, server, clock })
+  const reader = new ChangeReader({ storage, changeLog, server, nodeId: server, clock })
   const all = {
     since: 0,
     until: Infinity,
-    after: undefined,
+    cursor: '',
     limit: 100_000,
     caller: '',
     withCopies: false,

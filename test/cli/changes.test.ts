@@ -48,6 +48,7 @@ t.test('a time is an age, a day, a local time, a time with a zone or Unix time',
 t.test('the end of a window depends on its start, and cannot precede it', async t => {
   for (const [since, until, ...expected] of [
     ['12:01', '12:16', january(31, 12, 1), january(31, 12, 16)],
+    ['07:00', '07:00', january(31, 7), january(31, 7, 1, -1)],
     ['09:00', '23:00', january(31, 9), january(31, 23)],
     ['14:00', '15:00', january(30, 14), january(30, 15)],
     ['18:00', '09:00', january(30, 18), january(31, 9)],

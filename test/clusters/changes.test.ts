@@ -70,6 +70,7 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
     { address: c1.address, http: 8500 },
     'changes',
     '-follow',
+    '-since=now',
     '-format=json',
     `-token=${root}`,
   )

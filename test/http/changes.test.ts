@@ -72,6 +72,10 @@ t.test('a token sees only the changes that it may read, and the actor only with 
   t.match(visible.Changes[0], { ActorHidden: true, Message: /the caller is hidden without acl:read$/ })
   t.notMatch(JSON.stringify(visible.Changes), /"db"|deploy|127\.0\.0\.1|n1/)
   t.strictSame(lines(await changes(served, 'service=db', reader.secret)), [], 'nor which node had another service')
+  for (const name of ['db', 'absent']) {
+    const { headers } = await served.get(`/v1/changes?service=${name}&token=${reader.secret}`)
+    t.equal(headers['x-consul-results-filtered-by-acls'], 'true', `nor whether ${name} has existed`)
+  }
   t.equal((await changes(served, 'limit=3', reader.secret)).Truncated, false)
   t.equal((await served.get(`/v1/changes?accessor=1&token=${reader.secret}`)).status, 403)
   const byToken = await changes(served, `accessor=${deploy.accessor.slice(0, 8)}`, deploy.secret)
@@ -149,19 +153,16 @@ t.test('a gap names only the servers that the token may read', async t => {
 
 t.test('the logs of the other servers are merged, and those that do not respond are named', async t => {
   const other = await serve(t, { nodeName: 's2' })
-  Object.assign(other.agent, { nodeId: 'second' })
   let isCutOff = false
   const otherServers: ChangeLogs['otherServers'] = () => [
     {
-      id: 'second',
       name: 's2',
       isDown: false,
       request: ({ target }, signal) =>
         isCutOff ? Promise.reject(new Error('down')) : other.server.get(target, signal),
     },
-    { id: '3', name: 'old', isDown: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
+    { name: 'old', isDown: false, request: () => Promise.resolve({ status: 403, index: '', body: 'no' }) },
     {
-      id: '4',
       name: 'failed',
       isDown: true,
       request: () => Promise.resolve({ status: 200, index: '', body: '{"Changes":[]}' }),
@@ -190,7 +191,7 @@ t.test("the caller's token goes to the other servers, but the recovery token doe
   const served = await serve(
     t,
     { acl: { ...acl, tokens: { ...acl.tokens, agentRecovery: 'recovery' } } },
-    { acl: true, otherServers: () => [{ id: '2', name: 's2', isDown: false, request }] },
+    { acl: true, otherServers: () => [{ name: 's2', isDown: false, request }] },
   )
   const { secret } = await tokenWith(served, 'reader', 'node "a" { policy = "read" }')
   const from = ['x-forwarded-for', '127.0.0.1', 'muster-agent', 'server']

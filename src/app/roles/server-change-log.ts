@@ -14,7 +14,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   const { nodeName: server, dataDir } = settings
   const log = deps.log.child('changes')
   const files = settings.dev ? undefined : new ChangeFiles(path.join(dataDir, 'changes'), clock)
-  const storage = files ?? new MemoryStorage()
+  const storage = files ?? new MemoryStorage(clock.now())
   const changeLog = new ChangeLog({ storage, settings: settings.changeLog, server, clock, log, metrics })
   const recorder = new ChangeRecorder({ changeLog, catalog, server, secrets, clock, log })
   const isCopied = files !== undefined && settings.changeLog.enabled && !isSingleServer(settings)
@@ -22,25 +22,30 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
   problems.add(changeLog.problems)
   closers.add('change log', () => changeLog.close())
+  // With Raft, the removal of a previous server of this name has a gap of its own.
   const wasServer = catalog.whenLoaded.then(
-    () => catalog.members.servers().some(({ info }) => sameName(info.name, server)),
+    () =>
+      catalog.members
+        .servers()
+        .some(({ info }) => info.id === nodeId || (settings.engine !== 'etcd' && sameName(info.name, server))),
     () => false,
   )
   return {
     record: (change, cause) => {
-      recorder.record(change, cause)
-      const { Kind, Action, Node, ID = '' } = change
-      if (Kind === 'raft' && Action === 'removed' && Node !== undefined)
-        changeLog.serverRemoved(Node, copier?.serverRemoved(ID) ?? 0)
+      const { Kind, Action, ID = '' } = change
+      const isRemoval = Kind === 'raft' && Action === 'removed'
+      // Raft forgets the name of a server as soon as its successor has that name.
+      const Node = change.Node ?? (isRemoval ? catalog.members.get(ID)?.info.name : undefined)
+      recorder.record({ ...change, Node }, cause)
+      if (isRemoval && Node !== undefined) changeLog.serverRemoved(Node, copier?.serverRemoved(ID) ?? 0)
     },
-    read: new ChangeReader({ storage, changeLog, copier, server, clock }).read,
+    read: new ChangeReader({ storage, changeLog, copier, server, nodeId, clock }).read,
     otherServers: () =>
       catalog.members
         .servers()
         // With an external etcd, no gap records that a server has left.
         .filter(({ info, state }) => info.id !== nodeId && (state !== 'left' || settings.engine === 'external'))
         .map(({ info, state }) => ({
-          id: info.id,
           name: info.name,
           isDown: state === 'failed' || state === 'left',
           request: (request, signal) => rpc.client.request(lanAddress(info), request, signal),
@@ -57,7 +62,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
       )
     },
     update: next => {
-      changeLog.settings = next.changeLog
+      changeLog.update(next.changeLog)
     },
   }
 }

@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto'
 import type { Clock } from '../../lib/async/clock.js'
 import { closingController } from '../../lib/async/closing-controller.js'
 import { pause } from '../../lib/async/pause.js'
@@ -96,7 +97,8 @@ export class ChangeCopier {
     const { files, changeLog, clock } = this.#deps
     const { copiedUntil, unwritten } = this.#peers.remainsOf(id)
     const bytes = Buffer.from(printableLines(unwritten.map(entry => `${JSON.stringify(entry)}\n`).join('')))
-    const copy = { copyOf: id, id: Math.floor(clock.now()), size: 0, modifiedAt: clock.now() }
+    // Under that server's ID, the file would move cursors past what the server records if it returns.
+    const copy = { copyOf: randomUUID(), id: Math.floor(clock.now()), size: 0, modifiedAt: clock.now() }
     if (bytes.length > 0) files.appendCopy(copy, bytes, changeLog.settings).catch(this.#fail)
     return unwritten.length < maxUnwrittenEntries ? copiedUntil : 0
   }

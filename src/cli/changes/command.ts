@@ -14,9 +14,11 @@ import { table } from '../output/table.js'
 import { localTime } from './local-time.js'
 import type { ChangeReport } from './report.js'
 import { timeWindow } from './time-window.js'
-import { entryKey } from '../../model/changes.js'
+import { parseDuration } from '../../lib/time/duration.js'
 
 const pollMs = 1000
+/** More than a request takes. */
+const marginMs = 60_000
 /** The most that the servers return. */
 const followLimit = '10000'
 
@@ -65,7 +67,8 @@ export const command: CliCommand = {
     ...clientFlags,
     ...serverFlags.filter(({ name }) => name === 'datacenter'),
   ],
-  rejectsArguments: 'select changes with -service, -node, -key or -accessor',
+  rejectsArguments:
+    'select changes with -service, -node, -key or -accessor, and put quotes around a time that has a space',
   async run(flags, io) {
     const [isJson, isFollowing] = [wantsJson(flags), flagIsSet(flags, 'follow')]
     const client = await ApiClient.connect(flags, io)
@@ -74,6 +77,7 @@ export const command: CliCommand = {
     if (isJson && !isFollowing) io.out(printableLines(`${JSON.stringify(report, undefined, '  ')}\n`))
     else printChanges(io, report, isJson)
     if (report.Truncated) io.err('Earlier changes are not shown; narrow the selection, or raise -limit.\n')
+    for (const { TimedOut, Message } of report.Changes) if (TimedOut) io.err(`Warning: ${printable(Message)}\n`)
     io.err(missingServers(report))
     if (isFollowing) await follow(client, query, report, io, isJson)
     else if (report.Changes.length === 0 && !isJson) reportEmpty(io, hidden, noChanges(flags, report))
@@ -124,8 +128,8 @@ const missingServers = ({ Unresponsive }: ChangeReport): string =>
 /** Polls until interrupted, also through an outage. A warning is printed once, and not for each poll. */
 async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, io: Io, isJson: boolean): Promise<void> {
   let [after, warning] = [first.Cursor, missingServers(first)]
-  // A server that returns sends again what was shown from its copy.
-  const shown = new Set(first.Changes.map(entryKey))
+  const age = parseDuration(typeof query.since === 'string' ? query.since : '')
+  const startedAt = commandClock.monotonic()
   const warn = (text: string): void => {
     if (text !== warning) io.err(text)
     warning = text
@@ -133,9 +137,12 @@ async function follow(client: ApiClient, query: ApiQuery, first: ChangeReport, i
   for (;;) {
     await pause(commandClock, pollMs, io.interrupted)
     try {
-      const { report } = await fetchChanges(client, { ...query, after, limit: followLimit }, io.interrupted)
+      // An age counts from the start of the command. The cursor keeps the margin from adding earlier changes.
+      const since =
+        age === undefined ? query.since : `${Math.ceil(age + commandClock.monotonic() - startedAt) + marginMs}ms`
+      const { report } = await fetchChanges(client, { ...query, since, after, limit: followLimit }, io.interrupted)
       if (report.Truncated) io.err('Warning: some changes are not shown, because there were too many at once.\n')
-      printChanges(io, { ...report, Changes: report.Changes.filter(one => !shown.has(entryKey(one))) }, isJson)
+      printChanges(io, report, isJson)
       warn(missingServers(report))
       after = report.Cursor
     } catch (error) {

@@ -31,7 +31,9 @@ export function timeWindow(flags: TimeWindow, now: number): TimeWindow {
   const until = flags.until === undefined ? undefined : parseValue('until', flags.until, now)
   const latestStart = until?.kind === 'instant' ? Math.min(until.at, now) : now
   const start = since === undefined ? -Infinity : since.kind === 'clock' ? lastBefore(since.on, latestStart) : since.at
-  const end = until === undefined ? Infinity : endOf(until, since, start, now)
+  const exactEnd = until === undefined ? Infinity : endOf(until, since, start, now)
+  // The same minute twice means that minute.
+  const end = exactEnd === start && /(?:^|[T ])\d?\d:\d\d$/.test(flags.until ?? '') ? start + 59_999 : exactEnd
   const iso = (time: number): string => new Date(time).toISOString()
   if (end < start) {
     const [from, to] = [start, end].map(time => localTime(iso(time), new Date(now)))

@@ -1,4 +1,4 @@
-import { isChangeEntry, mergeEntries, withoutDuplicates } from '../../changes/index.js'
+import { isChangeEntry, mergeCursors, mergeResults } from '../../changes/index.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { list, text } from '../../lib/data/field-values.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
@@ -51,7 +51,7 @@ export const changeRoutes = (deps: RouteDeps): readonly Route[] => [
 /** How long a server may take to respond after its search has timed out, in milliseconds. */
 const responseMs = 1000
 
-/** One server's share of a response. Its cursor is `SERVER.FILE.OFFSET`. */
+/** One server's share of a response. */
 interface ServerChanges {
   readonly entries: readonly ChangeEntry[]
   readonly isTruncated: boolean
@@ -60,7 +60,7 @@ interface ServerChanges {
 }
 
 async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
-  const { changeLog, agent, settings, clock, log } = deps
+  const { changeLog, settings, clock, log } = deps
   const { query, caller } = request
   if (changeLog === undefined) throw new MusterError('CHANGES_UNAVAILABLE', 'only a server has a change log')
   if (query.first('accessor') !== '') checkPermission(caller, 'acl', 'read')
@@ -71,7 +71,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     return json({ Changes: [], Truncated: false, Unresponsive: [], Cursor: '' }, 200, headers)
   }
   const others = query.has('local') ? [] : changeLog.otherServers()
-  const own = { id: agent.nodeId, name: settings().nodeName }
+  const own = { name: settings().nodeName }
   const done = new AbortController()
   const stop = (): void => {
     done.abort()
@@ -91,28 +91,23 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
     stop()
   })
   const servers = [own, ...others]
-  const entries = mergeEntries(withoutDuplicates(results.map(result => result?.entries ?? [])))
+  const entries = mergeResults(results.map(result => result?.entries ?? []))
   const body = {
     Changes: entries.slice(-limit).map(changeJson),
     Truncated: entries.length > limit || results.some(result => result?.isTruncated),
     Unresponsive: servers.flatMap(({ name }, at) => (results[at] === undefined ? filter.serverName(name) : [])).sort(),
-    Cursor: servers.flatMap(({ id }, at) => results[at]?.cursor ?? cursorOf(request, id) ?? []).join(','),
+    Cursor: mergeCursors([query.first('after'), ...results.map(result => result?.cursor ?? '')]),
   }
-  const leftOut = results.some(result => result?.isFiltered)
+  // The header must not reveal whether a name that the caller may not read has any entries.
+  const selectsHidden = (['service', 'node', 'key'] as const).some(
+    resource => query.first(resource) !== '' && !caller.authorizer.allows(resource, 'read', query.first(resource)),
+  )
+  const leftOut = selectsHidden || results.some(result => result?.isFiltered)
   return json(body, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, changeResources))
 }
 
-/** The end of a node ID is unique among a few servers, and identifies no node to the caller. */
-const cursorPrefix = (id: string): string => `${id.slice(-6)}.`
-
-const cursorOf = ({ query }: ApiRequest, id: string): string | undefined =>
-  query
-    .first('after')
-    .split(',')
-    .find(part => part.startsWith(cursorPrefix(id)) && /^[^.]+\.\d{1,15}\.\d{1,15}$/.test(part))
-
 async function readOwn(
-  { agent, clock }: RouteDeps,
+  { clock }: RouteDeps,
   changeLog: ChangeLogs,
   request: ApiRequest,
   signal: AbortSignal,
@@ -120,13 +115,12 @@ async function readOwn(
   const { query } = request
   const selection = readChangeSelection(query, clock.now())
   const filter = new ChangeFilter(request.caller)
-  const [, file, offset] = cursorOf(request, agent.nodeId)?.split('.') ?? []
-  const { entries, isTruncated, end } = await changeLog.read(
+  const { entries, isTruncated, cursor } = await changeLog.read(
     {
       ...selection,
-      withCopies: query.first('after') === '' && (query.has('copies') || !query.has('local')),
+      withCopies: query.has('copies') || !query.has('local'),
       caller: `${request.cause().address ?? ''} ${request.caller.token?.accessor ?? ''}`,
-      after: file === undefined ? undefined : { file: Number(file), offset: Number(offset) },
+      cursor: query.first('after'),
       // What is redacted must not select an entry either.
       matches: entry => selection.matches(entry) && filter.canRead(entry) && selection.matches(filter.redact(entry)),
     },
@@ -136,7 +130,7 @@ async function readOwn(
     entries: entries.map(entry => filter.redact(entry)),
     isTruncated,
     isFiltered: filter.hasFiltered,
-    cursor: `${cursorPrefix(agent.nodeId)}${end.file}.${end.offset}`,
+    cursor,
   }
 }
 
