@@ -46,6 +46,9 @@ export const isConfigFile = (name: string): boolean =>
  */
 const hidden = /^\.(?![.#_]).*\.(json5?|hcl)$/i
 
+/** Whether an entry of a config directory may get a diagnostic. */
+export const mayWarnAbout = (name: string): boolean => isNotTemporaryFile(name) || hidden.test(name)
+
 /**
  * Lists a file, or the .json, .json5 and .hcl files directly inside a directory, in byte order. Follows symbolic links.
  * Skips subdirectories and anything that is not a regular file.
@@ -121,8 +124,8 @@ function containsConfigFiles(folder: string): boolean {
 }
 
 /**
- * Adds one name to a directory listing without rereading the others. Returns undefined if it is a link, which requires
- * a full listing.
+ * Adds one name to a directory listing without rereading the others. Returns undefined for a link or a directory,
+ * which requires a full listing.
  */
 export function withName(
   listing: PathListing,
@@ -132,11 +135,11 @@ export function withName(
 ): PathListing | undefined {
   const file = path.join(folder, name)
   const stat = fs.lstatSync(file, { throwIfNoEntry: false })
-  if (stat?.isSymbolicLink() === true) return undefined
+  if (stat?.isFile() === false) return undefined
   const others = listing.skipped.filter(known => known !== name)
   if (stat?.isFile() === true && hidden.test(name)) return { ...listing, skipped: [...others, name] }
   if (stat === undefined) return { ...listing, skipped: others }
-  if (!stat.isFile() || !isNotTemporaryFile(name)) return listing
+  if (!isNotTemporaryFile(name)) return listing
   const format = formatOf(name, forced)
   if (format === undefined) return { ...listing, skipped: [...others, name] }
   const bytes = Buffer.from(file)

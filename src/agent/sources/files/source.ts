@@ -1,5 +1,5 @@
 import type { Clock } from '../../../lib/async/clock.js'
-import { isConfigFile, isNotTemporaryFile, type WatchTargets } from '../../../config/index.js'
+import { isConfigFile, isNotTemporaryFile, mayWarnAbout, type WatchTargets } from '../../../config/index.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { InitialLoad, Reloader } from './reload.js'
@@ -54,6 +54,7 @@ export class FileSource implements ServiceSource {
     this.#watcher = new ConfigWatcher({
       targets: configPaths.map((path): WatchTarget => ({ path, kind: folders.has(path) ? 'directory' : 'file' })),
       isConfigFile: readsAnyName ? isNotTemporaryFile : isConfigFile,
+      mayWarnAbout,
       clock,
       log,
       onChange: changed => {

@@ -20,6 +20,8 @@ export interface WatchTarget {
 export interface WatcherDependencies {
   readonly targets: readonly WatchTarget[]
   readonly isConfigFile: (name: string) => boolean
+  /** Whether a load may warn about a name that it cannot read. Such a name is reported when it appears or goes. */
+  readonly mayWarnAbout?: (name: string) => boolean
   /** Called with the paths (directory as given, joined with the name) that were added, changed or removed. */
   readonly onChange: (changed: ReadonlySet<string>) => void
   readonly clock: Clock
@@ -49,6 +51,8 @@ export class ConfigWatcher {
   #recheckTimer: Timer | undefined
   #poller: FilePoller | undefined
   #staleWatches = new Set<string>()
+  /** The paths in the directories that are no readable config files, such as `web.yaml` or a dangling link. */
+  #skipped: ReadonlySet<string> = new Set()
   #started = false
   #closed = false
 
@@ -74,6 +78,7 @@ export class ConfigWatcher {
       if (!this.#checkFile(path) && (moved || before.has(path) !== this.#signatures.has(path)))
         this.#debouncer.add(path)
     })
+    this.#skipped = new Set(this.#unknownPaths())
     this.#started = true
     if (this.#closed) return
     this.#poller = new FilePoller(this.#deps.clock, {
@@ -82,7 +87,7 @@ export class ConfigWatcher {
         this.#checkFile(path)
       },
       onRoundEnd: () => {
-        for (const path of this.#everyFile()) if (!this.#signatures.has(path)) this.#checkFile(path)
+        this.#checkUnknownPaths()
         this.#recheckMoved()
       },
     })
@@ -225,10 +230,24 @@ export class ConfigWatcher {
     if (moved) this.#recheck()
   }
 
-  #everyFile(): readonly string[] {
-    return this.#deps.targets.flatMap(({ path, kind }) =>
-      kind === 'file' ? [path] : filesIn(path, this.#deps.isConfigFile),
-    )
+  /** Finds new config files, and the skipped paths that have appeared or gone. */
+  #checkUnknownPaths(): void {
+    const named = this.#targetFiles()
+    const isNewFile = (path: string): boolean =>
+      (named.includes(path) || this.#deps.isConfigFile(basename(path))) && this.#checkFile(path)
+    const before = this.#skipped
+    this.#skipped = new Set(this.#unknownPaths().filter(path => !isNewFile(path)))
+    for (const path of [...before, ...this.#skipped])
+      if (before.has(path) !== this.#skipped.has(path) && !this.#signatures.has(path) && !named.includes(path))
+        this.#debouncer.add(path)
+  }
+
+  #unknownPaths(): readonly string[] {
+    return this.#everyFile(this.#deps.mayWarnAbout).filter(path => !this.#signatures.has(path))
+  }
+
+  #everyFile(isIncluded = this.#deps.isConfigFile): readonly string[] {
+    return this.#deps.targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : filesIn(path, isIncluded)))
   }
 
   #linkedFiles(): readonly string[] {
