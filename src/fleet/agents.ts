@@ -51,9 +51,9 @@ export async function agentsStatus(
   // An agent that has moved to another server has a report on both.
   const all = [...facts.responses.values()].flatMap(response => response?.reports ?? [])
   const latest = new Map(all.sort((a, b) => b.age - a.age).map(held => [held.id, held]))
-  const members = facts.catalog.members
-    .all()
-    .filter(({ info, state }) => state !== 'left' && canSeeAgent(authorizer, info.name))
+  const listed = facts.catalog.members.all().filter(({ info }) => canSeeAgent(authorizer, info.name))
+  const members = listed.filter(({ state }) => state !== 'left')
+  const names = new Set(members.map(({ info }) => info.name))
   const unknown = new AgentGroups()
   const problems = new AgentGroups<Omit<FleetProblem, 'Nodes' | 'Since'>>()
   const counts = { Reporting: 0, Differing: 0 }
@@ -82,6 +82,7 @@ export async function agentsStatus(
     agents: {
       Alive: alive.length,
       Failed: members.length - alive.length,
+      Left: listed.flatMap(({ info, state }) => (state === 'left' && !names.has(info.name) ? info.name : [])),
       ...counts,
       Versions,
       Unknown: unknown.list(),
@@ -101,15 +102,15 @@ function whyMissing({ responses }: FleetFacts, { info }: MemberRecord): keyof ty
 }
 
 function visibleProblems({ age: reportAge, report }: HeldReport, authorizer: AclAuthorizer) {
-  const problems = report.problems.flatMap(({ code, isError, subject, age, requires, otherwise }) => {
+  const problems = report.problems.flatMap(({ code, kind, isError, subject, age, requires, otherwise }) => {
     const shown = allowsReads(authorizer, requires) ? subject : otherwise
     if (shown === undefined) return []
     const Severity = isError ? ('error' as const) : ('warning' as const)
     return {
       Code: code,
       Severity,
-      AffectsFiles: affectsFiles(code),
-      Message: problemText(code, shown),
+      AffectsFiles: affectsFiles(code, kind),
+      Message: problemText(code, shown, shown === subject ? kind : undefined),
       age: reportAge + age,
     }
   })

@@ -78,7 +78,22 @@ const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, 
 
 const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts, ...otherTexts }))
 
-export const affectsFiles = (code: string): boolean => Object.hasOwn(fileTexts, code)
+/** For the problems that concern a whole file or directory, by their `kind`. */
+const wholeFileTexts: ReadonlyMap<string, string> = new Map([
+  ['emptied-file', 'is empty, so its previous content runs'],
+  ['empty-file', 'is empty'],
+  ['empty-directory', 'has no config files'],
+  ['skipped-file', 'is not read'],
+  ['unreadable', 'cannot be read'],
+  ['dangling-link', 'is a link to nothing'],
+])
 
-export const problemText = (code: string, subject: string): string =>
-  texts.get(code)?.replace('%', () => subject) ?? `${code}: ${subject}`
+export const affectsFiles = (code: string, kind: string | undefined): boolean =>
+  Object.hasOwn(fileTexts, code) || kind === 'emptied-file'
+
+export function problemText(code: string, subject: string, kind = ''): string {
+  const ofFile = wholeFileTexts.get(kind)
+  // A diagnostic on a later line is about a file that a setting names.
+  if (ofFile !== undefined && !/:(?!1$)\d+$/.test(subject)) return `${subject.replace(/:1$/, '')} ${ofFile}`
+  return texts.get(code)?.replace('%', () => subject) ?? `${code}: ${subject}`
+}

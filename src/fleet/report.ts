@@ -9,6 +9,7 @@ const maxReportBytes = 4096
 export interface ProblemSummary extends ProblemVisibility {
   /** An agent of a later release may report a code that this one does not know. */
   readonly code: string
+  readonly kind?: string | undefined
   readonly isError: boolean
   readonly subject: string
   /** For how many milliseconds the agent has had it. Unlike a time, this does not depend on the agent's clock. */
@@ -43,11 +44,12 @@ export function readProblemReport(value: unknown): ProblemReport | undefined {
 }
 
 function readSummary(value: unknown): ProblemSummary | undefined {
-  const { code, isError, subject, age, requires, otherwise } = fieldsOf(value)
+  const { code, kind, isError, subject, age, requires, otherwise } = fieldsOf(value)
   if (typeof code !== 'string' || typeof subject !== 'string' || typeof age !== 'number' || !Array.isArray(requires))
     return undefined
   return {
     code,
+    kind: typeof kind === 'string' ? kind : undefined,
     isError: isError !== false,
     subject,
     age: Math.min(Math.max(0, age), maxAge),

@@ -4,6 +4,7 @@ import type { AclAuthorizer } from '../model/acl/access.js'
 import { isMaintenanceCheck } from '../model/catalog/health.js'
 import type { ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
 import { timeText, type FleetFacts } from './facts.js'
+import { withoutRequestSecrets } from '../lib/text/secret-words.js'
 
 const instancesPerTurn = 2000
 const maxOutputLength = 200
@@ -15,6 +16,8 @@ type InstanceState = (typeof instanceStates)[number]
 interface ServiceHealth extends Readonly<Record<InstanceState, number>> {
   readonly name: string
   readonly instances: readonly Instance[]
+  /** For a service without instances: the node of its last one, and when that was removed. */
+  readonly last?: { readonly node: string; readonly revision: number }
   readonly total: number
   /** The instances whose checks let DNS list them. */
   readonly healthy: number
@@ -53,9 +56,10 @@ export async function servicesByHealth(
     await nextTurn()
   }
   // A service whose only machine was shut down is no longer in the catalog, but it is down.
-  for (const { name, node } of catalog.services.removed()) {
+  for (const { name, node, revision } of catalog.services.removed()) {
     const isVisible = authorizer.allows('service', 'read', name) && authorizer.allows('node', 'read', node)
-    if (isVisible && isDown(catalog, node)) services.push({ name, instances: [], ...instanceCounts([], onlyPassing) })
+    if (isVisible && isDown(catalog, node))
+      services.push({ name, instances: [], last: { node, revision }, ...instanceCounts([], onlyPassing) })
   }
   const share = ({ healthy, total }: ServiceHealth): number => healthy / Math.max(total, 1)
   return services.sort((a, b) => share(a) - share(b))
@@ -67,13 +71,17 @@ function isDown({ members }: Pick<CatalogReads, 'members'>, node: string): boole
   return agents.length > 0 && agents.every(({ state }) => state !== 'alive')
 }
 
-/** Leaves out `consul`, whose instances are the servers. */
+/** Leaves out `consul`, whose instances are the servers, and a service that was removed before its machine went. */
 export async function servicesStatus(
   { catalog, onlyPassing }: FleetFacts,
   authorizer: AclAuthorizer,
   limit: number,
 ): Promise<ServicesStatus> {
-  const all = (await servicesByHealth(catalog, authorizer, onlyPassing)).filter(({ name }) => name !== 'consul')
+  const wasRetired = ({ last }: ServiceHealth): boolean =>
+    last !== undefined && catalog.members.named(last.node).some(({ modified }) => modified > last.revision)
+  const all = (await servicesByHealth(catalog, authorizer, onlyPassing)).filter(
+    one => one.name !== 'consul' && !wasRetired(one),
+  )
   const affected = all.filter(({ passing, total }) => passing < Math.max(total, 1))
   const inState = (state: ServiceStatus['State']) => affected.filter(service => serviceState(service) === state)
   const [down, degraded, maintenance] = [inState('down'), inState('degraded'), inState('maintenance')]
@@ -92,21 +100,19 @@ function serviceState({ healthy, critical, warning, maintenance }: ServiceHealth
 }
 
 function serviceStatus(service: ServiceHealth): ServiceStatus {
-  const { name, total, healthy, warning, maintenance } = service
+  const { name, last, total, healthy, warning, maintenance } = service
   const parts = [
-    total === 0
-      ? `${name} has no instance, because its last machine is gone`
+    last !== undefined
+      ? `${name} has no instance, because ${last.node} is gone`
       : `${name} has ${healthy} of ${total} healthy instances`,
     ...(warning > 0 ? [`${warning} with a warning`] : []),
     ...(maintenance > 0 ? [`${maintenance} in maintenance`] : []),
   ]
   const check = worstCheck(service)
   const output = check && (isMaintenanceCheck(check.id) ? check.notes : check.output)
-  const [Output = ''] =
-    output
-      ?.trim()
-      .slice(0, maxOutputLength)
-      .split(/[\r\n]/, 1) ?? []
+  const [line = ''] = (output ?? '').trim().split(/[\r\n]/, 1)
+  // The status ends up in the logs of deployment jobs.
+  const Output = withoutRequestSecrets(line.slice(0, 10 * maxOutputLength)).slice(0, maxOutputLength)
   return {
     Name: name,
     State: serviceState(service),

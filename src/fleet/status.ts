@@ -27,6 +27,7 @@ export async function fleetStatus(facts: FleetFacts, authorizer: AclAuthorizer):
   const isFailing =
     Servers.Unhealthy.length + Agents.Failed + Agents.Differing + Services.Down > 0
     || problems.some(({ Severity }) => Severity === 'error')
-  const isUnknown = Agents.Unknown.length > 0 || Agents.Reporting === 0
+  const canSeeServices = authorizer.allowsSome('node', 'read') && authorizer.allowsSome('service', 'read')
+  const isUnknown = Agents.Unknown.length > 0 || Agents.Reporting === 0 || !canSeeServices
   return { State: isFailing ? 'failing' : isUnknown ? 'unknown' : 'ok', Summary: summaryOf(parts), ...parts }
 }

@@ -2,14 +2,19 @@ import { grouped } from '../lib/data/grouped.js'
 import { problemSeverities, type Problem, type ReadPermission } from '../lib/problem.js'
 import { readAll } from '../model/acl/read-permissions.js'
 import { boundedReport, maxReportedProblems, type ProblemReport } from './report.js'
+import { affectsFiles } from './problem-texts.js'
 
 const maxSubjectLength = 200
 /** Characters of the permissions for one resource in a summary, as JSON; about ten names. */
 const maxPermissionsLength = 500
 
-/** Several errors in one file are one problem. */
-const keyOf = ({ code, subject, at }: Problem): string =>
-  `${code} ${code === 'config-error' || code === 'config-warning' ? (at?.file ?? subject) : subject}`
+/** Several errors in one file are one problem, and so are several warnings of one kind. */
+const keyOf = ({ code, kind, subject, at }: Problem): string =>
+  code === 'config-error'
+    ? `${code} ${at?.file ?? subject}`
+    : code === 'config-warning'
+      ? `${code} ${kind ?? ''} ${at?.file ?? subject}`
+      : `${code} ${subject}`
 
 /** Builds an agent's problem reports. It remembers when it first saw each problem, since few have a time. */
 export class ProblemSummarizer {
@@ -24,7 +29,7 @@ export class ProblemSummarizer {
     this.#firstSeen = new Map([...byKey.keys()].map(key => [key, this.#firstSeen.get(key) ?? now]))
     const distinct = [...byKey.values()].flatMap(equal => equal.slice(0, 1))
     // The codes take turns, so that many problems of one kind do not hide another kind.
-    const ordered = [...grouped(distinct, ({ code }) => code).values()]
+    const ordered = [...grouped(distinct, ({ code, kind }) => `${code} ${affectsFiles(code, kind)}`).values()]
       .flatMap(problems => problems.map((problem, turn) => ({ problem, turn })))
       .sort((a, b) => a.turn - b.turn)
     const summaries = ordered.slice(0, maxReportedProblems).map(({ problem }) => {
@@ -33,6 +38,7 @@ export class ProblemSummarizer {
       const subject = mask(problem.subject)
       return {
         code,
+        kind: problem.kind,
         isError: problemSeverities[code] === 'error',
         // The end of a path is what identifies it.
         subject: subject.length > maxSubjectLength ? `...${subject.slice(-maxSubjectLength)}` : subject,

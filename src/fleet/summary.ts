@@ -36,7 +36,7 @@ function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy },
   return `${Healthy} of ${Total} ${is(Healthy)} healthy; ${FailureTolerance < 0 ? 'that is too few for writes' : margin}.${each.join('')}`
 }
 
-function agentsText({ Agents: { Alive, Failed, Versions } }: StatusParts): string {
+function agentsText({ Agents: { Alive, Failed, Left, Versions } }: StatusParts): string {
   if (Alive + Failed === 0) return 'unknown, because the token may not read any node'
   const versions = Versions.slice(0, maxVersions).map(({ Version, Count }) => {
     const [runs, reports] = Count === 1 ? ['runs', 'does not report'] : ['run', 'do not report']
@@ -45,26 +45,27 @@ function agentsText({ Agents: { Alive, Failed, Versions } }: StatusParts): strin
   if (Versions.length > maxVersions) versions.push('the others run other versions')
   const last = versions.pop()
   const list = last === undefined ? '' : ` ${versions.length > 0 ? `${versions.join(', ')}, and ` : ''}${last}.`
-  return `${Alive} alive${Failed > 0 ? `, ${Failed} failed` : ''}.${list}`
+  return `${Alive} alive${Failed > 0 ? `, ${Failed} failed` : ''}${Left.length > 0 ? `, ${Left.length} left` : ''}.${list}`
 }
 
-function filesText({ Agents: { Alive, Failed, Reporting, Differing } }: StatusParts): string {
+function filesText({ Agents: { Alive, Failed, Reporting, Differing }, Filtered }: StatusParts): string {
   const unknown = Alive + Failed - Reporting
   if (Reporting === 0) return 'unknown'
   if (Differing > 0)
     return Differing === 1
       ? '1 agent does not run what its files say'
       : `${Differing} agents do not run what their files say`
-  if (unknown === 0) return 'every agent runs what its files say'
+  if (unknown === 0) return `${Filtered ? 'as far as the token may read, ' : ''}every agent runs what its files say`
   const known = Reporting === 1 ? '1 agent runs what its files say' : `${Reporting} agents run what their files say`
   return `${known}, and ${unknown} ${is(unknown)} unknown`
 }
 
-function servicesText({ Services: { Total, Down, Degraded, Maintenance }, Filtered }: StatusParts): string {
+function servicesText({ Services: { Total, Down, Degraded, Maintenance }, Servers, Filtered }: StatusParts): string {
   if (Total === 0) return Filtered ? 'none that the token may read' : 'none are registered'
   const parts = Object.entries({ 'down': Down, 'degraded': Degraded, 'in maintenance': Maintenance })
     .filter(([, number]) => number > 0)
     .map(([state, number]) => `${number} ${is(number)} ${state}`)
+  if (parts.length === 0 && Servers.FailureTolerance < 0) return 'all were healthy when writes stopped'
   return parts.join(', ') || (Filtered ? 'all that the token may read are healthy' : 'all are healthy')
 }
 

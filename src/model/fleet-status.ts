@@ -32,6 +32,8 @@ export interface FleetProblem extends AgentGroup {
 export interface AgentsStatus {
   readonly Alive: number
   readonly Failed: number
+  /** The names of those that were stopped, and are still listed as members. */
+  readonly Left: readonly string[]
   /** Those with a current report, and how many of them do not run what their files say. */
   readonly Reporting: number
   readonly Differing: number

@@ -1,6 +1,14 @@
 import fs from 'node:fs'
 import t, { type Test } from 'tap'
-import { Catalog, memberAlive, memberLeft, memberRestarting, membersFailed, register } from '../../src/catalog/index.js'
+import {
+  Catalog,
+  deregister,
+  memberAlive,
+  memberLeft,
+  memberRestarting,
+  membersFailed,
+  register,
+} from '../../src/catalog/index.js'
 import { statusLines } from '../../src/cli/status/lines.js'
 import { fleetStatus, ProblemSummarizer, type HeldReport, type ServerReports } from '../../src/fleet/index.js'
 import type { Problem } from '../../src/lib/problem.js'
@@ -50,7 +58,7 @@ async function newFleet(t: Test) {
         node,
         address: '10.0.0.9',
         service: { name },
-        checks: [{ id, name, serviceId: name, status, notes: 'rebuild' }],
+        checks: [{ id, name, serviceId: name, status, notes: 'rebuild', output: 'GET /?token=hunter2' }],
       }),
     )
   const status = ({ authorizer } = unrestrictedCaller) =>
@@ -173,12 +181,28 @@ t.test('the state is ok only if every agent has reported, and nothing needs acti
   }
 })
 
+t.test('a service that has left with its machine is down, but one that was removed before is not', async t => {
+  const { catalog, join, instance, status } = await newFleet(t)
+  await join('c1')
+  for (const name of ['retired', 'lost'])
+    await catalog.execute(register({ node: 'c1', id: idOf('c1'), address: '10.0.0.1', service: { name } }))
+  await catalog.execute(deregister({ node: 'c1', serviceId: 'retired' }))
+  await catalog.execute(memberLeft(idOf('c1'), hours(1)))
+  t.match(
+    statusLines(await status()),
+    /3 alive, 1 left.*c1 +left the cluster.*Services +lost has no instance, because c1 is gone\nBackups/s,
+  )
+  await instance('x', 'web', 'critical')
+  t.match(JSON.stringify(await status()), '?token=<hidden>', "a check's output is masked")
+})
+
 t.test('what a token may not read is unknown to it, and is not named', async t => {
   const { responses, join, report, instance, status } = await newFleet(t)
   await join('client')
   report('client', [{}])
   await instance('x', 'payments', 'critical')
   t.match(await status(callerAllowed()), { State: 'unknown', Filtered: true, Backups: { State: 'unknown' } })
+  t.equal((await status(callerAllowed('agent:read:s*', 'service:read:*'))).State, 'unknown', 'it sees no instance')
   const withoutAgent = await status(callerAllowed('node:read:*'))
   t.match(withoutAgent, { State: 'unknown', Agents: { Unknown: [{ Code: 'denied' }] }, Summary: { Files: 'unknown' } })
   t.notMatch(JSON.stringify(withoutAgent), /a\.json|payments/)

@@ -16,14 +16,16 @@ export const configProblems =
     const { diagnostics, needsRestart, files } = new ConfigFilter(caller, agent).reload(lastReload)
     // A diagnostic may be about a directory, which has no lines.
     const paths = new Set(files.map(({ path }) => path))
+    const retained = new Set(files.flatMap(({ path, state }) => (state === 'last-good' ? path : [])))
     const inFiles = diagnostics
       .filter(({ code }) => code !== 'certificate-expiry')
       .map((diagnostic): Problem => {
-        const { severity, at, message, hint, since } = diagnostic
+        const { code, severity, at, message, hint, since } = diagnostic
         return {
           code: severity === 'error' ? 'config-error' : 'config-warning',
           subject: at === undefined ? 'the configuration' : paths.has(at.file) ? `${at.file}:${at.line}` : at.file,
           cause: message,
+          kind: code === 'empty-file' && retained.has(at?.file ?? '') ? 'emptied-file' : code,
           remedy: hint ?? 'correct the file; "muster validate" shows the line',
           since,
           at,

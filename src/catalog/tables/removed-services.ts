@@ -4,6 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 export interface RemovedService {
   readonly name: string
   readonly node: string
+  readonly revision: number
 }
 
 const maxRemoved = 2000
@@ -19,9 +20,9 @@ export class RemovedServices {
     this.#clock = clock
   }
 
-  add({ name, node }: RemovedService): void {
+  add({ name, node }: Omit<RemovedService, 'revision'>, revision: number): void {
     this.#byName.delete(name.toLowerCase())
-    this.#byName.set(name.toLowerCase(), { name, node, at: this.#clock.monotonic() })
+    this.#byName.set(name.toLowerCase(), { name, node, revision, at: this.#clock.monotonic() })
     const [oldest = ''] = this.#byName.keys()
     if (this.#byName.size > maxRemoved) this.#byName.delete(oldest)
   }

@@ -111,7 +111,7 @@ export class ServiceTable implements Table<ServiceReads>, ServiceReads {
       this.#byNode.replace(replaced, ({ node }) => node.toLowerCase())
       this.#byAddress.replace(replaced, ({ address }) => (address === '' ? undefined : canonicalAddress(address)))
       const before = replaced.before?.value
-      if (before !== undefined && !this.#byName.has(before.name.toLowerCase())) this.#removed.add(before)
+      if (before !== undefined && !this.#byName.has(before.name.toLowerCase())) this.#removed.add(before, touched.at)
       this.#touch(before, replaced.after?.value, touched)
     })
   }

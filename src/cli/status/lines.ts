@@ -27,12 +27,13 @@ export function statusLines({ Summary, Agents, Problems, Services, Time }: Fleet
       .slice(0, -1)
     return [...lines, ...more(groups.length)].map(line => `  ${line}`)
   }
+  const left = Agents.Left.length === 0 ? [] : [{ Code: 'left', Nodes: Agents.Left, Message: 'left the cluster' }]
   const inFiles = Problems.filter(({ AffectsFiles }) => AffectsFiles)
   const others = Problems.filter(({ AffectsFiles }) => !AffectsFiles)
   const services = Services.Affected.slice(0, maxRows).map(serviceText)
   const sections = {
     Servers: sentence(Summary.Servers),
-    Agents: [...sentence(Summary.Agents), ...rows(Agents.Unknown)],
+    Agents: [...sentence(Summary.Agents), ...rows([...Agents.Unknown, ...left])],
     Files: [...sentence(Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
     Problems: others.length === 0 ? [] : [problemsText(others), ...rows(others.map(withSeverity))],
     Services: [

@@ -28,7 +28,8 @@ function WithSecret() {
       onSubmit={event => {
         event.preventDefault()
         void run(async () => {
-          await request('GET', '/v1/acl/token/self', undefined, secret.trim())
+          // An operator must be able to log in while the servers have no leader.
+          await request('GET', '/v1/acl/token/self?stale', undefined, secret.trim())
           logInWith(secret.trim())
         })
       }}
