@@ -86,7 +86,7 @@ const inSource = (folders: readonly string[], pattern: RegExp): readonly string[
 function clusterLines(): readonly string[] {
   const [lowest = 0, highest = 0] = protocolRange.split('-').map(Number)
   const calls = inSource(
-    ['src/cluster', 'src/cluster/rpc', 'src/compat'],
+    ['src/cluster', 'src/cluster/rpc', 'src/compat', 'src/app/roles'],
     /'((?!application\/)(?:\/rpc|[a-z]+)\/[a-z-]+)'/g,
   )
   return [
