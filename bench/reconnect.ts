@@ -13,7 +13,7 @@ import { row } from './support/row.js'
 import { securedSettings } from './support/secured.js'
 import { timeUntil } from './support/until.js'
 
-const rounds = 5
+const rounds = 3
 /** Long enough for the servers to start, and for the agents to return. */
 const observedMs = 15_000
 
@@ -22,7 +22,7 @@ const observedMs = 15_000
  * encryption and ACLs, and each agent serves two watches and lookups. `--peer` must be a build of muster to be
  * compared, since Consul's agents report their liveness to each other.
  */
-export async function run(agents = 60): Promise<void> {
+export async function run(agents = 30): Promise<void> {
   const builds = [program, ...(options.peer?.endsWith('.js') ? [options.peer] : [])]
   const sides = builds.map(build => ({
     build,
