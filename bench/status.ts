@@ -7,6 +7,7 @@ import { Fleet } from './scale/fleet.js'
 import { commandOf } from './support/launch.js'
 import { row } from './support/row.js'
 import { createApplicationToken, securedSettings } from './support/secured.js'
+import { median } from './support/compare.js'
 
 const rounds = 15
 
@@ -40,7 +41,6 @@ export async function run(agents = 2500): Promise<void> {
         if (code !== expected) throw new Error(`${command} exited with ${code}: ${err}`)
         times[command].push(Math.round(performance.now() - startedAt))
       }
-    const median = (all: readonly number[]) => all.toSorted((a, b) => a - b)[rounds >> 1]
     const notes = `slowest ${Math.max(...times.status)} ms; muster version: ${median(times.version)} ms`
     row('status', `muster status, ${agents} agents that all report a problem`, `${median(times.status)} ms`, notes)
   } finally {

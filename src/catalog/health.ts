@@ -1,9 +1,4 @@
-import {
-  nodeMaintenanceCheckId,
-  serfHealthCheckId,
-  serviceMaintenancePrefix,
-  type CheckStatus,
-} from '../model/catalog/health.js'
+import { isMaintenanceCheck, serfHealthCheckId, type CheckStatus } from '../model/catalog/health.js'
 import type { Check, Instance } from './types.js'
 
 /** The aggregated status of checks for `/v1/agent/health` and the UI; '' when a check has an unknown status. */
@@ -30,21 +25,16 @@ export function worstStatus(checks: readonly Pick<Check, 'status'>[]): CheckStat
   return worst
 }
 
-const isMaintenanceMarker = (checkId: string): boolean =>
-  checkId === nodeMaintenanceCheckId || checkId.startsWith(serviceMaintenancePrefix)
-
 /** Like {@link worstStatus}, but maintenance takes precedence, and an unknown status yields ''. */
 export function aggregatedStatus(checks: readonly CheckIdAndStatus[]): AggregatedStatus {
-  if (
-    checks.some(check => !isMaintenanceMarker(check.id) && !['passing', 'warning', 'critical'].includes(check.status))
-  )
+  if (checks.some(check => !isMaintenanceCheck(check.id) && !['passing', 'warning', 'critical'].includes(check.status)))
     return ''
-  return checks.some(check => isMaintenanceMarker(check.id)) ? 'maintenance' : worstStatus(checks)
+  return checks.some(check => isMaintenanceCheck(check.id)) ? 'maintenance' : worstStatus(checks)
 }
 
 /** Whether an instance is in maintenance or on a failed node. Neither can be the result of a broken check. */
 export const isOutOfService = ({ checks }: Instance): boolean =>
-  checks.some(({ id, status }) => isMaintenanceMarker(id) || (id === serfHealthCheckId && status === 'critical'))
+  checks.some(({ id, status }) => isMaintenanceCheck(id) || (id === serfHealthCheckId && status === 'critical'))
 
 /**
  * Selects the instances for `dns_config.serve_critical` when none is healthy. Those that only `only_passing` excludes

@@ -1,3 +1,4 @@
+import type { MemberStatus } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import type { ChangeEntry } from '../../model/changes.js'
@@ -12,7 +13,7 @@ export interface InventoryResponse extends Inventory {
 /** Another server of the datacenter. Its requests time out by themselves. */
 export interface PeerServer {
   readonly id: string
-  readonly state: 'alive' | 'leaving' | 'left' | 'failed'
+  readonly state: MemberStatus
   /** Resolves to undefined if it has no part in copying: it runs an earlier release, or has its change log disabled. */
   inventory(): Promise<InventoryResponse | undefined>
   readBytes(file: LogFile, from: number): Promise<Buffer>

@@ -5,7 +5,7 @@ import { clientFlags } from '../api/client-settings.js'
 import { getList, reportEmpty } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
+import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'
 
@@ -97,7 +97,7 @@ interface MaintenanceEntry {
 
 const inMaintenance = (checks: readonly MaintenanceCheckRow[]): readonly MaintenanceEntry[] =>
   checks
-    .filter(({ CheckID: id }) => id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix))
+    .filter(({ CheckID: id }) => isMaintenanceCheck(id))
     .map(({ Node, ServiceID, Notes: Reason }) => ({ Node, ServiceID, Reason }))
 
 const formatEntry = ({ Node, ServiceID, Reason }: MaintenanceEntry): string =>

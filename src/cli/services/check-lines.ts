@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
+import { isMaintenanceCheck } from '../../model/catalog/health.js'
 
 /** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
 export interface CheckRow {
@@ -14,8 +14,7 @@ export interface CheckRow {
   readonly StatusSince?: string
 }
 
-export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean =>
-  CheckID === nodeMaintenanceCheckId || CheckID.startsWith(serviceMaintenancePrefix)
+export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)
 
 /** Returns the reason for a maintenance marker, or the output for any other check. */
 export const checkText = (check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output'>): string =>

@@ -10,8 +10,6 @@ const { members: words } = texts
 /** An entry of `/v1/operator/autopilot/health`. */
 export interface ServerHealthJson {
   readonly Name: string
-  readonly SerfStatus: string
-  readonly Healthy: boolean
   readonly Leader: boolean
   readonly LastTerm: number
   readonly LastIndex: number

@@ -1,4 +1,4 @@
-import { nodeMaintenanceCheckId, serfHealthCheckId, serviceMaintenancePrefix } from '../../../model/catalog/health.js'
+import { isMaintenanceCheck, serfHealthCheckId } from '../../../model/catalog/health.js'
 import type { DeclaredCheck, DeclaredService, Diagnostic } from '../../../config/index.js'
 import type { LocalReads } from '../../api.js'
 import { originText, type Declarations } from '../source.js'
@@ -61,6 +61,4 @@ export function resolveConflicts(
 }
 
 const isReserved = (kind: 'service' | 'check', id: string): boolean =>
-  kind === 'service'
-    ? id === 'consul'
-    : id === serfHealthCheckId || id === nodeMaintenanceCheckId || id.startsWith(serviceMaintenancePrefix)
+  kind === 'service' ? id === 'consul' : id === serfHealthCheckId || isMaintenanceCheck(id)
