@@ -55,11 +55,12 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
   const expect = async (...patterns: RegExp[]): Promise<void> => {
     for (const pattern of patterns) {
       const found = async () => pattern.test((await changes('-limit=1000')).out.replace(/ {2,}/g, ' '))
-      if (!t.ok(await until(`${pattern}`, found, 40_000).catch(() => false), `${pattern}`))
-        t.comment(JSON.stringify(await changes('-limit=1000')).replaceAll('\\n', '\n'))
+      const isFound = await until(`${pattern}`, found, 40_000).catch(() => false)
+      t.ok(isFound, `${pattern}`, isFound ? {} : { listed: await changes('-limit=1000') })
     }
   }
   await expect(
+    /c1 joined/,
     /c2 joined/,
     /web on c2 registered from \S+web\.json:\d/,
     /key "config\/declared" created from \S+a\.json:\d/,
@@ -85,11 +86,9 @@ t.test('every kind of change in a secured cluster is listed with its cause, thro
     { Name: 'web', Check: { CheckID: 'ttl', TTL: '1s' } },
     deploy.SecretID,
   )
+  await expect(new RegExp(`web on c1 registered ${byDeploy}agent/service/register`))
   await call(c1, 'PUT', 'agent/check/pass/ttl', undefined, deploy.SecretID)
-  await expect(
-    new RegExp(`web on c1 registered ${byDeploy}agent/service/register`),
-    /web on c1 critical check .*: TTL expired\n/,
-  )
+  await expect(/web on c1 critical check .*: TTL expired\n/)
   await call(c1, 'PUT', 'agent/service/deregister/web?node=c1', undefined, deploy.SecretID)
   await call(c1, 'PUT', 'catalog/deregister', { Node: 'c2', ServiceID: 'web' }, deploy.SecretID)
   await expect(

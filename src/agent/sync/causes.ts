@@ -1,4 +1,4 @@
-import type { EntryCauses } from '../../catalog/index.js'
+import type { DeniedSyncEntry, EntryCauses } from '../../catalog/index.js'
 import type { Cause } from '../../model/changes.js'
 import type { LocalState } from '../local-state.js'
 import { originText } from '../sources/source.js'
@@ -19,12 +19,23 @@ export class SyncCauses {
     })
   }
 
-  /** Runs a write of the current local state. If it fails, the causes remain for the next one. */
-  async send<Result>(write: (causes: EntryCauses) => Promise<Result>): Promise<Result> {
+  /**
+   * Runs a write of the current local state, which resolves to the denied entries. Their causes remain for the next
+   * write, as all causes do if this one fails.
+   * @param untried the entries that were denied earlier, and that this write does not include
+   */
+  async send<Entry extends Pick<DeniedSyncEntry, 'kind' | 'id'>>(
+    write: (causes: EntryCauses) => Promise<readonly Entry[]>,
+    untried: readonly Entry[] = [],
+  ): Promise<readonly Entry[]> {
     const sent = this.#unsent
     this.#unsent = empty()
     try {
-      return await write((kind, id) => (sent[kind].has(id) ? sent[kind].get(id) : this.#correctionOf(kind, id)))
+      const denied = await write((kind, id) => (sent[kind].has(id) ? sent[kind].get(id) : this.#correctionOf(kind, id)))
+      for (const { kind, id } of [...denied, ...untried])
+        if (kind !== 'node' && sent[kind].has(id) && !this.#unsent[kind].has(id))
+          this.#unsent[kind].set(id, sent[kind].get(id))
+      return denied
     } catch (error) {
       for (const kind of ['service', 'check'] as const)
         for (const [id, cause] of this.#unsent[kind]) sent[kind].set(id, cause)

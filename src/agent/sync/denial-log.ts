@@ -38,6 +38,13 @@ export class SyncDenials {
     return this.#denied.has(entry)
   }
 
+  /** Returns the denied entries that a request does not try again. */
+  notIn(request: SyncRequest): readonly DeniedSyncEntry[] {
+    if (this.#denied.size === 0) return []
+    const tried = new Set(entryNames(request))
+    return this.all.filter(entry => !tried.has(entryName(entry)))
+  }
+
   /**
    * Records the outcome of a write.
    * @param tried `all` after a full comparison, which has tried every entry that still differs

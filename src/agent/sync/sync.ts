@@ -324,8 +324,9 @@ export class Sync {
   async #write(changes: SyncRequest, withNode: boolean): Promise<readonly DeniedSyncEntry[]> {
     const context = { target: this.#deps.target, tokens: this.#tokens, denials: this.#denials }
     const isNeeded = withNode || !isEmpty(changes)
-    const denied = await this.#causes.send(async causes =>
-      isNeeded ? writeChanges({ ...context, causes }, changes, withNode) : [],
+    const denied = await this.#causes.send(
+      async causes => (isNeeded ? writeChanges({ ...context, causes }, changes, withNode) : []),
+      this.#denials.notIn(changes),
     )
     this.#tokens.onRemovalsSent(changes.remove)
     return denied
