@@ -1,6 +1,6 @@
-import type { Clock } from '../../lib/async/clock.js'
+import type { Clock } from './clock.js'
 
-/** Measures how long local changes have been waiting to be synced to the catalog. */
+/** Measures how long the oldest change has been waiting to be synced. */
 export class SyncLag {
   readonly #clock: Clock
   /** Monotonic time of the oldest change not yet sent. `#inFlight` is the same for the current attempt. */
@@ -11,7 +11,7 @@ export class SyncLag {
     this.#clock = clock
   }
 
-  /** 0 when the catalog is up to date. */
+  /** 0 when the destination is up to date. */
   get seconds(): number {
     const since = this.#inFlight ?? this.#waiting
     return since === undefined ? 0 : (this.#clock.monotonic() - since) / 1000
@@ -21,8 +21,9 @@ export class SyncLag {
     return (this.#inFlight ?? this.#waiting) !== undefined
   }
 
-  changed(): void {
-    this.#waiting ??= this.#clock.monotonic()
+  /** @param at the monotonic time of the change */
+  changed(at = this.#clock.monotonic()): void {
+    this.#waiting ??= at
   }
 
   /** Marks all changes so far as in flight. */

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { SyncLag } from '../../../src/agent/sync/lag.js'
+import { SyncLag } from '../../../src/lib/async/sync-lag.js'
 import { FakeClock } from '../../support/fake-clock.js'
 
 t.test('anti-entropy lag is the age of the oldest unsynced change, also across failed attempts', async t => {
