@@ -59,6 +59,7 @@ export const problemSeverities = {
   'catalog-unused': 'warning',
   'move-failed': 'error',
   'mirror-failing': 'error',
+  'mirror-behind': 'error',
   'mirror-incomplete': 'warning',
   'mirror-refused': 'error',
   'mirror-unprotected': 'error',

@@ -53,6 +53,7 @@ const notes = {
   'views.age_seconds':
     'This is the [age](failure-handling.md#old-data) of the data for DNS and blocking queries; 0 while it is current.',
   'mirror.export_lag_seconds': whileExporting,
+  'mirror.lag_seconds': 'Only on the leader, with `mirror.address`. It also grows while Consul does not respond.',
   'mirror.exported_nodes': whileExporting,
   'raft.is_leader': withOwnEtcd,
   'etcd.compactions': withOwnEtcd,

@@ -1,4 +1,4 @@
-import { Exporter, exposedNames } from '../../backup/consul/index.js'
+import { Exporter, exposedNames, type ConsulCache } from '../../backup/consul/index.js'
 import type { Catalog } from '../../catalog/index.js'
 import { assertNoOneWayMirror } from '../../compat/one-way-mirror.js'
 import type { Settings } from '../../config/index.js'
@@ -28,8 +28,8 @@ export class MirrorExport {
     const { metrics } = deps
     metrics.gauge(
       'mirror.export_lag_seconds',
-      'How long Consul has lacked a change that the leader exports; 0 if it lacks none',
-      () => (this.#exporter === undefined ? NaN : this.#lagMs(this.#exporter) / 1000),
+      'Age of the oldest change that the leader has yet to export to Consul; 0 if there is none',
+      () => (this.#exporter?.lagMs ?? NaN) / 1000,
     )
     metrics.gauge(
       'mirror.exported_nodes',
@@ -38,13 +38,14 @@ export class MirrorExport {
     )
   }
 
-  start(settings: Settings['mirror']): { close(): void } {
+  start(settings: Settings['mirror'], cache: ConsulCache): { close(): void } {
     return untilClosed(async closed => {
       closed.addEventListener('abort', () => ([this.#exporter, this.copiesInConsul] = [undefined, 0]))
       if (!settings.export) return
       const { catalog, anyone, clock, log } = this.#deps
       const exporter = (this.#exporter = new Exporter({
         catalog,
+        cache,
         consul: () => {
           assertNoOneWayMirror(catalog)
           return consulApiOf(settings)
@@ -64,10 +65,7 @@ export class MirrorExport {
     const { address } = this.#deps.settings.mirror
     const exporter = this.#exporter
     if (exporter === undefined) return stoppedExportProblems(address, this.copiesInConsul)
-    return exportProblems(
-      { address, error: exporter.error, result: exporter.result, lagMs: this.#lagMs(exporter) },
-      caller,
-    )
+    return exportProblems({ address, error: exporter.error, result: exporter.result, lagMs: exporter.lagMs }, caller)
   }
 
   /** The log also has the names and Consul's messages, which not every caller may see. */
@@ -80,9 +78,5 @@ export class MirrorExport {
         ...(code === 'export-failing' && rejection),
         ...(code === 'export-unprotected' && { data: exposedNames([...withheld, ...exposed]) }),
       })
-  }
-
-  #lagMs({ behindSince }: Exporter): number {
-    return behindSince === undefined ? 0 : this.#deps.clock.monotonic() - behindSince
   }
 }

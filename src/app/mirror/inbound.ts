@@ -1,31 +1,32 @@
 import type { Catalog } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { MusterError, errorMessage } from '../../lib/errors.js'
 import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 import type { Settings } from '../../config/index.js'
-import { stopMirroring, mirrorConsul, type ConsulApi } from '../../backup/consul/index.js'
+import { stopMirroring, mirrorConsul, type ConsulApi, type ConsulCache } from '../../backup/consul/index.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { MirrorFailures } from '../problems/mirror-problems.js'
 import { consulApiOf } from './consul-api.js'
 import type { MirrorProtection } from './protection.js'
+import type { SyncLag } from '../../lib/async/sync-lag.js'
+import { mirrorReports, reportError } from './reports.js'
 
 interface MirroringDeps {
   readonly settings: Settings
   readonly catalog: Catalog
+  readonly cache: ConsulCache
   readonly protection: MirrorProtection
   readonly failures: MirrorFailures
   readonly beforeCopying: () => Promise<void>
+  readonly onStarted: (lags: readonly SyncLag[]) => void
   readonly onOwnCopies: (count: number) => void
   readonly clock: Clock
   readonly log: Logger
 }
 
 const retryDelayMs = 5000
-/** The pause between protection checks as a multiple of their duration, since each lists the whole source. */
+/** The pause between protection checks as a multiple of their duration, since each authorizes every name. */
 const checkPauseFactor = 50
-/** Maximum number of keys, nodes or services listed in a log line. */
-const maxListed = 5
 
 /** Mirrors the configured Consul cluster. If none is configured, it ends any previous mirroring. */
 export const startMirroring = (deps: MirroringDeps): { close(): void } =>
@@ -53,7 +54,7 @@ export const startMirroring = (deps: MirroringDeps): { close(): void } =>
 
 async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Promise<void> {
   const source = consulApiOf(deps.settings.mirror)
-  const mayCopy = await deps.protection.check(source, false, closed)
+  const mayCopy = await deps.protection.check({ source, cache: deps.cache }, false, closed)
   deps.failures.clear()
   if (!mayCopy) return
   await deps.beforeCopying()
@@ -69,7 +70,7 @@ async function mirrorIfProtected(deps: MirroringDeps, closed: AbortSignal): Prom
 
 /** Repeats the check while the mirror runs, because the ACLs of either cluster may change. */
 const monitorProtection = (
-  { protection, failures, clock, log }: MirroringDeps,
+  { protection, cache, failures, clock, log }: MirroringDeps,
   source: ConsulApi,
 ): { readonly close: () => void } =>
   untilClosed(async closed => {
@@ -79,7 +80,7 @@ const monitorProtection = (
       const startedAt = clock.monotonic()
       let delayMs = retryDelayMs
       try {
-        await protection.check(source, true, closed)
+        await protection.check({ source, cache }, true, closed)
         failures.succeeded('ACL check')
         delayMs = Math.max(delayMs, checkPauseFactor * (clock.monotonic() - startedAt))
       } catch (error) {
@@ -89,70 +90,10 @@ const monitorProtection = (
     }
   })
 
-function mirror(
-  { settings, catalog, failures, onOwnCopies, clock, log }: MirroringDeps,
-  source: ConsulApi,
-  closed: AbortSignal,
-): Promise<void> {
-  const { address, kvPrefixes, kvExclude } = settings.mirror
-  const logs = new Map<string, DeduplicatingLog>()
-  const logFor = (part: string): DeduplicatingLog => {
-    const partLog = logs.get(part) ?? new DeduplicatingLog(log, clock)
-    logs.set(part, partLog)
-    return partLog
+function mirror(deps: MirroringDeps, source: ConsulApi, closed: AbortSignal): Promise<void> {
+  const { address, kvPrefixes: prefixes, kvExclude: excluded } = deps.settings.mirror
+  const onOwnCopies = (count: number): void => {
+    if (!closed.aborted) deps.onOwnCopies(count)
   }
-  return mirrorConsul(
-    {
-      catalog,
-      source,
-      prefixes: kvPrefixes,
-      excluded: kvExclude,
-      clock,
-      onOwnCopies: count => {
-        if (!closed.aborted) onOwnCopies(count)
-      },
-      onCopied: (part, { objects, left }) => {
-        logFor(part).reset()
-        failures.succeeded(part)
-        log.info('mirrored data from Consul', { address, part, objects, ownHere: left })
-      },
-      onError: (part, error) => {
-        reportError(failures, logFor(part), part, error)
-      },
-      onHidden: (part, names) => {
-        failures.hidden(part, names.length)
-        const partLog = logFor(`hidden ${part}`)
-        if (names.length === 0) partLog.reset()
-        else
-          partLog.log(
-            'warn',
-            'the mirror token cannot read all mirrored entries; leaving those entries unchanged',
-            part,
-            {
-              part,
-              count: names.length,
-              names: names.slice(0, maxListed),
-              hint: 'grant mirror.token read access to them, or remove them from Consul',
-            },
-          )
-      },
-      onLocked: keys => {
-        log.error('newly mirrored keys are locked here; the same locks may have another holder in Consul', {
-          keys: keys.slice(0, maxListed),
-          count: keys.length,
-        })
-      },
-    },
-    closed,
-  )
-}
-
-function reportError(failures: MirrorFailures, dedupLog: DeduplicatingLog, part: string, error: unknown): void {
-  failures.failed(part, error)
-  const reason = errorMessage(error)
-  dedupLog.log('warn', 'failed to mirror Consul; retrying', reason, {
-    part,
-    error: reason,
-    ...(error instanceof MusterError && error.hint !== undefined && { hint: error.hint }),
-  })
+  return mirrorConsul({ ...deps, ...mirrorReports(deps, address), source, prefixes, excluded, onOwnCopies }, closed)
 }

@@ -6,6 +6,9 @@ import { MirrorExclusions } from './exclusions.js'
 import { MirrorExport } from './export.js'
 import { startMirroring } from './inbound.js'
 import { MirrorProtection, type MirrorProtectionDeps } from './protection.js'
+import { ConsulCache } from '../../backup/consul/index.js'
+import { consulApiOf } from './consul-api.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
 
 type MirrorTaskDeps = MirrorProtectionDeps & Pick<RoleDeps, 'problems' | 'metrics'>
 
@@ -17,6 +20,8 @@ export class MirrorTask {
   readonly #exclusions: MirrorExclusions
   readonly #export: MirrorExport
   #settings: Settings
+  /** NaN unless this server runs the mirror. */
+  #lagSeconds = (): number => NaN
   #running: readonly { close(): void }[] | undefined
 
   constructor(deps: MirrorTaskDeps) {
@@ -26,8 +31,17 @@ export class MirrorTask {
     this.#failures = new MirrorFailures(deps.settings.mirror.address)
     this.#exclusions = new MirrorExclusions(deps)
     this.#export = new MirrorExport({ ...deps, anyone: () => this.#protection.anonymousPermissions() })
+    deps.metrics.gauge(
+      'mirror.lag_seconds',
+      'Age of the oldest change in Consul that the leader may have yet to mirror; 0 if there is none',
+      () => this.#lagSeconds(),
+    )
     deps.problems.add(
-      () => [...this.#protection.problems(), ...this.#failures.problems(), ...this.#exclusions.problems()],
+      () => [
+        ...this.#protection.problems(),
+        ...this.#failures.problems(this.#lagSeconds()),
+        ...this.#exclusions.problems(),
+      ],
       caller => this.#export.problems(caller),
     )
   }
@@ -54,22 +68,36 @@ export class MirrorTask {
   #start(): void {
     const settings = this.#settings
     const { mirror } = settings
+    const cache = new ConsulCache({ consul: () => consulApiOf(mirror), clock: this.#deps.clock })
+    this.#lagSeconds = () => (mirror.address === '' ? NaN : cache.lagSeconds)
     const inbound = startMirroring({
       ...this.#deps,
       settings,
+      cache,
       protection: this.#protection,
       failures: this.#failures,
       beforeCopying: () => this.#exclusions.resume(mirror),
+      onStarted: lags => {
+        this.#lagSeconds = () => Math.max(cache.lagSeconds, ...lags.map(({ seconds }) => seconds))
+      },
       onOwnCopies: count => {
         this.#export.copiesInConsul = count
       },
     })
     this.#running =
-      mirror.address === '' ? [inbound] : [inbound, this.#exclusions.start(mirror), this.#export.start(mirror)]
+      mirror.address === ''
+        ? [inbound]
+        : [
+            inbound,
+            this.#exclusions.start(mirror),
+            this.#export.start(mirror, cache),
+            untilClosed(closed => cache.run(closed)),
+          ]
   }
 
   #stop(): void {
     for (const task of this.#running ?? []) task.close()
     this.#running = undefined
+    this.#lagSeconds = () => NaN
   }
 }

@@ -6,6 +6,7 @@ import {
   findExposure,
   protectionAdvice,
   type ConsulApi,
+  type ConsulCache,
   type Exposure,
 } from '../../backup/consul/index.js'
 import type { Catalog } from '../../catalog/index.js'
@@ -62,12 +63,16 @@ export class MirrorProtection {
    * Updates the condition, and returns whether the mirror may copy.
    * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
    */
-  async check(source: ConsulApi, isRunning: boolean, closed: AbortSignal): Promise<boolean> {
+  async check(
+    { source, cache }: { readonly source: ConsulApi; readonly cache: ConsulCache },
+    isRunning: boolean,
+    closed: AbortSignal,
+  ): Promise<boolean> {
     const { catalog, settings } = this.#deps
     const { allowUnprotected, kvPrefixes: prefixes } = settings.mirror
     if (allowUnprotected) return true
     const exposure = await findExposure(
-      { catalog, source, prefixes, anyone: await this.anonymousPermissions() },
+      { catalog, source, cache, prefixes, anyone: await this.anonymousPermissions() },
       closed,
     )
     if (closed.aborted) return false

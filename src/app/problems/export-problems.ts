@@ -1,4 +1,4 @@
-import { exposedKinds, type ConflictReason, type ExportResult } from '../../backup/consul/index.js'
+import { exposedKinds, toleratedLagMs, type ConflictReason, type ExportResult } from '../../backup/consul/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'
@@ -13,9 +13,6 @@ export interface ExportState {
   readonly result: ExportResult | undefined
   readonly lagMs: number
 }
-
-/** A machine that moves has both agents, or neither, for a few seconds. */
-const toleratedLagMs = 15_000
 
 type Finding = readonly [code: ProblemCode, cause: string, remedy: string]
 
@@ -67,7 +64,7 @@ function failure(error: unknown): Finding {
   const remedy =
     errorCode(error) === 'MIRROR_UNREACHABLE'
       ? 'the copies in Consul stay as they are until it responds again'
-      : errorCode(error) === 'MIRROR_REFUSED'
+      : error instanceof MusterError && error.status === 403
         ? writeHint
         : (hint ?? 'the leader keeps trying')
   return ['export-failing', errorMessage(error), remedy]
@@ -75,12 +72,18 @@ function failure(error: unknown): Finding {
 
 type DescribeNodes = (names: readonly string[]) => string
 
-function* denials({ rejections, pruneError }: ExportResult, nodes: DescribeNodes): Iterable<Finding> {
+function* denials({ rejections, diverging, pruneError }: ExportResult, nodes: DescribeNodes): Iterable<Finding> {
   if (rejections.length > 0) {
     const isDenied = rejections.some(({ reason }) => reason.includes('Permission denied'))
     const cause = `Consul ${isDenied ? 'denies' : 'rejects'} changes to ${nodes([...new Set(rejections.map(one => one.node))])}`
     yield ['export-failing', cause, isDenied ? writeHint : "the log has Consul's reason"]
   }
+  if (diverging.length > 0)
+    yield [
+      'export-failing',
+      `the copies of ${nodes(diverging)} differ again after each write, so they are written less often`,
+      'stop any other program that changes these nodes in Consul, and avoid IDs that differ only in case',
+    ]
   if (pruneError !== undefined)
     yield [
       'export-failing',

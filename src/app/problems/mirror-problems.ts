@@ -1,6 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
+import { toleratedLagMs } from '../../backup/consul/index.js'
 
 /** The current failures of the Consul mirror, by part. Names no key, node or service. */
 export class MirrorFailures {
@@ -11,9 +12,18 @@ export class MirrorFailures {
     this.#address = address
   }
 
-  problems(): readonly Problem[] {
+  problems(lagSeconds: number): readonly Problem[] {
     // The parts usually fail for the same reason.
-    return [...new Map([...this.#problems.values()].map(problem => [problem.cause, problem])).values()]
+    const problems = [...new Map([...this.#problems.values()].map(problem => [problem.cause, problem])).values()]
+    if (lagSeconds * 1000 >= toleratedLagMs)
+      problems.push({
+        code: 'mirror-behind',
+        subject: this.#address,
+        cause: `the mirror is ${Math.round(lagSeconds)} s behind, so lookups may return instances that have failed`,
+        remedy:
+          'check that Consul responds, and the load of both leaders; a first copy of a large catalog takes a while',
+      })
+    return problems
   }
 
   failed(part: string, error: unknown): void {
@@ -31,6 +41,14 @@ export class MirrorFailures {
     const remedy = 'grant it read access to them, or remove them from Consul; the log names them'
     if (entries === 0) this.#problems.delete(`hidden ${part}`)
     else this.#problems.set(`hidden ${part}`, { code: 'mirror-incomplete', subject: this.#address, cause, remedy })
+  }
+
+  /** Records how many of Consul's nodes and services muster rejects. */
+  invalid(entries: number): void {
+    const cause = `the mirror skips ${count(entries, 'registration')} that muster does not accept`
+    const remedy = 'correct them in Consul; the log names them with the reasons'
+    if (entries === 0) this.#problems.delete('invalid')
+    else this.#problems.set('invalid', { code: 'mirror-failing', subject: this.#address, cause, remedy })
   }
 
   clear(): void {

@@ -12,12 +12,15 @@ import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { RecordingMetrics } from '../../support/recording-metrics.js'
 import { until } from '../../support/until.js'
+import { runningCache } from '../../backup/consul/cache/running-cache.js'
+import { consulApiOf } from '../../../src/app/mirror/consul-api.js'
 
 async function open(t: Test, responses: Parameters<typeof startApiStub>[1] = {}) {
   const { catalog } = await openCatalog(t)
   const { port } = await startApiStub(t, responses)
   const settings = settingsWith({ mirror: { ...settingsWith().mirror, address: `http://127.0.0.1:${port}` } })
-  return { catalog, settings, clock: new FakeClock(), log: new RecordingLog(), metrics: new RecordingMetrics() }
+  const cache = runningCache(t, consulApiOf(settings.mirror))
+  return { catalog, settings, cache, clock: new FakeClock(), log: new RecordingLog(), metrics: new RecordingMetrics() }
 }
 
 void t.test('the mirror copies nothing until the data would be protected here', async t => {
@@ -33,6 +36,7 @@ void t.test('the mirror copies nothing until the data would be protected here', 
     ...deps,
     protection: { check, clear: ignore },
     failures: { clear: ignore, failed: ignore, succeeded: ignore },
+    onStarted: ignore,
     beforeCopying: () => seen.push('copy'),
   } as never)
   for (const expected of [['check'], ['check', 'check', 'copy'], ['check', 'check', 'copy', 'check again']]) {
@@ -48,12 +52,12 @@ void t.test('the export runs only if it is enabled, and not beside a server that
   await deps.catalog.execute(memberAlive({ info: serverInfo('s1', 'a', { build: '0.3.0' }), tags: {} }))
   const exporting = new MirrorExport({ ...deps, anyone: async () => [] })
   const problems = () => exporting.problems(unrestrictedCaller)
-  const disabled = exporting.start(deps.settings.mirror)
+  const disabled = exporting.start(deps.settings.mirror, deps.cache)
   await nextTurn()
   await deps.clock.advance(60_000)
   t.strictSame(problems(), [])
   disabled.close()
-  const enabled = exporting.start({ ...deps.settings.mirror, export: true })
+  const enabled = exporting.start({ ...deps.settings.mirror, export: true }, deps.cache)
   await until('there is a problem', async () => {
     await deps.clock.advance(1000)
     return problems().length > 0
@@ -64,7 +68,7 @@ void t.test('the export runs only if it is enabled, and not beside a server that
 
 /** Runs one round of the export. Returns whether it has looked up what is public here. */
 async function consultsPermissions(t: Test, allowUnprotected: boolean, hasQuorum = true): Promise<boolean> {
-  const lists = ['catalog/nodes', 'internal/ui/nodes', 'agent/members']
+  const lists = ['internal/ui/nodes', 'agent/members']
   const deps = await open(
     t,
     Object.fromEntries(lists.map(one => [`GET /v1/${one}`, { body: [{ Node: 'a', Name: 'a' }] }])),
@@ -77,11 +81,14 @@ async function consultsPermissions(t: Test, allowUnprotected: boolean, hasQuorum
     isConsulted = true
     return []
   }
-  const running = new MirrorExport({ ...deps, anyone }).start({
-    ...deps.settings.mirror,
-    export: true,
-    allowUnprotected,
-  })
+  const running = new MirrorExport({ ...deps, anyone }).start(
+    {
+      ...deps.settings.mirror,
+      export: true,
+      allowUnprotected,
+    },
+    deps.cache,
+  )
   t.teardown(() => {
     running.close()
   })

@@ -7,6 +7,7 @@ import { startApiStub } from '../../support/api-stub.js'
 import { callerAllowed } from '../../support/caller.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
+import { runningCache } from '../../backup/consul/cache/running-cache.js'
 
 const { acl, mirror } = settingsWith()
 const bootstrapped = { ...acl, enabled: true, tokens: { ...acl.tokens, initialManagement: 'root' } }
@@ -30,7 +31,10 @@ async function protect(t: Test, more: Partial<MirrorProtectionDeps>) {
   })
   const source = { address: `http://127.0.0.1:${port}`, token: 'secret', caCert: '' }
   const { signal } = new AbortController()
-  return { protection, mayCopy: (isRunning = false) => protection.check(source, isRunning, signal) }
+  return {
+    protection,
+    mayCopy: (isRunning = false) => protection.check({ source, cache: runningCache(t, source) }, isRunning, signal),
+  }
 }
 
 void t.test('the mirror does not start if anyone could read protected data here, or could bootstrap', async t => {

@@ -5,15 +5,20 @@ import { stopMirroring, mirrorConsul } from '../../../src/backup/consul/index.js
 import { serveAcl } from '../../http/acl/served.js'
 import { serve, type Served } from '../../http/support/serve.js'
 import { until } from '../../support/until.js'
+import { runningCache } from './cache/running-cache.js'
 
 /** Mirrors `source` into another server's catalog. Returns the reported events and a function that stops mirroring. */
 function mirror(t: Test, source: Served, { catalog }: Served, prefixes: readonly string[] = [''], token = '') {
   const over = new AbortController()
   const events: string[] = []
+  const api = { address: `http://127.0.0.1:${source.port}`, token, caCert: '' }
   const running = mirrorConsul(
     {
       catalog,
-      source: { address: `http://127.0.0.1:${source.port}`, token, caCert: '' },
+      source: api,
+      cache: runningCache(t, api),
+      onStarted: () => undefined,
+      onInvalid: () => undefined,
       prefixes,
       excluded: [],
       clock: systemClock,

@@ -33,18 +33,26 @@ void t.test('an import omits the fields that Consul added in 1.22 and 2.1, and r
   t.strictSame([...catalog.kv.keysBelow('')], ['a%20b', 'c%20d/e', 'z'])
 })
 
-void t.test('a service that muster rejects does not hold up the mirror of other nodes', async t => {
+void t.test('a service that muster rejects does not hold up the mirror of other services', async t => {
   const [consul, muster] = [await startFakeConsul(t), await serve(t)]
   const Ports = [
     { Name: 'http', Port: 80, Default: true },
     { Name: 'HTTP', Port: 81 },
   ]
   const listing = [
-    { Node: 'a', Address: '192.0.2.1', Services: [{ ID: 'odd', Service: 'odd', Ports }] },
+    {
+      Node: 'a',
+      Address: '192.0.2.1',
+      Services: [
+        { ID: 'odd', Service: 'odd', Ports },
+        { ID: 'web', Service: 'web' },
+      ],
+    },
     { Node: 'b', Address: '192.0.2.2', Services: [{ ID: 'web', Service: 'web' }] },
   ]
   consul.reject = path => (path.startsWith('/v1/internal/ui/nodes') ? [200, JSON.stringify(listing)] : undefined)
-  const { reports } = await lead(t, consul, muster, { export: false })
-  await waitFor(muster, 'b')
-  t.ok(await reports(/^mirror-failing: .*two ports are named/))
+  const { reports, log } = await lead(t, consul, muster, { export: false })
+  await waitFor(muster, 'a,b')
+  t.ok(await reports(/^mirror-failing: the mirror skips 1 registration/))
+  t.match(JSON.stringify(log), /odd on a: .*two ports are named/)
 })

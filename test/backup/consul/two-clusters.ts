@@ -63,7 +63,12 @@ export async function startFakeConsul(t: Test, served?: Served) {
 export type FakeConsul = Awaited<ReturnType<typeof startFakeConsul>>
 
 /** Runs a server's mirror task as the leader. Timers run 20 times as fast, and `skip` advances the clock. */
-export async function lead(t: Test, consul: FakeConsul, muster: Served, more: Partial<Settings['mirror']> = {}) {
+export async function lead(
+  t: Test,
+  consul: { readonly address: string },
+  muster: Served,
+  more: Partial<Settings['mirror']> = {},
+) {
   const { catalog, settings: base } = muster
   if (catalog.clusterId.get() === undefined) await catalog.execute(initializeClusterId(clusterId))
   const settingsWith = (mirror: Partial<Settings['mirror']>): Settings => ({
@@ -73,7 +78,7 @@ export async function lead(t: Test, consul: FakeConsul, muster: Served, more: Pa
   let monotonic = 0
   const clock: Clock = {
     now: Date.now,
-    monotonic: () => monotonic,
+    monotonic: () => systemClock.monotonic() + monotonic,
     after: (ms, run) => systemClock.after(ms / 20, run),
   }
   const { enabled, defaultPolicy } = base.acl

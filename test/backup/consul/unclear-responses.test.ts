@@ -1,6 +1,6 @@
 // An error or an empty list from Consul must count neither as "it is gone" nor as "it is public".
 import t, { type Test } from 'tap'
-import { readConsulState } from '../../../src/backup/consul/export/consul-state.js'
+import { readMembers } from '../../../src/backup/consul/export/members.js'
 import { queryConsul } from '../../../src/backup/consul/mirror/consul-client.js'
 import { findExposure } from '../../../src/backup/consul/mirror/exposure.js'
 import { filterExisting, unlistedKey } from '../../../src/backup/consul/mirror/unlisted.js'
@@ -12,6 +12,7 @@ import { queryData, queryId } from '../../catalog/queries/samples.js'
 import { openCatalog } from '../../catalog/samples.js'
 import { startApiStub } from '../../support/api-stub.js'
 import { callerAllowed } from '../../support/caller.js'
+import { runningCache } from './cache/running-cache.js'
 
 const { signal } = new AbortController()
 const rejected = { code: 'MIRROR_REFUSED' }
@@ -37,13 +38,9 @@ void t.test('an unlisted key counts as deleted only if Consul reports that it do
 })
 
 void t.test('the export does not act on a Consul that hides its nodes or its members', async t => {
-  const paths = ['catalog/nodes', 'internal/ui/nodes', 'agent/members']
-  for (const empty of paths) {
-    const lists = paths.map(
-      one => [`GET /v1/${one}`, { body: one === empty ? [] : [{ Node: 'a', Name: 'a' }] }] as const,
-    )
-    await t.rejects(readConsulState(await consul(t, Object.fromEntries(lists)), signal), /shows no nodes/, empty)
-  }
+  const api = await consul(t, { 'GET /v1/internal/ui/nodes': { body: [] }, 'GET /v1/agent/members': { body: [] } })
+  await t.rejects(runningCache(t, api).read(signal), /shows no nodes/)
+  await t.rejects(readMembers(api, signal), /shows no nodes/)
 })
 
 void t.test('a new mirror does not pass its check of exposure on a source that it cannot list', async t => {
@@ -58,7 +55,7 @@ void t.test('a new mirror does not pass its check of exposure on a source that i
       'GET /v1/kv/app': { status },
       'POST /v1/internal/acl/authorize': { status: 401 },
     })
-    await t.rejects(findExposure({ ...deps, source }, signal), rejected)
+    await t.rejects(findExposure({ ...deps, source, cache: runningCache(t, source) }, signal), rejected)
   }
 })
 

@@ -1,25 +1,30 @@
 import { memberLeft, type Catalog, type CatalogCommand } from '../../../catalog/index.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { firstOf } from '../../../lib/async/first-of.js'
-import { forEachInSlices } from '../../../lib/async/in-slices.js'
+import { isAborted } from '../../../lib/async/light-signal.js'
+import { Notifier } from '../../../lib/async/notifier.js'
 import { pause } from '../../../lib/async/pause.js'
-import { sameData } from '../../../lib/data/plain-data.js'
+import { retryDelay } from '../../../lib/async/retry-delay.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { hours } from '../../../lib/time/duration.js'
 import type { AclAuthorizer } from '../../../model/acl/access.js'
-import { queryConsul, type ConsulApi } from '../mirror/consul-client.js'
-import { nodeListPath, pruneMember, readConsulState } from './consul-state.js'
+import type { ConsulCache, ConsulSnapshot } from '../cache/consul-cache.js'
+import type { ConsulApi } from '../mirror/consul-client.js'
+import { earliestChange, pauseAfter, retryDelays } from '../pacing.js'
+import { ExportBacklog } from './backlog.js'
+import { ConsulNodeReader } from './consul-nodes.js'
 import { MachineReader, type Machine, type Machines } from './machines.js'
-import { livenessRemoval, nodeRemoval, nodeUpdate, type NodeUpdate } from './operations.js'
-import { planExport, type ExportPlan } from './plan.js'
+import { pruneMember, readMembers } from './members.js'
+import type { NodeUpdate } from './operations.js'
+import { isSettled, planExport, type ExportInput, type ExportPlan } from './plan.js'
 import { ExportProtection, type ProtectedCopies } from './protection.js'
-import { writeUpdates, type Rejection } from './write.js'
-import { isAborted } from '../../../lib/async/light-signal.js'
+import { CopyWriter, type Rejection, type WriteContext } from './write.js'
 
 export interface ExporterDeps {
   readonly catalog: Catalog
   /** Called for each round, which fails if it throws. */
   readonly consul: () => ConsulApi
+  readonly cache: ConsulCache
   /** Resolves with the permissions that anyone has in this cluster. */
   readonly anyone: () => Promise<readonly AclAuthorizer[]>
   readonly clock: Clock
@@ -31,29 +36,16 @@ export interface ExportResult extends Pick<ExportPlan, 'conflicts' | 'held'>, Om
   /** The number of nodes that are exported. */
   readonly nodes: number
   readonly rejections: readonly Rejection[]
+  /** The nodes whose writes Consul accepts, but that differ again afterwards. */
+  readonly diverging: readonly string[]
   /** Why Consul did not prune a member. */
   readonly pruneError: string | undefined
 }
 
-interface RoundInput {
-  readonly consul: ConsulApi
-  readonly machines: Machines
-  /** Of Consul's node list. */
-  readonly index: number
-}
-
-/** What a round found to do. */
-interface Work {
-  readonly updates: readonly NodeUpdate[]
-  readonly prunes: readonly string[]
-  readonly blocked: readonly unknown[]
-}
-
-/** The pause after a round, in milliseconds and as a multiple of its duration. Changes meanwhile form one batch. */
-const pacing = { minMs: 100, factor: 2, maxMs: 10_000 }
-const failureDelayMs = 2000
-/** Consul's members cannot be watched, so a round that leaves the same work undone is repeated, ever less often. */
-const retryDelayMs = (undoneMs: number): number => Math.min(15_000, Math.max(250, undoneMs / 4))
+/** Consul's members cannot be watched, so they are polled while a node waits for them, ever less often. */
+const pollDelayMs = (waitedMs: number): number => Math.min(15_000, Math.max(250, waitedMs / 4))
+/** The ACLs of either cluster may change without notice. */
+const idleIntervalMs = 60_000
 /** After a total loss, an agent has this long to return before its copy counts as obsolete, in milliseconds. */
 export const unknownCopyGraceMs = 120_000
 const maxPrunesPerRound = 16
@@ -67,77 +59,103 @@ export class Exporter {
   result: ExportResult | undefined
   /** Why the last round failed. */
   error: unknown
-  /** Since when Consul may lack a change, in monotonic milliseconds. */
-  behindSince: number | undefined
   readonly #deps: ExporterDeps
   readonly #reader: MachineReader
+  readonly #consulNodes = new ConsulNodeReader()
   readonly #protection = new ExportProtection()
+  readonly #backlog = new ExportBacklog()
+  readonly #writer = new CopyWriter()
   readonly #startedAt: number
   /** The names that this leader has seen as members, and that Consul still has. */
   #seen = new Set<string>()
+  #members: ExportInput['members'] | undefined
+  /** The writes that have been read back since the last round started. */
+  readonly #confirmed: (readonly NodeUpdate[])[] = []
+  readonly #confirmation = new Notifier()
+  /** Since when each node or service has been held back. Like all times here, in monotonic milliseconds. */
+  #blockedSince: ReadonlyMap<string, number> = new Map()
+  /** The earliest time of a change that no round has planned yet. */
+  #changedAt: number | undefined
 
   constructor(deps: ExporterDeps) {
     this.#deps = deps
     this.#reader = new MachineReader(deps.catalog)
-    this.#startedAt = deps.clock.monotonic()
+    this.#startedAt = this.#changedAt = deps.clock.monotonic()
+  }
+
+  /** The age of the oldest change that Consul lacks. */
+  get lagMs(): number {
+    const times = [this.#changedAt ?? Infinity, this.#backlog.behindSince, ...this.#blockedSince.values()]
+    return Math.max(0, this.#deps.clock.monotonic() - times.reduce((a, b) => Math.min(a, b)))
   }
 
   /** Never rejects. */
   async run(closed: AbortSignal, onRound: () => void): Promise<void> {
     const { clock } = this.#deps
-    let previous: { readonly work: Work; readonly since: number } | undefined
+    let failures = 0
     while (!closed.aborted) {
       const startedAt = clock.monotonic()
-      this.behindSince ??= startedAt
       try {
-        const { input, work } = await this.#round(closed)
-        const isRepeat = sameData(previous?.work, work)
-        if (previous === undefined || !isRepeat) previous = { work, since: startedAt }
-        const writes = work.updates.length + work.prunes.length > 0
-        const isComplete = work.blocked.length + work.prunes.length === 0 && !(writes && isRepeat)
+        const input = await this.#round(closed)
         this.error = undefined
-        if (isComplete) this.behindSince = undefined
+        failures = 0
         onRound()
-        await this.#pace(startedAt, closed)
-        // The next round confirms the writes, and adds what did not fit.
-        if (writes && !isRepeat) continue
-        await this.#waitForChange(input, isComplete ? hours(1) : retryDelayMs(startedAt - previous.since), closed)
+        await pause(clock, pauseAfter(clock.monotonic() - startedAt), closed)
+        const waitingSince = clock.monotonic()
+        await this.#waitForChange(input, closed)
+        this.#changedAt = earliestChange(startedAt, waitingSince, clock.monotonic())
       } catch (error) {
         if (isAborted(closed)) return
         this.error = error
-        this.behindSince ??= clock.monotonic()
+        this.#changedAt ??= clock.monotonic()
         onRound()
-        await pause(clock, failureDelayMs, closed)
+        await pause(clock, retryDelay(retryDelays, ++failures), closed)
       }
     }
   }
 
-  async #round(closed: AbortSignal): Promise<{ readonly input: RoundInput; readonly work: Work }> {
-    const { catalog, anyone, clock } = this.#deps
+  async #round(closed: AbortSignal): Promise<ExportInput> {
+    const { anyone, clock } = this.#deps
     const consul = this.#deps.consul()
-    const { index, nodes, members } = await readConsulState(consul, closed)
-    // A server that has lost its quorum may not know it yet.
-    await catalog.barrier()
-    const [machines, now] = [await this.#machines(), clock.monotonic()]
-    this.#seen = new Set([...[...this.#seen].filter(key => nodes.has(key)), ...machines.keys()])
-    const isObsolete = (key: string): boolean => this.#seen.has(key) || now - this.#startedAt >= unknownCopyGraceMs
-    const plan = planExport({ clusterId: catalog.clusterId.get() ?? noClusterId, machines, nodes, members, isObsolete })
+    for (const updates of this.#confirmed.splice(0)) this.#backlog.confirmed(updates)
+    const input = await this.#readInput(consul, closed)
+    const [plan, now] = [planExport(input), clock.monotonic()]
     const { conflicts, held, prunes } = plan
     const { copies, withheld, exposed } = await this.#protection.filter(
       plan.copies,
       { consul, anyone: await anyone(), now },
       closed,
     )
-    const updates = [...plan.removals.map(nodeRemoval), ...plan.reclaimed.map(livenessRemoval)]
-    await forEachInSlices(copies, ({ wanted, existing }) => {
-      const update = nodeUpdate(wanted, existing)
-      if (update !== undefined) updates.push(update)
-    })
-    const { rejections, pruneError } = await this.#write(consul, updates, prunes, closed)
+    const changedAt = this.#changedAt ?? now
+    const blocked = [...[...conflicts, ...withheld].map(({ name }) => name), ...held, ...prunes]
+    this.#blockedSince = new Map(blocked.map(name => [name, this.#blockedSince.get(name) ?? changedAt]))
+    // Pruning a member deletes its node, so that is written in the next round, unless Consul rejects the pruning.
+    const pruned = new Set(this.result?.pruneError === undefined ? prunes.map(name => name.toLowerCase()) : [])
+    const writable = copies.filter(({ wanted }) => !pruned.has(wanted.node.Node.toLowerCase()))
+    const updates = await this.#backlog.select({ ...plan, copies: writable }, changedAt, now)
+    const [pruneError] = await Promise.all([
+      this.#prune(consul, prunes, closed),
+      this.#write(updates, { consul, clusterId: input.clusterId, closed }),
+    ])
     for (const machine of plan.returned) await this.#removeMember(machine)
-    this.result = { nodes: copies.length, conflicts, held, withheld, exposed, rejections, pruneError }
-    const blocked = [...conflicts, ...held, ...withheld, ...rejections]
-    return { input: { consul, machines, index }, work: { updates, prunes, blocked } }
+    const { rejections, diverging } = this.#backlog
+    this.result = { nodes: copies.length, conflicts, held, withheld, exposed, rejections, diverging, pruneError }
+    this.#changedAt = undefined
+    return input
+  }
+
+  async #readInput(consul: ConsulApi, closed: AbortSignal): Promise<ExportInput> {
+    const { catalog, cache, clock } = this.#deps
+    const snapshot = await cache.read(closed)
+    // A server that has lost its quorum may not know it yet.
+    await catalog.barrier()
+    const [machines, clusterId] = [await this.#machines(), catalog.clusterId.get() ?? noClusterId]
+    const nodes = await this.#consulNodes.read(snapshot, machines, clusterId)
+    if (this.#members === undefined || !isSettled({ clusterId, machines, nodes, members: this.#members }))
+      this.#members = await readMembers(consul, closed)
+    this.#seen = new Set([...[...this.#seen].filter(key => nodes.has(key)), ...machines.keys()])
+    const isPastGrace = clock.monotonic() - this.#startedAt >= unknownCopyGraceMs
+    return { clusterId, machines, nodes, members: this.#members, isObsolete: key => isPastGrace || this.#seen.has(key) }
   }
 
   /** A server without a role has no cluster ID while it is alone, and so exports nothing. */
@@ -146,27 +164,34 @@ export class Exporter {
     return clusterId === undefined ? noMachines : this.#reader.read(clusterId)
   }
 
-  /** Pruning a member deletes its node, so that is written in the next round, unless Consul rejects the pruning. */
-  async #write(consul: ConsulApi, updates: readonly NodeUpdate[], prunes: readonly string[], closed: AbortSignal) {
-    const { log } = this.#deps
-    const waiting = new Set(prunes.map(name => name.toLowerCase()))
-    const waits = ({ node }: NodeUpdate): boolean => waiting.has(node.toLowerCase())
+  /** Reading the nodes back may take a full read, so the changes of other nodes do not wait for it. */
+  async #write(updates: readonly NodeUpdate[], context: WriteContext): Promise<void> {
+    if (updates.length === 0) return
+    const confirm = (): void => {
+      this.#confirmed.push(updates)
+      this.#confirmation.notify()
+    }
+    try {
+      this.#backlog.written(updates, await this.#writer.write(updates, context))
+    } catch (error) {
+      this.#backlog.failed(updates)
+      throw error
+    } finally {
+      const keys = updates.map(({ node }) => node.toLowerCase())
+      // If this fails, so do the rounds until the cache has read everything again.
+      void this.#deps.cache.refresh(keys, context.closed).then(confirm, confirm)
+    }
+  }
+
+  /** Resolves with the reason of a rejection. */
+  async #prune(consul: ConsulApi, names: readonly string[], closed: AbortSignal): Promise<string | undefined> {
     const prune = async (name: string): Promise<string | undefined> => {
       const error = await pruneMember(consul, name, closed)
-      if (error === undefined) log.info("pruned a machine that has moved from Consul's members", { node: name })
+      if (error === undefined)
+        this.#deps.log.info("pruned a machine that has moved from Consul's members", { node: name })
       return error
     }
-    const [rejections, ...errors] = await Promise.all([
-      writeUpdates(
-        consul,
-        updates.filter(update => !waits(update)),
-        closed,
-      ),
-      ...prunes.slice(0, maxPrunesPerRound).map(prune),
-    ])
-    const pruneError = errors.find(error => error !== undefined)
-    const late = pruneError === undefined ? [] : await writeUpdates(consul, updates.filter(waits), closed)
-    return { rejections: [...rejections, ...late], pruneError }
+    return (await Promise.all(names.slice(0, maxPrunesPerRound).map(prune))).find(error => error !== undefined)
   }
 
   /** The mirror then copies the node from Consul. */
@@ -180,28 +205,33 @@ export class Exporter {
       log.info('a failed member runs a Consul agent again', { node: name })
   }
 
-  #pace(startedAt: number, closed: AbortSignal): Promise<void> {
-    const { clock } = this.#deps
-    const ms = pacing.factor * (clock.monotonic() - startedAt)
-    return pause(clock, Math.min(pacing.maxMs, Math.max(pacing.minMs, ms)), closed)
-  }
-
-  /** The blocking query also ends every minute, and the round then repairs what others have changed in a copy. */
-  async #waitForChange({ consul, machines, index }: RoundInput, ms: number, closed: AbortSignal): Promise<void> {
-    const { catalog, clock } = this.#deps
+  async #waitForChange(input: ExportInput, closed: AbortSignal): Promise<void> {
+    const { catalog, cache, clock } = this.#deps
+    const { clusterId, machines, nodes } = input
+    if (this.#confirmed.length > 0) return
     const localChange = async (signal: AbortSignal): Promise<void> => {
       while (!signal.aborted) {
         const [{ revision }, startedAt] = [catalog, clock.monotonic()]
         if ((await this.#machines()) !== machines) return
-        await this.#pace(startedAt, signal)
+        await pause(clock, pauseAfter(clock.monotonic() - startedAt), signal)
         await catalog.wait(catalog.topics.all(), revision, hours(1), signal)
       }
     }
-    await firstOf<unknown>(
+    const changeInConsul = async (signal: AbortSignal): Promise<void> => {
+      let snapshot: ConsulSnapshot | undefined
+      do snapshot = await cache.read(signal, snapshot)
+      while ((await this.#consulNodes.read(snapshot, machines, clusterId)) === nodes)
+    }
+    const now = clock.monotonic()
+    const lastBlockedAt = [...this.#blockedSince.values()].reduce((a, b) => Math.max(a, b), -Infinity)
+    const isIdle = isSettled(input) && this.#blockedSince.size === 0
+    const delayMs = Math.min(this.#backlog.dueAt - now, isIdle ? idleIntervalMs : pollDelayMs(now - lastBlockedAt))
+    await firstOf(
       closed,
       localChange,
-      signal => queryConsul(consul, nodeListPath, index, signal),
-      signal => pause(clock, ms, signal),
+      changeInConsul,
+      signal => this.#confirmation.next(signal),
+      signal => pause(clock, delayMs, signal),
     )
   }
 }

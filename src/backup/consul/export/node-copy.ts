@@ -3,9 +3,9 @@
 import type { CatalogReads, Node } from '../../../catalog/index.js'
 import { list, number, stringMap, text } from '../../../lib/data/field-values.js'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
-import { sameName } from '../../../lib/text/same-name.js'
 import { serfHealthCheckId } from '../../../model/catalog/health.js'
 import { markKey } from './mark.js'
+import { isSharedService } from '../mirror/node-request.js'
 
 /** Replaces `serfHealth`, because Consul's leader deletes each node with that check that is no gossip member. */
 export const livenessCheckId = 'musterHealth'
@@ -20,9 +20,10 @@ export interface ServiceCopy {
   readonly Port: number
   readonly Meta: Fields
   readonly Weights: { readonly Passing: number; readonly Warning: number }
+  readonly EnableTagOverride: boolean
 }
 
-/** It has no definition, which consul-esm would run, and no output, which changes too often. */
+/** It has no definition, which consul-esm would run, and not the check's own output, which changes too often. */
 export interface CheckCopy {
   readonly CheckID: string
   readonly Name: string
@@ -30,6 +31,10 @@ export interface CheckCopy {
   readonly Notes: string
   readonly ServiceID: string
   readonly ServiceName: string
+  /** Consul copies them from the service only when the check is written. */
+  readonly ServiceTags: readonly string[]
+  readonly Output: string
+  readonly Type: string
 }
 
 export interface NodeCopy {
@@ -51,15 +56,17 @@ export interface NodeCopy {
 const exportedMeta = (meta: Fields): Fields =>
   Object.fromEntries(Object.entries(meta).filter(([key]) => !/^(?:consul-|external-(?:node|probe)$)/.test(key)))
 
-/** Omits mesh services, and the service `consul`, by which programs find the servers of their own cluster. */
+const failedAgentOutput = 'The muster agent of this node has failed'
+
+/**
+ * If the node's agent has failed, all its service checks are critical. Programs that read `/v1/health/state`, such as
+ * fabio, recognize a dead node only by the ID `serfHealth`.
+ */
 export function copyOfLocalNode(catalog: CatalogReads, node: Node, clusterId: string): NodeCopy {
-  const services = catalog.services
-    .ofNode(node.node)
-    .filter(({ kind, name }) => ['', 'typical'].includes(kind) && !sameName(name, 'consul'))
-  const exported = new Set(['', ...services.map(({ id }) => id)])
-  const checks = catalog.checks
-    .ofNode(node.node)
-    .filter(one => exported.has(one.serviceId) && one.id !== livenessCheckId)
+  const services = catalog.services.ofNode(node.node).filter(({ kind, name }) => isSharedService(kind, name))
+  const tagsOf = new Map([['', []], ...services.map(({ id, tags }) => [id, tags] as const)])
+  const hasFailed = catalog.checks.get(node.node, serfHealthCheckId)?.status === 'critical'
+  const checks = catalog.checks.ofNode(node.node).filter(one => tagsOf.has(one.serviceId) && one.id !== livenessCheckId)
   return {
     node: {
       Node: node.node,
@@ -67,7 +74,7 @@ export function copyOfLocalNode(catalog: CatalogReads, node: Node, clusterId: st
       TaggedAddresses: node.taggedAddresses ?? {},
       Meta: { ...exportedMeta(node.meta ?? {}), [markKey]: clusterId },
     },
-    services: services.map(({ id, name, tags, address, taggedAddresses, port, meta, weights }) => ({
+    services: services.map(({ id, name, tags, address, taggedAddresses, port, meta, weights, enableTagOverride }) => ({
       ID: id,
       Service: name,
       Tags: tags,
@@ -78,14 +85,18 @@ export function copyOfLocalNode(catalog: CatalogReads, node: Node, clusterId: st
       Port: port,
       Meta: meta ?? {},
       Weights: { Passing: weights.passing, Warning: weights.warning },
+      EnableTagOverride: enableTagOverride,
     })),
-    checks: checks.map(({ id, name, status, notes, serviceId, serviceName }) => ({
+    checks: checks.map(({ id, name, status, notes, serviceId, serviceName, type }) => ({
       CheckID: id === serfHealthCheckId ? livenessCheckId : id,
       Name: id === serfHealthCheckId ? 'muster Agent Status' : name,
-      Status: status,
+      Status: hasFailed && serviceId !== '' ? 'critical' : status,
       Notes: notes,
       ServiceID: serviceId,
       ServiceName: serviceName,
+      ServiceTags: tagsOf.get(serviceId) ?? [],
+      Output: hasFailed && serviceId !== '' ? failedAgentOutput : '',
+      Type: type,
     })),
   }
 }
@@ -98,24 +109,32 @@ export const copyOfConsulNode = (listed: Fields): NodeCopy => ({
     TaggedAddresses: stringMap(listed.TaggedAddresses) ?? {},
     Meta: stringMap(listed.Meta) ?? {},
   },
-  services: objectsOf(listed.Services).map(({ ID, Service, Tags, Address, TaggedAddresses, Port, Meta, Weights }) => ({
-    ID: text(ID),
-    Service: text(Service),
-    Tags: list(Tags),
-    Address: text(Address),
-    TaggedAddresses: fieldsOf(TaggedAddresses),
-    Port: number(Port, 0),
-    Meta: stringMap(Meta) ?? {},
-    Weights: { Passing: number(fieldsOf(Weights).Passing, 1), Warning: number(fieldsOf(Weights).Warning, 1) },
-  })),
-  checks: objectsOf(listed.Checks).map(({ CheckID, Name, Status, Notes, ServiceID, ServiceName }) => ({
-    CheckID: text(CheckID),
-    Name: text(Name),
-    Status: text(Status),
-    Notes: text(Notes),
-    ServiceID: text(ServiceID),
-    ServiceName: text(ServiceName),
-  })),
+  services: objectsOf(listed.Services).map(
+    ({ ID, Service, Tags, Address, TaggedAddresses, Port, Meta, Weights, EnableTagOverride }) => ({
+      ID: text(ID),
+      Service: text(Service),
+      Tags: list(Tags),
+      Address: text(Address),
+      TaggedAddresses: fieldsOf(TaggedAddresses),
+      Port: number(Port, 0),
+      Meta: stringMap(Meta) ?? {},
+      Weights: { Passing: number(fieldsOf(Weights).Passing, 1), Warning: number(fieldsOf(Weights).Warning, 1) },
+      EnableTagOverride: EnableTagOverride === true,
+    }),
+  ),
+  checks: objectsOf(listed.Checks).map(
+    ({ CheckID, Name, Status, Notes, ServiceID, ServiceName, ServiceTags, Output, Type }) => ({
+      CheckID: text(CheckID),
+      Name: text(Name),
+      Status: text(Status),
+      Notes: text(Notes),
+      ServiceID: text(ServiceID),
+      ServiceName: text(ServiceName),
+      ServiceTags: list(ServiceTags),
+      Output: text(Output),
+      Type: text(Type),
+    }),
+  ),
 })
 
 export const statusOf = (copy: NodeCopy | undefined, checkId: string): string | undefined =>

@@ -1,9 +1,7 @@
 // Turns the difference between two copies of a node into Consul's transaction operations.
 
-import { number } from '../../../lib/data/field-values.js'
 import { grouped } from '../../../lib/data/grouped.js'
 import { sameData, type Fields } from '../../../lib/data/plain-data.js'
-import { deleteNodeOperation } from './mark.js'
 import { livenessCheckId, type CheckCopy, type NodeCopy, type ServiceCopy } from './node-copy.js'
 import type { ConsulNode } from './plan.js'
 
@@ -12,23 +10,33 @@ export type Change = readonly Fields[]
 
 export interface NodeUpdate {
   readonly node: string
-  /** The first one fails if the node has changed since it was read, and the others must then fail too. */
+  /** Starts each transaction, and fails it if another writer has changed the node. */
+  readonly guard?: { readonly verb: 'cas' | 'delete-cas'; readonly node: Fields; readonly isNew: boolean }
+  /** The node's own checks. No service is written unless Consul accepts these. */
+  readonly nodeChecks: Change
   readonly changes: readonly Change[]
   /** Bodies for `/v1/catalog/register`. The transactions of Consul 1.10 drop a service's tagged addresses. */
   readonly registrations: readonly Fields[]
 }
 
-export const nodeRemoval = ({ entry, content }: ConsulNode): NodeUpdate => ({
-  node: content.node.Node,
-  changes: [[deleteNodeOperation(entry)]],
+export const nodeRemoval = ({ content: { node } }: ConsulNode): NodeUpdate => ({
+  node: node.Node,
+  guard: { verb: 'delete-cas', node: { Node: node.Node }, isNew: false },
+  nodeChecks: [],
+  changes: [],
   registrations: [],
 })
 
 export const livenessRemoval = ({ content: { node } }: ConsulNode): NodeUpdate => ({
   node: node.Node,
-  changes: [[{ Check: { Verb: 'delete', Check: { Node: node.Node, CheckID: livenessCheckId } } }]],
+  nodeChecks: [{ Check: { Verb: 'delete', Check: { Node: node.Node, CheckID: livenessCheckId } } }],
+  changes: [],
   registrations: [],
 })
+
+/** An agent omits empty tags and metadata, and some endpoints then return null. */
+const withoutEmpty = (fields: object): Fields =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => !sameData(value, []) && !sameData(value, {})))
 
 /** Returns undefined if the copy is current. */
 export function nodeUpdate(wanted: NodeCopy, existing: ConsulNode | undefined): NodeUpdate | undefined {
@@ -37,11 +45,18 @@ export function nodeUpdate(wanted: NodeCopy, existing: ConsulNode | undefined): 
   const presentServices = new Map(present.services.map(service => [service.ID, service]))
   const presentChecks = new Map(present.checks.map(check => [check.CheckID, check]))
   const checksOf = grouped(wanted.checks, ({ ServiceID }) => ServiceID)
-  const checkOperation = (Verb: string, check: CheckCopy): Fields => ({ Check: { Verb, Check: { ...check, Node } } })
-  const serviceOperation = (Verb: string, Service: ServiceCopy): Fields => ({ Service: { Verb, Node, Service } })
+  const checkOperation = (Verb: string, check: CheckCopy): Fields => ({
+    Check: { Verb, Check: withoutEmpty({ ...check, Node }) },
+  })
+  const serviceOperation = (Verb: string, service: ServiceCopy): Fields => ({
+    Service: { Verb, Node, Service: withoutEmpty(service) },
+  })
   const changedChecks = (serviceId: string): Change =>
     (checksOf.get(serviceId) ?? [])
-      .filter(check => !sameData(check, presentChecks.get(check.CheckID)))
+      // Consul ignores a write that changes only the type, and the transactions of 1.10 drop the type.
+      .filter(check => !sameData(check, { ...presentChecks.get(check.CheckID), Type: check.Type }))
+      // If the checks need several transactions, the first one has those that fail.
+      .sort((a, b) => Number(a.Status === 'passing') - Number(b.Status === 'passing'))
       .map(check => checkOperation('set', check))
 
   // Consul 2 rejects a new name for a service ID, so such a service is deleted first, and added in the next round.
@@ -58,14 +73,22 @@ export function nodeUpdate(wanted: NodeCopy, existing: ConsulNode | undefined): 
     const differs = !sameData({ ...before, TaggedAddresses: service.TaggedAddresses }, service)
     changes.push([...(differs ? [serviceOperation('set', service)] : []), ...changedChecks(service.ID)])
     if (!differs && !sameData(before, service))
-      registrations.push({ Node, Address, TaggedAddresses, NodeMeta: Meta, SkipNodeUpdate: true, Service: service })
+      registrations.push({
+        Node,
+        Address,
+        TaggedAddresses,
+        NodeMeta: Meta,
+        SkipNodeUpdate: true,
+        Service: withoutEmpty(service),
+      })
   }
   // After the new checks, so that an instance is never without one.
   changes.push(...goneChecks.map(check => [checkOperation('delete', check)]))
 
   const [nodeChecks, others] = [changedChecks(''), changes.filter(change => change.length > 0)]
-  if (nodeChecks.length + others.length + registrations.length === 0 && sameData(present.node, wanted.node))
-    return undefined
-  const guard = { Node: { Verb: 'cas', Node: { ...wanted.node, ModifyIndex: number(existing?.entry.ModifyIndex, 0) } } }
-  return { node: Node, changes: [[guard, ...nodeChecks], ...others], registrations }
+  // A recent Consul ignores a write that changes only the case of the name.
+  const isSameNode = sameData({ ...present.node, Node }, wanted.node)
+  if (nodeChecks.length + others.length + registrations.length === 0 && isSameNode) return undefined
+  const guard = { verb: 'cas', node: wanted.node, isNew: existing === undefined } as const
+  return { node: Node, guard, nodeChecks, changes: others, registrations }
 }

@@ -5,9 +5,10 @@ import { serfHealthCheckId } from '../../../model/catalog/health.js'
 import type { Machine, Machines } from './machines.js'
 import { exporterOf, isExportedCopy } from './mark.js'
 import { livenessCheckId, statusOf, type NodeCopy } from './node-copy.js'
+import { text } from '../../../lib/data/field-values.js'
 
 export interface ConsulNode {
-  /** Its entry in `/v1/catalog/nodes`. */
+  /** As Consul lists it. */
   readonly entry: Fields
   readonly content: NodeCopy
 }
@@ -64,7 +65,7 @@ export function planExport(input: ExportInput): ExportPlan {
     if (reason === undefined) {
       if (machine.copy !== undefined) copies.push({ wanted: machine.copy, existing })
     } else if (!isFailed) conflicts.push({ name: machine.name, reason })
-    else if (member?.isRunning === true && statusOf(existing?.content, serfHealthCheckId) === 'passing') {
+    else if (member?.isRunning === true && hasLiveAgent(existing)) {
       // A server must also leave Raft, which is the operator's decision.
       if (machine.isServer) conflicts.push({ name: machine.name, reason })
       else returned.push(machine)
@@ -72,6 +73,22 @@ export function planExport(input: ExportInput): ExportPlan {
   }
   const reclaimed = [...nodes].flatMap(([key, node]) => (members.get(key)?.isRunning && isReclaimed(node) ? node : []))
   return { copies, prunes, conflicts, returned, reclaimed, ...planRemovals(input) }
+}
+
+/**
+ * Whether each machine has its copy, no other copy exists, and no machine was a gossip member when the members were
+ * last read. They need not be read again then, since an agent that joins changes its node.
+ */
+export function isSettled({ clusterId, machines, nodes, members }: Omit<ExportInput, 'isObsolete'>): boolean {
+  const present = [...machines].filter(([, { state }]) => state !== 'left')
+  const hasCopy = (key: string): boolean => exporterOf(nodes.get(key)?.entry ?? {}) === clusterId
+  return present.length === nodes.size && present.every(([key]) => hasCopy(key) && !members.has(key))
+}
+
+/** If its member was pruned recently, an agent registers its node up to a minute before it gets `serfHealth`. */
+function hasLiveAgent(node: ConsulNode | undefined): boolean {
+  const status = statusOf(node?.content, serfHealthCheckId)
+  return status === undefined ? text(node?.entry.ID) !== '' : status === 'passing'
 }
 
 const isReclaimed = ({ entry, content }: ConsulNode): boolean =>

@@ -51,7 +51,7 @@ export class ExportProtection {
     const written = new Set(copies.flatMap(({ existing }) => (existing ? objectsIn(existing.content).map(keyOf) : [])))
     const withheld = found.filter(one => !written.has(keyOf(one)))
     return {
-      copies: without(copies, new Set(withheld.map(keyOf))),
+      copies: withheld.length === 0 ? copies : without(copies, new Set(withheld.map(keyOf))),
       withheld,
       exposed: found.filter(one => written.has(keyOf(one))),
     }

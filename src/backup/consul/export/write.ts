@@ -1,9 +1,12 @@
-import type { Fields } from '../../../lib/data/plain-data.js'
-import { maxOperations, putToConsul, runTransaction, type ConsulApi } from '../mirror/consul-client.js'
-import type { Change, NodeUpdate } from './operations.js'
-
-/** Half of Consul's default `txn_max_req_len`, since the count is of characters. */
-const maxCharacters = 256 * 1024
+import { mapConcurrently } from '../../../lib/async/map-concurrently.js'
+import { number } from '../../../lib/data/field-values.js'
+import { fieldsOf, type Fields } from '../../../lib/data/plain-data.js'
+import { errorCode, errorMessage, MusterError } from '../../../lib/errors.js'
+import { nodeKeyOf } from '../cache/requests.js'
+import { putToConsul, queryConsul, rowsOf, runTransaction, type ConsulApi } from '../mirror/consul-client.js'
+import { exporterOf, markKey } from './mark.js'
+import type { NodeUpdate } from './operations.js'
+import { inTransactions, type UpdatePart } from './transactions.js'
 
 /** A change that Consul rejected. Its text may name a node or service. */
 export interface Rejection {
@@ -11,74 +14,113 @@ export interface Rejection {
   readonly reason: string
 }
 
-/**
- * Writes updates in as few transactions as possible. One that is too large for a transaction is written in part, and
- * the next round finds the rest. A rejected change does not hold up the others.
- * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
- */
-export async function writeUpdates(
-  api: ConsulApi,
-  updates: readonly NodeUpdate[],
-  closed: AbortSignal,
-): Promise<readonly Rejection[]> {
-  const rejections: Rejection[] = []
-  for (const batch of inTransactions(updates)) {
-    const written = await commit(api, batch, rejections, closed)
-    for (const { registrations } of written)
-      for (const body of registrations) await putToConsul(api, '/v1/catalog/register', body, closed)
-  }
-  return rejections
+export interface WriteContext {
+  readonly consul: ConsulApi
+  readonly clusterId: string
+  readonly closed: AbortSignal
 }
 
-/** Repeats a transaction without the changes that failed, and returns the updates that it had in the end. */
-async function commit(
-  api: ConsulApi,
-  batch: readonly NodeUpdate[],
-  rejections: Rejection[],
-  closed: AbortSignal,
-): Promise<readonly NodeUpdate[]> {
-  const operations = operationsOf(batch)
-  const errors = operations.length === 0 ? [] : await runTransaction(api, operations, closed)
-  if (errors.length === 0) return batch
-  const reasons = new Map(errors.map(({ index, reason }) => [operations[index], reason]))
-  const remaining = batch.flatMap(update => {
-    const failed = update.changes.filter(change => change.some(operation => reasons.has(operation)))
-    const [reason] = failed.flat().flatMap(operation => reasons.get(operation) ?? [])
-    if (reason === undefined) return [update]
-    // Another writer has changed the node, which the next round sees.
-    if (!reason.endsWith('index is stale')) rejections.push({ node: update.node, reason })
-    if (failed[0] === update.changes[0]) return []
-    return [{ ...update, changes: update.changes.filter(change => !failed.includes(change)) }]
-  })
-  return commit(api, remaining, rejections, closed)
-}
+const concurrentRegistrations = 8
 
-const operationsOf = (updates: readonly NodeUpdate[]): readonly Fields[] =>
-  updates.flatMap(({ changes }) => changes.flat())
+/** Writes the copies of nodes to Consul, and never a node that has meanwhile got another owner. */
+export class CopyWriter {
+  /** The last `ModifyIndex` at which each node was this cluster's copy, by name in lower case. */
+  readonly #indexes = new Map<string, number>()
 
-const fits = (operations: readonly Fields[]): boolean =>
-  operations.length <= maxOperations && JSON.stringify(operations).length <= maxCharacters
-
-function* inTransactions(updates: readonly NodeUpdate[]): Iterable<readonly NodeUpdate[]> {
-  let batch: NodeUpdate[] = []
-  for (const whole of updates) {
-    const update = { ...whole, changes: leadingChanges(whole.changes) }
-    if (batch.length > 0 && !fits(operationsOf([...batch, update]))) {
-      yield batch
-      batch = []
+  /**
+   * Writes updates in as few transactions as possible. A rejected change does not hold up the others.
+   * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
+   */
+  async write(updates: readonly NodeUpdate[], context: WriteContext): Promise<readonly Rejection[]> {
+    const rejections: Rejection[] = []
+    const canGuard = (update: NodeUpdate): boolean => update.guard === undefined || this.#indexOf(update) !== undefined
+    for (let pending = updates; pending.length > 0;) {
+      if (!pending.every(canGuard)) await this.#readIndexes(context)
+      const remaining: NodeUpdate[] = []
+      for (const batch of inTransactions(pending.filter(canGuard))) {
+        const written = await this.#commit(batch, rejections, context)
+        remaining.push(...written.flatMap(({ rest }) => rest ?? []))
+        rejections.push(...(await register(written, context)))
+      }
+      pending = remaining
     }
-    batch.push(update)
+    return rejections
   }
-  if (batch.length > 0) yield batch
+
+  #indexOf({ node, guard }: NodeUpdate): number | undefined {
+    return guard?.isNew === true ? 0 : this.#indexes.get(node.toLowerCase())
+  }
+
+  async #readIndexes({ consul, clusterId, closed }: WriteContext): Promise<void> {
+    const path = `/v1/catalog/nodes?leader&node-meta=${markKey}:${clusterId}`
+    const entries = await rowsOf(await queryConsul(consul, path, 0, closed))
+    this.#indexes.clear()
+    this.#record(entries, clusterId)
+  }
+
+  #record(entries: readonly Fields[], clusterId: string): void {
+    for (const entry of entries)
+      if (exporterOf(entry) === clusterId) this.#indexes.set(nodeKeyOf(entry), number(entry.ModifyIndex, 0))
+  }
+
+  /** Repeats a transaction without the changes that failed, and returns the parts that it had in the end. */
+  async #commit(
+    batch: readonly UpdatePart[],
+    rejections: Rejection[],
+    context: WriteContext,
+  ): Promise<readonly UpdatePart[]> {
+    const parts = batch.map(part => ({ part, required: [...this.#guardOf(part.now), ...part.now.nodeChecks] }))
+    const operations = parts.flatMap(({ part, required }) => [...required, ...part.now.changes.flat()])
+    if (operations.length === 0) return batch
+    const { results, errors } = await runTransaction(context.consul, operations, context.closed).catch(
+      (error: unknown) => {
+        if (!(error instanceof MusterError) || error.status !== 413) throw error
+        // An operation that is too large has a transaction of its own, after the node's guard.
+        return { results: [], errors: [{ index: operations.length - 1, reason: error.message }] }
+      },
+    )
+    if (errors.length === 0) {
+      for (const { now } of batch) this.#indexes.delete(now.node.toLowerCase())
+      this.#record(
+        results.map(({ Node }) => fieldsOf(Node)),
+        context.clusterId,
+      )
+      return batch
+    }
+    const reasons = new Map(errors.map(({ index, reason }) => [operations[index], reason]))
+    const hasFailed = (change: readonly Fields[]): boolean => change.some(operation => reasons.has(operation))
+    const remaining = parts.flatMap(({ part, required }) => {
+      const { node, changes } = part.now
+      const [reason] = [...required, ...changes.flat()].flatMap(operation => reasons.get(operation) ?? [])
+      // Another writer has changed the node, which the next round sees.
+      if (reason?.endsWith('index is stale') === true) this.#indexes.delete(node.toLowerCase())
+      else if (reason !== undefined) rejections.push({ node, reason })
+      return hasFailed(required)
+        ? []
+        : { ...part, now: { ...part.now, changes: changes.filter(one => !hasFailed(one)) } }
+    })
+    return this.#commit(remaining, rejections, context)
+  }
+
+  #guardOf(update: NodeUpdate): readonly Fields[] {
+    const { guard } = update
+    return guard === undefined
+      ? []
+      : [{ Node: { Verb: guard.verb, Node: { ...guard.node, ModifyIndex: this.#indexOf(update) } } }]
+  }
 }
 
-/** Returns the changes that fit into one transaction. Only a change that is too large by itself is cut. */
-function leadingChanges(changes: readonly Change[]): readonly Change[] {
-  const leading: Change[] = []
-  for (const change of changes) {
-    const operations = leading.flat()
-    if (fits([...operations, ...change])) leading.push(change)
-    else return leading.length > 1 ? leading : [...leading, change.slice(0, maxOperations - operations.length)]
-  }
-  return leading
+async function register(
+  written: readonly UpdatePart[],
+  { consul, closed }: WriteContext,
+): Promise<readonly Rejection[]> {
+  const requests = written.flatMap(({ now: { node, registrations } }) => registrations.map(body => ({ node, body })))
+  const rejections: Rejection[] = []
+  await mapConcurrently(requests, concurrentRegistrations, ({ node, body }) =>
+    putToConsul(consul, '/v1/catalog/register', body, closed).catch((error: unknown) => {
+      if (errorCode(error) !== 'MIRROR_REFUSED') throw error
+      rejections.push({ node, reason: errorMessage(error) })
+    }),
+  )
+  return rejections
 }

@@ -1,9 +1,8 @@
 import { setMirrorExclusions } from '../../../catalog/index.js'
 import { text } from '../../../lib/data/field-values.js'
-import { objectsOf } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { count } from '../../../lib/text/count.js'
-import { keysPath, queryConsul } from './consul-client.js'
+import { keysPath, queryConsul, rowsOf } from './consul-client.js'
 import { copyKeys, type KeyMirrorDeps } from './keys.js'
 import { mirrorCause } from './cause.js'
 
@@ -14,10 +13,8 @@ import { mirrorCause } from './cause.js'
 export async function excludePrefix(deps: KeyMirrorDeps, prefix: string, closed: AbortSignal): Promise<void> {
   const { catalog, source } = deps
   if (catalog.mirror.covers(prefix, true)) {
-    const { body = '[]' } = await queryConsul(source, `${keysPath(prefix)}?recurse&consistent`, 0, closed)
-    const locked = objectsOf(JSON.parse(body)).filter(
-      ({ Key, Session }) => text(Session) !== '' && catalog.mirror.covers(text(Key)),
-    )
+    const rows = await rowsOf(await queryConsul(source, `${keysPath(prefix)}?recurse&consistent`, 0, closed))
+    const locked = rows.filter(({ Key, Session }) => text(Session) !== '' && catalog.mirror.covers(text(Key)))
     if (locked.length > 0)
       throw new MusterError(
         'MIRROR_LOCKED',
@@ -26,7 +23,7 @@ export async function excludePrefix(deps: KeyMirrorDeps, prefix: string, closed:
           hint: 'stop every program that uses the prefixes of mirror.kv_exclude in Consul',
         },
       )
-    await copyKeys(deps, prefix, closed, body)
+    await copyKeys(deps, prefix, closed, rows)
   }
   await catalog.execute(
     setMirrorExclusions(excluded => [...new Set([...excluded, prefix])]),

@@ -2,14 +2,16 @@ import type { AclAuthorizer } from '../../../model/acl/access.js'
 import type { CatalogReads } from '../../../catalog/index.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf } from '../../../lib/data/plain-data.js'
-import { errorCode } from '../../../lib/errors.js'
+import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { isExportedCopy } from '../export/mark.js'
 import { findExposed, publicAt, publicBy, type CopiedObject } from '../protection.js'
-import { keysPath, nodesPath, noNodesError, postWithoutToken, queryConsul, type ConsulApi } from './consul-client.js'
+import { keysPath, noNodesError, postWithoutToken, queryConsul, type ConsulApi } from './consul-client.js'
+import type { ConsulCache } from '../cache/consul-cache.js'
 
 export interface ExposureDeps {
   readonly catalog: CatalogReads
   readonly source: ConsulApi
+  readonly cache: Pick<ConsulCache, 'read'>
   readonly prefixes: readonly string[]
   /** The permissions that anyone has in this cluster. */
   readonly anyone: readonly AclAuthorizer[]
@@ -67,20 +69,24 @@ function isCopied({ kv, nodes, health }: CatalogReads, { resource, name }: Copie
 
 /** Lists what the mirror would copy. A mirror that has run continues with the parts that its token can list. */
 async function listSource(
-  { source, prefixes }: ExposureDeps,
+  { source, cache, prefixes }: ExposureDeps,
   hasRun: boolean,
   closed: AbortSignal,
 ): Promise<readonly CopiedObject[]> {
-  const list = async (path: string): Promise<readonly unknown[]> => {
-    try {
-      return JSON.parse((await queryConsul(source, path, 0, closed)).body ?? '[]') as readonly unknown[]
-    } catch (error) {
-      if (hasRun && errorCode(error) === 'MIRROR_REFUSED') return []
-      throw error
-    }
+  const noneIfRejected = (error: unknown): [] => {
+    if (hasRun && errorCode(error) === 'MIRROR_REFUSED') return []
+    throw error
   }
-  const nodes = objectsOf(await list(nodesPath)).filter(node => !isExportedCopy(node))
-  const keys = (await Promise.all(prefixes.map(prefix => list(`${keysPath(prefix)}?keys`)))).flat()
+  const listKeys = async (prefix: string): Promise<readonly unknown[]> => {
+    const { body = '[]' } = await queryConsul(source, `${keysPath(prefix)}?keys`, 0, closed)
+    return JSON.parse(body.toString()) as readonly unknown[]
+  }
+  const nodes = await cache.read(closed).then(
+    snapshot => [...snapshot.nodes.values()].filter(node => !isExportedCopy(node)),
+    // A token may be allowed to read only keys.
+    (error: unknown) => (errorMessage(error) === noNodesError(source).message ? [] : noneIfRejected(error)),
+  )
+  const keys = (await Promise.all(prefixes.map(prefix => listKeys(prefix).catch(noneIfRejected)))).flat()
   if (!hasRun && nodes.length + keys.length === 0) throw noNodesError(source)
   const named = (resource: CopiedObject['resource'], name: unknown): CopiedObject => ({ resource, name: text(name) })
   return [

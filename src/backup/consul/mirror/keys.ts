@@ -1,5 +1,5 @@
 import { mirrorKeys, type Catalog, type KvData, type KvEntry } from '../../../catalog/index.js'
-import { parseExactly, readUint64 } from '../../../lib/data/big-numbers.js'
+import { readUint64 } from '../../../lib/data/big-numbers.js'
 import { text } from '../../../lib/data/field-values.js'
 import type { Fields } from '../../../lib/data/plain-data.js'
 import type { ConsulApi } from './consul-client.js'
@@ -19,9 +19,9 @@ export async function copyKeys(
   { catalog, source }: KeyMirrorDeps,
   prefix: string,
   closed: AbortSignal,
-  body = '[]',
+  rows: readonly Fields[],
 ): Promise<RoundResult> {
-  const listed = (parseExactly(body) as readonly Fields[]).filter(({ Key }) => catalog.mirror.covers(text(Key)))
+  const listed = rows.filter(({ Key }) => catalog.mirror.covers(text(Key)))
   const pairs = listed.map((remote): KvData => ({
     key: text(remote.Key),
     flags: readUint64(remote.Flags) ?? 0n,

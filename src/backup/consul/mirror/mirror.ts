@@ -1,22 +1,20 @@
 import { adoptKeys, releaseNode, startMirror, stopMirror, type Catalog } from '../../../catalog/index.js'
-import type { Clock } from '../../../lib/async/clock.js'
-import { firstOf } from '../../../lib/async/first-of.js'
 import { pause } from '../../../lib/async/pause.js'
 import { retryDelay } from '../../../lib/async/retry-delay.js'
-import { queryConsul, keysPath, nodesPath, type ConsulApi, type ConsulResponse } from './consul-client.js'
-import { copiesBelow, copyKeys, inBatches } from './keys.js'
-import { copyNodes } from './nodes.js'
-import type { RoundResult } from './unlisted.js'
+import type { SyncLag } from '../../../lib/async/sync-lag.js'
+import { pauseAfter, retryDelays } from '../pacing.js'
+import { copiesBelow, inBatches } from './keys.js'
+import { keysPart, nodesPart, type MirrorPart, type PartDeps, type ReadMode } from './parts.js'
+import type { InvalidEntry, RoundResult } from './unlisted.js'
 import { mirrorCause } from './cause.js'
 
-export interface MirrorDeps {
-  readonly catalog: Catalog
-  readonly source: ConsulApi
+export interface MirrorDeps extends PartDeps {
   /** Key prefixes to mirror; '' for all keys. */
   readonly prefixes: readonly string[]
   /** The prefixes that a new mirror omits. A mirror that has run retains its own. */
   readonly excluded: readonly string[]
-  readonly clock: Clock
+  /** Called once, with the lag of each part. */
+  readonly onStarted: (lags: readonly SyncLag[]) => void
   /**
    * Called after a part is first copied, and again after recovery from an error. `left` counts objects skipped because
    * they are managed locally.
@@ -31,18 +29,9 @@ export interface MirrorDeps {
   readonly onHidden: (part: string, names: readonly string[]) => void
   /** Called with newly mirrored keys that are locked locally. The source may have a second holder for those locks. */
   readonly onLocked: (keys: readonly string[]) => void
-  /** Called after each round with the number of nodes in the source that this cluster has exported. */
-  readonly onOwnCopies: (count: number) => void
+  /** Called after each round of the nodes with the entries that are not mirrored. The list is usually empty. */
+  readonly onInvalid: (entries: readonly InvalidEntry[]) => void
 }
-
-/**
- * Minimum pause between rounds, in milliseconds and as a multiple of the round's duration. Without it, a large catalog
- * that changes constantly would be read constantly.
- */
-const minPause = 250
-const pauseFactor = 4
-/** Retry delay after a failed round, in milliseconds. */
-const retries = { min: 1000, max: 30_000 }
 
 /** Maintains a read-only copy of a running Consul's catalog and keys until `closed` is aborted. */
 export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promise<void> {
@@ -56,18 +45,10 @@ export async function mirrorConsul(deps: MirrorDeps, closed: AbortSignal): Promi
     .flatMap(prefix => [...catalog.kv.keysBelow(prefix)])
     .filter(key => (catalog.locks.get(key)?.session ?? '') !== '' && catalog.mirror.covers(key))
   if (locked.length > 0) onLocked(locked)
-  await Promise.all([
-    replicate(deps, 'nodes', nodesPath, body => copyNodes(deps, closed, body), closed),
-    ...prefixes.map(prefix =>
-      replicate(
-        deps,
-        `keys below ${JSON.stringify(prefix)}`,
-        `${keysPath(prefix)}?recurse`,
-        body => copyKeys(deps, prefix, closed, body),
-        closed,
-      ),
-    ),
-  ])
+  if (closed.aborted) return
+  const parts = [nodesPart(deps), ...prefixes.map(prefix => keysPart(deps, prefix))]
+  deps.onStarted(parts.map(({ lag }) => lag))
+  await Promise.all(parts.map(part => replicate(deps, part, closed)))
 }
 
 /** Stops mirroring. Removes the copies of agent nodes and retains everything else as local data. */
@@ -77,62 +58,38 @@ export async function stopMirroring(catalog: Catalog): Promise<void> {
   if (catalog.mirror.get() !== undefined) await catalog.execute(stopMirror, mirrorCause)
 }
 
-async function replicate(
-  { source, clock, onCopied, onError, onHidden }: MirrorDeps,
-  part: string,
-  path: string,
-  copy: (body: string | undefined) => Promise<RoundResult>,
-  closed: AbortSignal,
-): Promise<void> {
-  let index = 0
+async function replicate(deps: MirrorDeps, part: MirrorPart, closed: AbortSignal): Promise<void> {
+  const { clock, onCopied, onError, onHidden, onInvalid } = deps
+  let mode: ReadMode = 'any'
   let failures = 0
-  let isReported = false
-  let isConfirming = false
-  let untilOutdated: RoundResult['untilOutdated']
+  let wasHidden: ReadonlySet<string> = new Set()
+  part.lag.changed()
   while (!closed.aborted) {
     let delayMs: number
     try {
-      const response = await nextResponse(source, path, index, untilOutdated, closed)
+      const copy = await part.read(mode, closed)
       const startedAt = clock.monotonic()
-      const result = await copy(response.body)
-      const { counts, hidden } = result
-      untilOutdated = result.untilOutdated
-      delayMs = Math.max(minPause, pauseFactor * (clock.monotonic() - startedAt))
+      part.lag.startAttempt()
+      const { counts, hidden, invalid } = await copy()
+      closed.throwIfAborted()
+      part.lag.finishAttempt('succeeded')
+      if (mode === 'any') onCopied(part.name, counts)
+      if (invalid !== undefined) onInvalid(invalid)
       // A listing reflects the permissions at the time of the request, so confirm hidden objects with a second one.
-      isConfirming = hidden.length > 0 && !isConfirming
-      // An index that went backward means that Consul was reset; start over.
-      index = response.index >= index && !isConfirming ? response.index : 0
+      const names = hidden.map(({ name }) => name)
+      const confirmed = names.filter(name => wasHidden.has(name))
+      onHidden(part.name, confirmed)
+      mode = confirmed.length < names.length ? 'fresh' : 'changed'
+      wasHidden = new Set(names)
       failures = 0
-      if (!isReported) onCopied(part, counts)
-      isReported = true
-      if (!isConfirming)
-        onHidden(
-          part,
-          hidden.map(({ name }) => name),
-        )
+      delayMs = pauseAfter(clock.monotonic() - startedAt)
     } catch (error) {
       if (closed.aborted) return
-      index = 0
-      isReported = false
-      onError(part, error)
-      delayMs = retryDelay(retries, ++failures)
+      part.lag.finishAttempt('failed')
+      mode = 'any'
+      onError(part.name, error)
+      delayMs = retryDelay(retryDelays, ++failures)
     }
     await pause(clock, delayMs, closed)
   }
-}
-
-/** Waits for a change in the source, or for one here that calls for another round. */
-function nextResponse(
-  source: ConsulApi,
-  path: string,
-  index: number,
-  untilOutdated: RoundResult['untilOutdated'],
-  closed: AbortSignal,
-): Promise<ConsulResponse> {
-  if (index === 0 || untilOutdated === undefined) return queryConsul(source, path, index, closed)
-  return firstOf(
-    closed,
-    signal => queryConsul(source, path, index, signal),
-    signal => untilOutdated(signal).then(() => queryConsul(source, path, 0, signal)),
-  )
 }

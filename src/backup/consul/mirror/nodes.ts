@@ -1,24 +1,25 @@
-import {
-  completeCheck,
-  completeService,
-  isLocalNode,
-  mirrorNode,
-  releaseNode,
-  type Catalog,
-  type CatalogReads,
-  type SyncRequest,
-} from '../../../catalog/index.js'
+import { isLocalNode, mirrorNode, releaseNode, type Catalog } from '../../../catalog/index.js'
+import { forEachInSlices } from '../../../lib/async/in-slices.js'
+import { mapConcurrently } from '../../../lib/async/map-concurrently.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import { text } from '../../../lib/data/field-values.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
-import { errorCode, type MusterError } from '../../../lib/errors.js'
+import { errorCode, errorMessage } from '../../../lib/errors.js'
 import { hours } from '../../../lib/time/duration.js'
-import { nodeFields } from '../../../model/catalog/node-fields.js'
-import { checkOf, serviceOf } from '../consul-objects.js'
+import type { ConsulSnapshot } from '../cache/consul-cache.js'
 import { exporterOf, isExportedCopy } from '../export/mark.js'
-import { noNodesError, type ConsulApi } from './consul-client.js'
-import { filterExisting, unlistedNode, unlistedService, type RoundResult, type Unlisted } from './unlisted.js'
 import { mirrorCause } from './cause.js'
+import type { ConsulApi } from './consul-client.js'
+import { mirrorRequest } from './node-request.js'
+import {
+  filterExisting,
+  unlistedNode,
+  unlistedService,
+  type InvalidEntry,
+  type RoundResult,
+  type Unlisted,
+} from './unlisted.js'
+import type { Revision } from '../../../store/index.js'
 
 interface NodeMirrorDeps {
   readonly catalog: Catalog
@@ -26,108 +27,123 @@ interface NodeMirrorDeps {
   readonly onOwnCopies: (count: number) => void
 }
 
-/** Makes the mirrored nodes equal to Consul's listing. */
-export async function copyNodes(deps: NodeMirrorDeps, closed: AbortSignal, body = '[]'): Promise<RoundResult> {
-  const { catalog, source, onOwnCopies } = deps
-  const listed = JSON.parse(body) as readonly Fields[]
-  if (listed.length === 0) throw noNodesError(source)
-  const copies = listed.filter(isExportedCopy)
-  onOwnCopies(copies.filter(node => exporterOf(node) === catalog.clusterId.get()).length)
-  // Another muster cluster may have taken over a node that is mirrored here.
-  for (const name of copies.map(({ Node }) => text(Node)))
-    if (catalog.nodes.find(name)?.origin !== undefined) await catalog.execute(releaseNode(name, true), mirrorCause)
-  const remote = listed.filter(node => !isExportedCopy(node))
-  const hidden: Unlisted[] = []
-  const local: string[] = []
-  let invalid: MusterError | undefined
-  for (const node of remote) {
-    if (isLocalNode(catalog, text(node.Node))) local.push(text(node.Node))
-    else
-      hidden.push(
-        ...(await copyNode(deps, node, closed).catch((error: unknown) => {
-          // Consul accepts some services that muster rejects, and such a node must not hold up the others.
-          if (errorCode(error) !== 'REGISTER_INVALID') throw error
-          invalid ??= error as MusterError
-          return []
-        })),
-      )
+/** The outcome of copying a node. */
+interface CopiedNode {
+  /** The node's index in this catalog afterwards, which a restore or a muster agent of that name would change. */
+  readonly index: number
+  /** The services that Consul has, but hides from the token. */
+  readonly hidden: readonly Unlisted[]
+  readonly invalid: readonly InvalidEntry[]
+}
+
+/** Concurrent commits share a flush to disk. */
+const concurrentNodes = 16
+/** Consul accepts some nodes that muster rejects, and such a node must not hold up the others. */
+const invalidCodes: readonly unknown[] = ['REGISTER_INVALID', 'CATALOG_NAME_TOO_LONG', 'STORE_TOO_LARGE']
+
+/** Makes the mirrored nodes equal to Consul's. Only the nodes that have changed on either side are compared. */
+export class NodeMirror {
+  readonly #deps: NodeMirrorDeps
+  readonly #copied = new WeakMap<Fields, CopiedNode>()
+  /** The index of this catalog's nodes when the last round started. */
+  #nodesIndex: Revision
+  /** The nodes that Consul has, but hides from the token. Their copies remain. */
+  #hiddenNodes: ReadonlySet<string> = new Set()
+  #fullReads: number | undefined
+
+  constructor(deps: NodeMirrorDeps) {
+    this.#deps = deps
+    this.#nodesIndex = deps.catalog.nodes.topics.all().index
+  }
+
+  async copy({ nodes, fullReads }: ConsulSnapshot, closed: AbortSignal): Promise<RoundResult> {
+    const { catalog, onOwnCopies } = this.#deps
+    const isFullRead = fullReads !== this.#fullReads
+    this.#nodesIndex = catalog.nodes.topics.all().index
+    const [copies, remote, changed]: [Fields[], Fields[], Fields[]] = [[], [], []]
+    await forEachInSlices(nodes, ([key, node]) => {
+      if (isExportedCopy(node)) copies.push(node)
+      else if (!isLocalNode(catalog, key)) {
+        remote.push(node)
+        const copied = this.#copied.get(node)
+        if (copied?.index !== this.#indexOf(key) || (isFullRead && copied.hidden.length > 0)) changed.push(node)
+      }
+    })
+    onOwnCopies(copies.filter(node => exporterOf(node) === catalog.clusterId.get()).length)
+    // Another muster cluster may have taken over a node that is mirrored here.
+    await this.#remove(copies.map(({ Node }) => text(Node)))
+    await this.#copyAll(changed, closed)
+    if (isFullRead) this.#hiddenNodes = new Set()
+    await this.#removeUnlisted(nodes, closed)
+    this.#fullReads = fullReads
+    const outcomes = remote.flatMap(node => this.#copied.get(node) ?? [])
+    return {
+      counts: { objects: remote.length, left: nodes.size - copies.length - remote.length },
+      hidden: [...outcomes.flatMap(({ hidden }) => hidden), ...[...this.#hiddenNodes].map(unlistedNode)],
+      invalid: outcomes.flatMap(({ invalid }) => invalid),
+    }
+  }
+
+  /** A restore may replace the copies, and a muster agent may leave after its machine has started a Consul agent. */
+  async untilLocalChange(signal: AbortSignal): Promise<void> {
+    const { catalog } = this.#deps
+    await catalog.wait(catalog.nodes.topics.all(), this.#nodesIndex, hours(1), signal)
+  }
+
+  /** After an error, it waits for the writes in flight, which could otherwise overwrite those of the next round. */
+  async #copyAll(nodes: readonly Fields[], closed: AbortSignal): Promise<void> {
+    const errors: unknown[] = []
+    await mapConcurrently(nodes, concurrentNodes, async node => {
+      if (errors.length === 0 && !closed.aborted)
+        await this.#copyNode(node, closed).catch((error: unknown) => errors.push(error))
+    })
+    closed.throwIfAborted()
+    if (errors.length > 0) throw errors[0]
+  }
+
+  async #copyNode(node: Fields, closed: AbortSignal): Promise<void> {
+    const { catalog, source } = this.#deps
     await nextTurn()
+    const name = text(node.Node)
+    const listed = new Set(objectsOf(node.Services).map(({ ID }) => text(ID)))
+    const gone = catalog.services.ofNode(name).filter(({ id }) => !listed.has(id))
+    const hidden = await filterExisting(
+      source,
+      gone.map(({ id }) => ({ id, ...unlistedService(name, id) })),
+      closed,
+    )
+    const invalid = await this.#write(node, new Set(hidden.map(({ id }) => id))).catch((error: unknown) => {
+      if (!invalidCodes.includes(errorCode(error))) throw error
+      return [{ name, reason: errorMessage(error) }]
+    })
+    this.#copied.set(node, { index: this.#indexOf(name), hidden, invalid })
   }
-  const present = new Set(remote.map(({ Node }) => text(Node).toLowerCase()))
-  const gone = [...catalog.nodes.all()]
-    .filter(({ node, origin }) => origin !== undefined && !present.has(node.toLowerCase()))
-    .map(({ node }) => unlistedNode(node))
-  const retained = new Set(await filterExisting(source, gone, closed))
-  for (const node of gone) if (!retained.has(node)) await catalog.execute(releaseNode(node.name, true), mirrorCause)
-  if (invalid !== undefined) throw invalid
-  return {
-    counts: { objects: remote.length - local.length, left: local.length },
-    hidden: [...hidden, ...retained],
-    untilOutdated: signal => untilOneIsReleased(catalog, local, signal),
+
+  async #write(node: Fields, retained: ReadonlySet<string>): Promise<readonly InvalidEntry[]> {
+    const { catalog, source } = this.#deps
+    const { request, invalid } = mirrorRequest(node, source.address, catalog, retained)
+    while (!(await catalog.execute(mirrorNode(request), mirrorCause)).result.complete) await nextTurn()
+    return invalid
   }
-}
 
-/** Returns the node's services that Consul has, but hides from the token. */
-async function copyNode(
-  { catalog, source }: NodeMirrorDeps,
-  node: Fields,
-  closed: AbortSignal,
-): Promise<readonly Unlisted[]> {
-  const request = mirrorRequest(node, source.address, catalog)
-  const gone = request.remove.services.map(id => ({ id, ...unlistedService(request.node.node, id) }))
-  const retained = await filterExisting(source, gone, closed)
-  await push(catalog, withoutRemovals(request, new Set(retained.map(({ id }) => id)), catalog))
-  return retained
-}
-
-/** A machine may start its Consul agent before its muster agent has left. */
-async function untilOneIsReleased(catalog: CatalogReads, names: readonly string[], signal: AbortSignal): Promise<void> {
-  while (!signal.aborted && names.every(name => isLocalNode(catalog, name))) {
-    const topic = catalog.nodes.topics.all()
-    await catalog.wait(topic, topic.index, hours(1), signal)
+  async #removeUnlisted(listed: ConsulSnapshot['nodes'], closed: AbortSignal): Promise<void> {
+    const { catalog, source } = this.#deps
+    const unlisted = catalog.nodes
+      .all()
+      .filter(({ node, origin }) => origin !== undefined && !listed.has(node.toLowerCase()))
+      .flatMap(({ node }) => (this.#hiddenNodes.has(node) ? [] : node))
+    const hidden = await filterExisting(source, unlisted.map(unlistedNode), closed)
+    this.#hiddenNodes = new Set([...this.#hiddenNodes, ...hidden.map(({ name }) => name)])
+    await this.#remove(unlisted.filter(name => !this.#hiddenNodes.has(name)))
   }
-}
 
-async function push(catalog: Catalog, request: SyncRequest): Promise<void> {
-  while (!(await catalog.execute(mirrorNode(request), mirrorCause)).result.complete) await nextTurn()
-}
+  async #remove(names: readonly string[]): Promise<void> {
+    const { catalog } = this.#deps
+    const mirrored = names.filter(name => catalog.nodes.find(name)?.origin !== undefined)
+    await mapConcurrently(mirrored, concurrentNodes, name => catalog.execute(releaseNode(name, true), mirrorCause))
+  }
 
-/**
- * Builds the sync request that makes the local copy match a Consul node with its services and checks. The copy has no
- * node ID, so a muster agent can take over the name at any time.
- */
-function mirrorRequest(remote: Fields, origin: string, state: CatalogReads): SyncRequest {
-  const node = text(remote.Node)
-  // Skip service mesh services, which have a kind.
-  const services = objectsOf(remote.Services)
-    .filter(({ Kind }) => ['', 'typical'].includes(text(Kind)))
-    .map(service => ({ ...completeService(serviceOf(service)), node }))
-  const ids = new Set(['', ...services.map(({ id }) => id)])
-  const checks = objectsOf(remote.Checks)
-    .filter(({ ServiceID }) => ids.has(text(ServiceID)))
-    .map(check => completeCheck(checkOf(check), node))
-  const present = new Set([...services.map(({ id }) => `service ${id}`), ...checks.map(({ id }) => `check ${id}`)])
-  const gone = (kind: string, rows: readonly { readonly id: string }[]): readonly string[] =>
-    rows.map(({ id }) => id).filter(id => !present.has(`${kind} ${id}`))
-  return {
-    node: { ...nodeFields.fromApi(remote), id: '', origin },
-    put: { services, checks },
-    remove: {
-      services: gone('service', state.services.ofNode(node)),
-      checks: gone('check', state.checks.ofNode(node)),
-    },
+  #indexOf(name: string): number {
+    return this.#deps.catalog.nodes.topics.one(name).index
   }
 }
-
-/** Returns the request without the removal of the `retained` services and their checks. */
-const withoutRemovals = (
-  request: SyncRequest,
-  retained: ReadonlySet<string>,
-  { checks }: Pick<CatalogReads, 'checks'>,
-): SyncRequest => ({
-  ...request,
-  remove: {
-    services: request.remove.services.filter(id => !retained.has(id)),
-    checks: request.remove.checks.filter(id => !retained.has(checks.get(request.node.node, id)?.serviceId ?? '')),
-  },
-})

@@ -6,8 +6,14 @@ export interface RoundResult {
   /** `left` counts the objects that were skipped because this cluster manages them. */
   readonly counts: { readonly objects: number; readonly left: number }
   readonly hidden: readonly Unlisted[]
-  /** Resolves when a change in this cluster calls for another round. */
-  readonly untilOutdated?: (signal: AbortSignal) => Promise<void>
+  readonly invalid?: readonly InvalidEntry[]
+}
+
+/** A node or service that Consul has accepted, and that muster rejects. */
+export interface InvalidEntry {
+  /** For the log. */
+  readonly name: string
+  readonly reason: string
 }
 
 /** A mirrored object that is missing from Consul's listing. */
@@ -55,7 +61,7 @@ async function existingIn<Row extends Unlisted>(
   closing: AbortSignal,
 ): Promise<readonly Row[]> {
   try {
-    const errors = await runTransaction(
+    const { errors } = await runTransaction(
       api,
       batch.map(({ operation }) => operation),
       closing,

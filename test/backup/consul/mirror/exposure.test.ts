@@ -1,10 +1,11 @@
 import t, { type Test } from 'tap'
 import { findExposure } from '../../../../src/backup/consul/mirror/exposure.js'
-import { copyNodes } from '../../../../src/backup/consul/mirror/nodes.js'
+import { NodeMirror } from '../../../../src/backup/consul/mirror/nodes.js'
 import { startMirror } from '../../../../src/catalog/index.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
 import { openCatalog } from '../../../catalog/samples.js'
 import { startApiStub, type StubResponse } from '../../../support/api-stub.js'
+import { runningCache } from '../cache/running-cache.js'
 
 const { signal } = new AbortController()
 const nodes = [{ Node: 'db', Address: '192.0.2.1' }]
@@ -22,8 +23,9 @@ async function consul(t: Test, listing: StubResponse = { body: nodes }) {
 async function mirrored(t: Test, source: Awaited<ReturnType<typeof consul>>) {
   const { catalog } = await openCatalog(t)
   await catalog.execute(startMirror({ address: source.address, prefixes: [], excluded: [] }))
-  await copyNodes({ catalog, source, onOwnCopies: () => undefined }, signal, JSON.stringify(nodes))
-  return { catalog, source, prefixes: [], anyone: [unrestrictedCaller.authorizer] }
+  const snapshot = { nodes: new Map(nodes.map(node => [node.Node, node])), fullReads: 1 }
+  await new NodeMirror({ catalog, source, onOwnCopies: () => undefined }).copy(snapshot, signal)
+  return { catalog, source, cache: runningCache(t, source), prefixes: [], anyone: [unrestrictedCaller.authorizer] }
 }
 
 void t.test('copies from one source do not excuse exposing the data of another', async t => {

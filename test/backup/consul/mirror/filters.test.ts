@@ -3,7 +3,7 @@ import t, { type Test } from 'tap'
 import { markKey } from '../../../../src/backup/consul/export/mark.js'
 import { excludePrefix } from '../../../../src/backup/consul/mirror/exclusions.js'
 import { copiesBelow, copyKeys } from '../../../../src/backup/consul/mirror/keys.js'
-import { copyNodes } from '../../../../src/backup/consul/mirror/nodes.js'
+import { NodeMirror } from '../../../../src/backup/consul/mirror/nodes.js'
 import { kvPut, register, startMirror } from '../../../../src/catalog/index.js'
 import { kvData, openCatalog } from '../../../catalog/samples.js'
 import { startApiStub } from '../../../support/api-stub.js'
@@ -19,14 +19,16 @@ async function mirror(t: Test, responses: Parameters<typeof startApiStub>[1] = {
   const source = { address: `http://127.0.0.1:${port}`, token: 'secret', caCert: '' }
   await catalog.execute(startMirror({ address: source.address, prefixes: ['app/'], excluded: ['app/own/'] }))
   const deps = { catalog, source, onOwnCopies: () => undefined }
-  const copy = (...nodes: readonly object[]) => copyNodes(deps, signal, JSON.stringify(nodes))
+  const nodeMirror = new NodeMirror(deps)
+  const copy = (...nodes: readonly { Node: string }[]) =>
+    nodeMirror.copy({ nodes: new Map(nodes.map(one => [one.Node, one])), fullReads: 1 }, signal)
   return { catalog, deps, requests, copy, names: () => [...catalog.nodes.all()].map(one => one.node).sort() }
 }
 
 void t.test('keys under an excluded prefix are not copied, and do not count as copies', async t => {
   const { catalog, deps } = await mirror(t)
   await catalog.execute(kvPut(kvData('app/own/a', 'local')))
-  const listing = JSON.stringify(['app/a', 'app/own/a'].map(Key => ({ Key, Value: '' })))
+  const listing = ['app/a', 'app/own/a'].map(Key => ({ Key, Value: '' }))
   t.equal((await copyKeys(deps, 'app/', signal, listing)).counts.objects, 1)
   t.equal(catalog.kv.get('app/own/a')?.value.toString(), 'local')
   t.strictSame(
