@@ -40,6 +40,7 @@ const benches: Readonly<Record<string, () => Promise<Bench>>> = {
   page: () => import('./web-ui.js'),
   scale: () => import('./scale.js'),
   status: () => import('./status.js'),
+  migration: () => import('./migration.js'),
   overload: () => import('./overload.js'),
   growth: () => import('./growth.js'),
   outages: () => import('./outages.js'),
