@@ -92,8 +92,6 @@ spec:
   replicas: 3
   # No server becomes ready until all three are running.
   podManagementPolicy: Parallel
-  # Gives a restarted server time to catch up before the next one is restarted.
-  minReadySeconds: 30
   selector: { matchLabels: { app: muster-server } }
   template:
     metadata: { labels: { app: muster-server } }
@@ -160,6 +158,9 @@ spec:
             httpGet: { path: '/v1/agent/ready?level=serving', port: 8500 }
             periodSeconds: 5
             timeoutSeconds: 5
+            # Gives a restarted server about 30 seconds to catch up before the next one is restarted or evicted.
+            # Before Kubernetes 1.34, minReadySeconds has no such effect with parallel pod management.
+            successThreshold: 7
           resources: { requests: { cpu: 250m, memory: 512Mi } }
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           volumeMounts:

@@ -130,7 +130,7 @@ function rollout(t: Test, { muster, lookup, sync, replace }: Pods, tokenFlag: st
     await sync()
     for (const name of names) {
       await replace(name)
-      // Simulates minReadySeconds.
+      // Simulates the readiness probe's successThreshold.
       const state = `operator autopilot state ${tokenFlag}`
       await until('all servers are healthy', async () => /^Failure Tolerance: +1$/m.test(await muster(client, state)))
       if (name === client)

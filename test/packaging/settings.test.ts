@@ -50,3 +50,10 @@ t.test('a kubelet neither evicts the pods of the Kubernetes manifest nor kills a
     })
   t.strictSame(controllerOf('DaemonSet').spec.template.spec.tolerations, [{ operator: 'Exists' }])
 })
+
+t.test('a rolling update waits between servers without minReadySeconds, and all servers start together', async t => {
+  t.match(controllerOf('StatefulSet').spec, {
+    podManagementPolicy: 'Parallel',
+    template: { spec: { containers: [{ readinessProbe: { periodSeconds: 5, successThreshold: 7 } }] } },
+  })
+})
