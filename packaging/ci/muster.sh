@@ -22,8 +22,12 @@ esac
 name=muster-$version-$platform
 
 # Reads the config file directly, because inside a hook git is pointed at the repository being committed to.
+# An SSH origin loses its user and port, which do not apply to HTTPS.
 origin() {
-  git config --file "$root/.git/config" remote.origin.url | sed 's#^git@\([^:]*\):#https://\1/#; s#\.git$##'
+  git config --file "$root/.git/config" remote.origin.url | sed -E \
+    -e 's#^ssh://([^/]*@)?(\[[^/]*\]|[^:/]*)(:[0-9]*)?/#https://\2/#' \
+    -e 's#^[^@:/]*@([^:/]*):/?#https://\1/#' \
+    -e 's#/$##; s#\.git$##'
 }
 
 # Older versions of macOS have only shasum.

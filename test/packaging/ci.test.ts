@@ -181,6 +181,26 @@ t.test("muster's pre-commit hook validates the config files passed to it", async
   t.match(await commit('conf/good.json', 'bad one.json'), { code: 1, err: /bad one\.json:1:29 error unknown-key/ })
 })
 
+t.test('the script of the hook downloads over HTTPS if the origin uses SSH', async t => {
+  const { folder, copy } = createWorkspace(t)
+  fs.writeFileSync(path.join(copy, 'curl'), '#!/bin/sh\nexit 1\n', { mode: 0o755 })
+  const env = { PATH: `${copy}:${process.env.PATH ?? ''}` }
+  await run('git', ['init', '--quiet', copy])
+  for (const [origin, host] of [
+    ['git@git.example:owner/muster.git', 'git.example'],
+    ['org-1@git.example:owner/muster.git', 'git.example'],
+    ['ssh://git.example/owner/muster', 'git.example'],
+    ['ssh://git@git.example/owner/muster.git', 'git.example'],
+    ['ssh://deploy@git.example:2222/owner/muster.git/', 'git.example'],
+    ['ssh://git@[2001:db8::1]:2222/owner/muster.git', '[2001:db8::1]'],
+    ['https://git.example:8443/owner/muster.git', 'git.example:8443'],
+  ] as const) {
+    await run('git', ['-C', copy, 'config', 'remote.origin.url', origin])
+    const { err } = await run(path.join(copy, 'packaging/ci/muster.sh'), ['version'], { cwd: folder, env })
+    t.equal(err.split('/releases/')[0], `https://${host}/owner/muster`, origin)
+  }
+})
+
 t.test('the script of the hook downloads the release for macOS', async t => {
   const { folder, copy, server } = createWorkspace(t, 'darwin-arm64')
   fs.writeFileSync(path.join(copy, 'uname'), '#!/bin/sh\n[ "$1" = -s ] && echo Darwin || echo arm64\n', { mode: 0o755 })
