@@ -114,7 +114,7 @@ void t.test("muster import copies Consul 1.21's ACL objects, and lists those the
   const token = {
     AccessorID: id(1),
     SecretID: id(2),
-    Policies: [{ Name: 'builtin/global-read-only' }, { Name: 'team/web' }],
+    Policies: [{ ID: '00000000-0000-0000-0000-000000000002', Name: 'builtin/global-read-only' }, { Name: 'team/web' }],
     TemplatedPolicies: [{ TemplateID: id(3), TemplateName: 'builtin/service', TemplateVariables: { name: 'web' } }],
     ExpirationTime: '2200-01-01T00:00:00Z',
   }

@@ -110,7 +110,11 @@ for (const engine of ['lmdb', 'etcd'] as const)
 
 void t.test('muster import tolerates a management token that already exists, and a duplicate ACL rule', async t => {
   const [target, Rules] = [await startAgent(t, { conf: withAccess(ownToken) }), 'operator = "write"\noperator = "read"']
-  const management = { AccessorID: consulToken, SecretID: ownToken, Policies: [{ Name: 'global-management' }] }
+  const management = {
+    AccessorID: consulToken,
+    SecretID: ownToken,
+    Policies: [{ ID: '00000000-0000-0000-0000-000000000001', Name: 'global-management' }],
+  }
   const empty = [
     'acl/roles',
     'acl/auth-methods',

@@ -1,10 +1,10 @@
 import { readRules, readStoredRules, ruleText } from '../../policy/index.js'
-import { anonymousAccessor } from '../../model/acl/access.js'
+import { anonymousAccessor, reservedPrefix } from '../../model/acl/access.js'
 import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
-import { fieldsOf, isObject, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
-import type { ApiClient } from '../api/client.js'
+import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
+import { unexpected, type ApiClient } from '../api/client.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
 
@@ -18,17 +18,29 @@ const rows = async (client: ApiClient, path: string): Promise<readonly Fields[]>
 
 /** Whether a policy is built into every cluster. */
 const isBuiltin = ({ ID, Name }: Fields): boolean =>
-  text(ID).startsWith('00000000-0000-0000-0000-0000000000') || text(Name).startsWith('builtin/')
+  text(ID).startsWith(reservedPrefix) || text(Name).startsWith('builtin/')
 
-const names = (links: unknown): readonly Fields[] =>
-  Array.isArray(links) ? links.filter(isObject).map(({ Name }) => ({ Name })) : []
+/** A built-in policy can be renamed, but has the same ID in every cluster. */
+const portableLinks = (links: unknown): readonly Fields[] =>
+  objectsOf(links).map(({ ID, Name }) => (text(ID).startsWith(reservedPrefix) ? { ID } : { Name }))
+
+/** Consul versions store links and identities in different orders, and 1.21 stores some in a random order. */
+const unordered = (fields: Fields): Fields =>
+  Object.fromEntries(
+    Object.entries(fields).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? value.map(one => JSON.stringify(one)).sort() : value,
+    ]),
+  )
+
+const sameGrants = (a: Fields, b: Fields): boolean => sameData(unordered(a), unordered(b))
 
 /** Returns an object with its links by name, and its templated policies in the form that both sides accept. */
 const linked = (fields: Fields): Fields =>
   contentOf({
     ...fields,
-    Policies: names(fields.Policies),
-    Roles: names(fields.Roles),
+    Policies: portableLinks(fields.Policies),
+    Roles: portableLinks(fields.Roles),
     TemplatedPolicies: objectsOf(fields.TemplatedPolicies).map(({ TemplateName, TemplateVariables, Datacenters }) => ({
       TemplateName,
       TemplateVariables: { Name: nameVariable(TemplateVariables) },
@@ -77,6 +89,7 @@ const policies: ImportKind = {
 
 const roles: ImportKind = {
   title: 'roles',
+  isCurrent: sameGrants,
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/roles')).map(role => ({
       name: text(role.Name),
@@ -133,11 +146,21 @@ function skipReason({ AuthMethod, ExpirationTime, Rules, Legacy }: Fields, now: 
   return undefined
 }
 
+/** Resolves with undefined if the token has expired or was deleted since it was listed, as login tokens often are. */
+async function readToken(client: ApiClient, accessor: string): Promise<Fields | undefined> {
+  const response = await client.request('GET', `/v1/acl/token/${accessor}`)
+  if (response.status === 200) return fieldsOf(JSON.parse(response.body))
+  if (response.status === 404 || (response.status === 403 && response.body.includes('ACL not found'))) return undefined
+  throw unexpected(response)
+}
+
 async function readTokens({ client, skipped, now }: ImportReadContext): Promise<readonly ImportItem[]> {
   const items: ImportItem[] = []
   for (const { AccessorID } of await rows(client, '/v1/acl/tokens')) {
     const accessor = text(AccessorID)
-    const token = withoutUnsupported(await client.get<Fields>(`/v1/acl/token/${accessor}`), 'Name', skipped, accessor)
+    const found = await readToken(client, accessor)
+    if (found === undefined) continue
+    const token = withoutUnsupported(found, 'Name', skipped, accessor)
     const reason = skipReason(token, now)
     if (reason !== undefined) {
       skipped.add('token', reason, accessor)
@@ -163,18 +186,20 @@ const hiddenSecrets = (): MusterError =>
     hint: 'use a token with acl = "write"',
   })
 
-const isManagement = ({ Policies }: Fields): boolean => names(Policies).some(({ Name }) => Name === 'global-management')
+const isManagement = ({ Policies }: Fields): boolean =>
+  objectsOf(Policies).some(({ ID }) => ID === `${reservedPrefix}01`)
 
 const tokens: ImportKind = {
   title: 'tokens',
   read: readTokens,
+  isCurrent: sameGrants,
   reveals: () => [tokenSecrets],
   // Two clusters with the same initial management secret each chose an accessor for it.
   isEquivalent: ({ content: desired }, { content: present }) =>
     desired.SecretID !== undefined
     && desired.SecretID === present.SecretID
     && ((isManagement(desired) && isManagement(present))
-      || sameData(without(desired, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
+      || sameGrants(without(desired, 'AccessorID', 'Description'), without(present, 'AccessorID', 'Description'))),
   write: async (client, { name, content }, existing) => {
     // The expiration time cannot be updated, and clusters store it with different precision, so omit it.
     const isUnchanged = existing?.content.ExpirationTime === content.ExpirationTime

@@ -3,7 +3,7 @@ import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { serfHealthCheckId } from '../../model/catalog/health.js'
-import { fieldsOf, without, type Fields } from '../../lib/data/plain-data.js'
+import { fieldsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { contentOf, withoutUnsupported } from './content.js'
 import type { ImportItem, ImportKind, ImportReadContext } from './types.js'
@@ -33,6 +33,8 @@ async function readNodes({ client, skipped }: ImportReadContext): Promise<readon
       continue
     }
     const found = fieldsOf(await client.get(`/v1/catalog/node/${encodeURIComponent(name)}`))
+    // The node was deregistered since it was listed.
+    if (found.Node === undefined) continue
     const services = Object.values(fieldsOf(found.Services))
       .map(fieldsOf)
       .map(service => withoutUnsupported(service, 'AI', skipped, text(service.ID)))
@@ -48,6 +50,8 @@ async function readNodes({ client, skipped }: ImportReadContext): Promise<readon
 /** Sessions are not copied, so a session check is critical until the destination has its own session. */
 const withoutSession = (check: Fields): Fields =>
   check.Type === 'session' ? { ...check, Status: 'critical', Output: '' } : check
+
+const derivedCheckFields = ['ServiceTags', 'ServiceName', 'StatusSince', 'ExposedPort']
 
 /** Keys the node's services and checks by ID so that their order does not affect comparison. */
 function nodeItem({ node, services, checks }: ExternalNode): ImportItem {
@@ -65,10 +69,20 @@ function nodeItem({ node, services, checks }: ExternalNode): ImportItem {
         checks
           .filter(({ ServiceID }) => ids.has(text(ServiceID)))
           .map(withoutSession)
-          .map(check => [text(check.CheckID), contentOf(without(check, 'ServiceTags', 'ServiceName', 'StatusSince'))]),
+          .map(check => [text(check.CheckID), contentOf(without(check, ...derivedCheckFields))]),
       ),
     },
   }
+}
+
+/** A registration removes no other service or check, and derives a check's type from its definition if it has none. */
+function isNodeCurrent(desired: Fields, present: Fields): boolean {
+  const hasAll = (part: 'services' | 'checks'): boolean =>
+    Object.entries(fieldsOf(desired[part])).every(([id, entry]) => {
+      const existing = fieldsOf(fieldsOf(present[part])[id])
+      return sameData(entry, existing) || sameData(entry, without(existing, 'Type'))
+    })
+  return sameData(desired.node, present.node) && hasAll('services') && hasAll('checks')
 }
 
 async function writeNode(
@@ -99,6 +113,7 @@ async function hasAgent(client: ApiClient, node: string): Promise<boolean> {
 export const nodes: ImportKind = {
   title: 'nodes without an agent',
   read: readNodes,
+  isCurrent: isNodeCurrent,
   reveals: ({ name, content }) => [
     { resource: 'node', name },
     ...Object.values(fieldsOf(content.services)).map(one => ({
@@ -109,22 +124,27 @@ export const nodes: ImportKind = {
   write: writeNode,
 }
 
+/** A template without a name is the catch-all template. */
+const isUnnamed = ({ Name, Template }: Fields): boolean => text(Name) === '' && text(fieldsOf(Template).Type) === ''
+
+function querySkipReason(query: Fields): string | undefined {
+  if (text(query.Session) !== '') return 'bound to a session'
+  return isUnnamed(query) ? 'has no name, and its copy would get another ID' : queryProblem(query)
+}
+
 /** Prepared queries. Those bound to a session are skipped because the session does not exist in the destination. */
 export const queries: ImportKind = {
   title: 'prepared queries',
   read: async ({ client, skipped }) =>
     (await client.get<readonly Fields[]>('/v1/query')).flatMap(query => {
-      const [name, isTemplate] = [text(query.Name), text(fieldsOf(query.Template).Type) !== '']
-      const problem = text(query.Session) === '' ? queryProblem(query) : 'bound to a session'
+      const [name, problem] = [text(query.Name), querySkipReason(query)]
       if (problem !== undefined) {
         skipped.add('prepared query', problem, name)
         return []
       }
       const content = contentOf(without(query, 'ID'))
       if (query.Token === '<hidden>') skipped.add('token of a prepared query', 'not visible to the -from token', name)
-      return name === '' && !isTemplate
-        ? []
-        : [{ name, id: text(query.ID), content: query.Token === '<hidden>' ? without(content, 'Token') : content }]
+      return [{ name, id: text(query.ID), content: query.Token === '<hidden>' ? without(content, 'Token') : content }]
     }),
   reveals: ({ name, content }) => [{ resource: 'query', name }, ...(text(content.Token) === '' ? [] : [tokenSecrets])],
   write: async (client, { content }, existing) => {
@@ -142,7 +162,8 @@ async function post(client: ApiClient, path: string, body: Fields): Promise<void
 const configKinds = [
   ...['service-defaults', 'proxy-defaults', 'service-router', 'service-splitter', 'service-resolver', 'mesh'],
   ...['ingress-gateway', 'terminating-gateway', 'api-gateway', 'http-route', 'tcp-route', 'exported-services'],
-  ...['rate-limit', 'inference-gateway'],
+  ...['sameness-group', 'jwt-provider', 'inline-certificate', 'file-system-certificate'],
+  ...['control-plane-request-limit', 'rate-limit', 'inference-gateway'],
 ]
 
 /** Reports service mesh objects, none of which are copied. Clusters without a mesh lack these endpoints. */

@@ -3,6 +3,16 @@ import { isObject, without, type Fields } from '../../lib/data/plain-data.js'
 
 const clusterSpecificFields: ReadonlySet<string> = new Set(['CreateIndex', 'ModifyIndex', 'Hash', 'Origin'])
 
+/** Maps whose keys the user chooses. Each of their entries is data, even an empty one. */
+const userMaps: ReadonlySet<string> = new Set([
+  'Meta',
+  'NodeMeta',
+  'ServiceMeta',
+  'Header',
+  'ClaimMappings',
+  'ListClaimMappings',
+])
+
 /**
  * Normalizes an object for comparison across clusters. Drops indexes and empty values, which different versions omit or
  * write as null, '' or an empty list.
@@ -10,6 +20,7 @@ const clusterSpecificFields: ReadonlySet<string> = new Set(['CreateIndex', 'Modi
 export const contentOf = (fields: Fields): Fields =>
   Object.fromEntries(
     Object.entries(fields).flatMap(([name, value]) => {
+      if (userMaps.has(name) && isObject(value) && Object.keys(value).length > 0) return [[name, value]]
       const normalized = clusterSpecificFields.has(name) ? undefined : withoutEmpty(value)
       return normalized === undefined ? [] : [[name, normalized]]
     }),

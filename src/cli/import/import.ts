@@ -119,13 +119,13 @@ async function read<Result>(where: string, { title }: ImportKind, run: () => Pro
 
 function compare(kind: ImportKind, desired: readonly ImportItem[], present: readonly ImportItem[]): ImportStep {
   const existing = new Map(present.map(item => [item.name, item]))
-  const { isEquivalent } = kind
+  const { isEquivalent, isCurrent = sameData } = kind
   const added = desired.filter(
     item => !existing.has(item.name) && (isEquivalent === undefined || !present.some(one => isEquivalent(item, one))),
   )
   const changed = desired.flatMap(item => {
     const current = existing.get(item.name)
-    return current === undefined || sameData(current.content, item.content)
+    return current === undefined || isCurrent(item.content, current.content)
       ? []
       : [{ desired: item, existing: current }]
   })

@@ -31,6 +31,8 @@ export interface ImportKind {
   readonly read: (context: ImportReadContext) => Promise<readonly ImportItem[]>
   /** The resources that reading the item exposes, for comparing their ACL protection in both clusters. */
   readonly reveals?: (item: ImportItem) => readonly CopiedObject[]
+  /** Whether writing the desired content would change nothing. By default, the contents must be equal. */
+  readonly isCurrent?: (desired: ImportItem['content'], present: ImportItem['content']) => boolean
   /** Whether an object with another name already serves as the desired one. */
   readonly isEquivalent?: (desired: ImportItem, present: ImportItem) => boolean
   /**

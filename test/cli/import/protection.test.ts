@@ -23,6 +23,7 @@ function fakeClient({
   const writes: string[] = []
   const respond = (path: string, query: object, body: string): unknown => {
     if (path === '/v1/kv/') return 'separator' in query ? [] : keys
+    if (path === '/v1/acl/token/accessor') return token
     if (path !== '/v1/internal/acl/authorize') return path === '/v1/acl/token/self' ? {} : []
     const checks = JSON.parse(body) as readonly { readonly Resource: string }[]
     return checks.map(({ Resource }) => ({ Allow: (writes.length === 0 ? open : openLater).includes(Resource) }))
@@ -35,10 +36,7 @@ function fakeClient({
       headers: { 'x-consul-default-acl-policy': defaultPolicy },
       body: JSON.stringify(respond(path, query, body)),
     }),
-    get: async (path: string) => {
-      if (path === '/v1/acl/tokens' && token !== undefined) return [token]
-      return path.startsWith('/v1/acl/token/') ? token : []
-    },
+    get: async (path: string) => (path === '/v1/acl/tokens' && token !== undefined ? [token] : []),
     put: async (path: string) => writes.push(path),
   }
   return client
