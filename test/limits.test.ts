@@ -65,6 +65,7 @@ const sources: Readonly<Record<string, string>> = {
     'checks/descriptor-shortage maxShortageMs',
   'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
+  'Objects that `import` records for `-prune`, of all sources': 'model/import-record maxImportedObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',
   'Name of a port': 'model/catalog/ports maxNameBytes',
   'Region or zone': 'model/catalog/locality maxBytes',

@@ -64,6 +64,7 @@ export type { AutopilotConfiguration } from '../model/catalog/autopilot.js'
 export type { Absence, AgentInfo, LeaseMarker, MemberRecord, MemberStatus } from './members/types.js'
 export { initializeClusterId } from './commands/cluster/cluster-id.js'
 export { initializeClusterKey } from './commands/cluster/cluster-key.js'
+export { setImportRecord } from './commands/imports.js'
 export { initializeAutopilot, setAutopilot } from './commands/cluster/autopilot.js'
 export { putWanServer, removeWanServer } from './commands/cluster/wan-server.js'
 export {

@@ -57,6 +57,8 @@ export const leaderKey = 'steward/holder'
 export const autopilotKey = 'autopilot/configuration'
 /** Stores what is mirrored from a Consul cluster. */
 export const mirrorKey = 'mirror/source'
+/** Stores what `muster import` has copied from other clusters. */
+export const importsKey = 'imports/record'
 /** Stores the secret that the servers of a cluster share. */
 export const clusterKeyKey = 'cluster-key/secret'
 export const clusterIdKey = 'cluster-id/id'

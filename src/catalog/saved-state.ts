@@ -34,6 +34,7 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-origin',
   'origin',
   'declared-history',
+  'imports',
   'cluster-id',
 ])
 

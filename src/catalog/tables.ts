@@ -27,6 +27,7 @@ import { CoordinateTable } from './tables/coordinates.js'
 import { DigestTable } from './tables/digests.js'
 import { EventTable } from './tables/events.js'
 import { HistoryTable } from './tables/history.js'
+import { ImportTable } from './tables/imports.js'
 import { KvTable } from './tables/kv.js'
 import { LeaseMarkTable } from './tables/lease-marks.js'
 import { LockTable } from './tables/locks.js'
@@ -173,6 +174,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     mirror: new MirrorTable(topics),
     origins: new OriginTable(topics, registrations.services),
     digests: new DigestTable(topics),
+    imports: new ImportTable(),
     history: new HistoryTable(),
     tokens: new TokenTable(topics),
     ...aclTables(topics),

@@ -85,7 +85,10 @@ for (const engine of ['lmdb', 'etcd'] as const)
     const done = await muster(args, own)
     t.match(done, { code: 0, out: /nodes without an agent: 2 added/ }, done.err)
     t.notMatch(done.out + done.err, /11111111|e4920668/)
-    t.match(await muster(args, own), { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n)+$/ })
+    t.match(await muster(args, own), {
+      code: 0,
+      out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n)+keys that only the destination has.*\n {2}\? ours\n$/,
+    })
 
     const robot = { ...own, env: { CONSUL_HTTP_TOKEN: 'e4920668-cfb6-6136-ee63-4307b6bfb840' } }
     t.match(await muster(['kv', 'get', 'app/flag'], robot), { code: 0, out: 'on\n' }, 'tokens remain valid')

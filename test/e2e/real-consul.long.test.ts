@@ -93,6 +93,38 @@ void t.test("muster import copies a real Consul's data idempotently, and can cop
   t.match(await consul.command(['acl', 'role', 'read', '-name=ours']), { out: / - app\n/ })
 })
 
+void t.test('muster import -prune deletes what was deleted in a real Consul', { skip }, async t => {
+  const { address, api } = await filledConsul(t)
+  const [agent, run] = await ownAgent(t)
+  const args = ['import', `-from=${address}`, `-from-token=${consulToken}`, '-prune']
+  t.match(await run(args), { code: 0 })
+  type Rows = readonly Readonly<Record<string, string>>[]
+  const token = (await api<Rows>('GET', '/v1/acl/tokens')).find(one => 'Roles' in one)
+  await api('DELETE', `/v1/acl/token/${token?.AccessorID}`)
+  for (const { ID } of await api<Rows>('GET', '/v1/acl/roles')) await api('DELETE', `/v1/acl/role/${ID}`)
+  for (const { ID } of await api<Rows>('GET', '/v1/query')) await api('DELETE', `/v1/query/${ID}`)
+  await api('PUT', '/v1/catalog/deregister', { Node: 'legacy-db' })
+  await api('DELETE', '/v1/kv/?recurse')
+  const { code, out, err } = await run(args)
+  t.equal(code, 0, err)
+  t.strictSame(out.match(/(?<=^ {2}- ).*/gm), [
+    token?.AccessorID,
+    'app',
+    'near-db',
+    'legacy-db',
+    'legacy-db/db1',
+    'legacy-db/up',
+    'app/big',
+    'app/flag',
+    'odd /ä%',
+  ])
+  t.equal((await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': appToken } })).status, 403)
+
+  await api('PUT', '/v1/kv/theirs', 'x')
+  const back = ['import', `-from=127.0.0.1:${agent.http}`, `-http-addr=${address}`, `-token=${consulToken}`, '-prune']
+  t.match(await muster(back), { code: 1, out: '? theirs', err: 'deletes nothing: the destination is a Consul' })
+})
+
 void t.test('a snapshot of a real Consul can be inspected and restored', { skip }, async t => {
   const consul = await filledConsul(t)
   const [agent, run] = await ownAgent(t)

@@ -44,6 +44,7 @@ const types: Readonly<Record<string, string>> = {
   'acl-origin': 'ACLOrigin',
   'origin': 'Origin',
   'declared-history': 'Origin',
+  'imports': 'Origin',
   'cluster-id': 'SystemMetadata',
 }
 

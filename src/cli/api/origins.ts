@@ -12,7 +12,7 @@ interface DeclaredList {
  */
 export async function readOrigins(
   client: ApiClient,
-  type: 'key' | 'query',
+  type: 'key' | 'query' | 'node',
   query: ApiQuery,
 ): Promise<ReadonlyMap<string, string>> {
   const origins = new Map<string, string>()

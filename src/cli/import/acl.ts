@@ -17,7 +17,7 @@ const rows = async (client: ApiClient, path: string): Promise<readonly Fields[]>
   (await client.get<readonly Fields[] | null>(path)) ?? []
 
 /** Whether a policy is built into every cluster. */
-const isBuiltin = ({ ID, Name }: Fields): boolean =>
+export const isBuiltin = ({ ID, Name }: Fields): boolean =>
   text(ID).startsWith(reservedPrefix) || text(Name).startsWith('builtin/')
 
 /** A built-in policy can be renamed, but has the same ID in every cluster. */
@@ -119,15 +119,15 @@ const authMethods: ImportKind = {
   },
 }
 
+/** Binding rules have no names, so they are matched by content. */
+export const bindingRuleName = ({ AuthMethod, BindType, BindName, BindVars, Selector }: Fields): string =>
+  [AuthMethod, BindType, BindName, nameVariable(BindVars), Selector].map(text).filter(Boolean).join(' ')
+
 const bindingRules: ImportKind = {
   title: 'binding rules',
   read: async ({ client }) =>
     (await rows(client, '/v1/acl/binding-rules')).map(rule => ({
-      // Binding rules have no names, so they are matched by content.
-      name: [rule.AuthMethod, rule.BindType, rule.BindName, nameVariable(rule.BindVars), rule.Selector]
-        .map(text)
-        .filter(Boolean)
-        .join(' '),
+      name: bindingRuleName(rule),
       id: text(rule.ID),
       content: contentOf({ ...without(rule, 'ID'), BindVars: { Name: nameVariable(rule.BindVars) } }),
     })),
@@ -186,7 +186,7 @@ const hiddenSecrets = (): MusterError =>
     hint: 'use a token with acl = "write"',
   })
 
-const isManagement = ({ Policies }: Fields): boolean =>
+export const isManagement = ({ Policies }: Fields): boolean =>
   objectsOf(Policies).some(({ ID }) => ID === `${reservedPrefix}01`)
 
 const tokens: ImportKind = {

@@ -16,7 +16,7 @@ interface ExternalNode {
 }
 
 /** Regular services have no kind or the kind `typical`. */
-const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(text(kind))
+export const isMesh = ({ Kind: kind }: Fields): boolean => !['', 'typical'].includes(text(kind))
 
 async function readNodes({ client, skipped }: ImportReadContext): Promise<readonly ImportItem[]> {
   const checks = grouped(await client.get<readonly Fields[]>('/v1/health/state/any'), ({ Node }) => text(Node))
@@ -77,12 +77,14 @@ function nodeItem({ node, services, checks }: ExternalNode): ImportItem {
 
 /** A registration removes no other service or check, and derives a check's type from its definition if it has none. */
 function isNodeCurrent(desired: Fields, present: Fields): boolean {
+  // The destination retains its own spelling of the node's name.
+  const unnamed = (entry: unknown): Fields => without(fieldsOf(entry), 'Node')
   const hasAll = (part: 'services' | 'checks'): boolean =>
     Object.entries(fieldsOf(desired[part])).every(([id, entry]) => {
-      const existing = fieldsOf(fieldsOf(present[part])[id])
-      return sameData(entry, existing) || sameData(entry, without(existing, 'Type'))
+      const existing = unnamed(fieldsOf(present[part])[id])
+      return [existing, without(existing, 'Type')].some(one => sameData(unnamed(entry), one))
     })
-  return sameData(desired.node, present.node) && hasAll('services') && hasAll('checks')
+  return sameData(unnamed(desired.node), unnamed(present.node)) && hasAll('services') && hasAll('checks')
 }
 
 async function writeNode(
@@ -109,6 +111,9 @@ async function hasAgent(client: ApiClient, node: string): Promise<boolean> {
   return checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
 }
 
+/** The name of a node's service or check in a report. */
+export const partName = (node: string, id: string): string => `${encodeURIComponent(node.toLowerCase())}/${id}`
+
 /** External nodes with their services and checks. */
 export const nodes: ImportKind = {
   title: 'nodes without an agent',
@@ -121,13 +126,20 @@ export const nodes: ImportKind = {
       name: text(fieldsOf(one).Service),
     })),
   ],
+  newParts: ({ name, content }, existing) =>
+    ['services', 'checks'].flatMap(kind =>
+      Object.keys(fieldsOf(content[kind]))
+        .filter(id => !Object.hasOwn(fieldsOf(existing?.content[kind]), id))
+        .map(id => ({ kind, name: partName(name, id) })),
+    ),
   write: writeNode,
 }
 
 /** A template without a name is the catch-all template. */
-const isUnnamed = ({ Name, Template }: Fields): boolean => text(Name) === '' && text(fieldsOf(Template).Type) === ''
+export const isUnnamed = ({ Name, Template }: Fields): boolean =>
+  text(Name) === '' && text(fieldsOf(Template).Type) === ''
 
-function querySkipReason(query: Fields): string | undefined {
+export function querySkipReason(query: Fields): string | undefined {
   if (text(query.Session) !== '') return 'bound to a session'
   return isUnnamed(query) ? 'has no name, and its copy would get another ID' : queryProblem(query)
 }

@@ -5,6 +5,8 @@ import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { importAll, type ImportOutcome, type ImportReport } from './import.js'
+import { absentText, pruneJson, pruneProblems } from './prune/output.js'
+import { recordAndPrune } from './prune/prune.js'
 import { flagsOfSource } from './source-flags.js'
 import type { Io } from '../output/io.js'
 
@@ -12,11 +14,15 @@ export const command: CliCommand = {
   usage: 'import -from=ADDRESS [options]',
   description:
     'Copies data from a Consul or muster cluster to this one: keys with their flags, external nodes with their services and checks, prepared '
-    + 'queries, policies, roles, tokens, auth methods and binding rules. Adds missing entries, replaces those that differ and deletes nothing, so you can repeat it until the last '
-    + 'client has migrated. It also works from muster to Consul.',
+    + 'queries, policies, roles, tokens, auth methods and binding rules. Adds missing entries and replaces those that differ, so you can repeat it until the last '
+    + 'client has migrated. It names what only the destination has, and deletes nothing without -prune. It also works from muster to Consul.',
   examples: [
     ['muster import -from=http://consul:8500 -plan', 'preview the changes'],
     ['muster import -from=http://consul:8500 -from-token=TOKEN', 'from a Consul cluster with ACLs'],
+    [
+      'muster import -from=http://consul:8500 -prune',
+      'also delete the tokens and other objects that Consul no longer has',
+    ],
     ['muster import -from=http://muster:8500 -http-addr=http://consul:8500', 'copy back to Consul'],
   ],
   flags: [
@@ -27,7 +33,8 @@ export const command: CliCommand = {
       placeholder: 'TOKEN',
       help: 'ACL token for the source cluster (default: the value of -token)',
     },
-    { name: 'plan', type: 'bool', help: 'show what would be written without writing it' },
+    { name: 'plan', type: 'bool', help: 'show what would be written or deleted without doing it' },
+    { name: 'prune', type: 'bool', help: 'delete what was imported from this source and no longer exists there' },
     {
       name: 'allow-unprotected',
       type: 'bool',
@@ -40,14 +47,16 @@ export const command: CliCommand = {
   async run(flags, io) {
     const isDryRun = flagIsSet(flags, 'plan')
     const json = wantsJson(flags)
-    const report = await importAll(
-      { from: await ApiClient.connect(flagsOfSource(flags), io), to: await ApiClient.connect(flags, io) },
-      { isDryRun, allowUnprotected: flagIsSet(flags, 'allow-unprotected') },
-    )
-    if (json) printJson(io, reportJson(report))
-    else for (const outcome of report.outcomes) io.out(summary(outcome, isDryRun))
+    const prunes = flagIsSet(flags, 'prune')
+    const clusters = { from: await ApiClient.connect(flagsOfSource(flags), io), to: await ApiClient.connect(flags, io) }
+    const copied = await importAll(clusters, { isDryRun, allowUnprotected: flagIsSet(flags, 'allow-unprotected') })
+    const pruned = await recordAndPrune(clusters, copied.created, { isDryRun, prunes })
+    const report = { ...copied, failures: [...copied.failures, ...pruned.failures] }
+    if (json) printJson(io, { ...reportJson(report), ...pruneJson(pruned) })
+    else io.out(report.outcomes.map(outcome => summary(outcome, isDryRun)).join('') + absentText(pruned))
     printProblems(report, io)
-    return report.failures.length === 0 ? 0 : 1
+    io.err(pruneProblems(pruned, prunes))
+    return report.failures.length > 0 || (prunes && pruned.obstacles.length > 0) ? 1 : 0
   },
 }
 

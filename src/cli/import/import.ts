@@ -1,4 +1,5 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
+import { grouped } from '../../lib/data/grouped.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import { SkippedRecordList, type CopiedObject } from '../../backup/consul/index.js'
 import type { ApiClient } from '../api/client.js'
@@ -7,6 +8,7 @@ import { readMirrorState } from '../mirror/state.js'
 import { accessKinds, canReadAll } from './acl.js'
 import { nodes, queries, reportMesh } from './catalog.js'
 import { ImportProtection } from './protection.js'
+import { referenceOf, type ObjectName } from './prune/types.js'
 import type { ClusterPair, ImportItem, ImportKind } from './types.js'
 import { compareKeys, writeKeys } from './keys.js'
 
@@ -40,6 +42,8 @@ export interface WriteFailure {
 
 export interface ImportReport {
   readonly outcomes: readonly ImportOutcome[]
+  /** The objects that did not exist in the destination, including services and checks. */
+  readonly created: readonly ObjectName[]
   readonly skipped: SkippedRecordList
   readonly failures: readonly WriteFailure[]
   /** The source token may not be able to read everything. */
@@ -85,7 +89,11 @@ export async function importAll(
     const isDone = (name: string): boolean => !failed.has(`${title}\n${name}`)
     return { title, added: added.filter(isDone), changed: changed.filter(isDone), same }
   })
-  return { outcomes, skipped, failures, mayBeIncomplete }
+  const created = [
+    ...outcomes.flatMap(({ title, added }) => added.map(name => ({ kind: title, name }))),
+    ...steps.flatMap(step => writesOf(step).flatMap(one => step.kind.newParts?.(one.desired, one.existing) ?? [])),
+  ]
+  return { outcomes, created, skipped, failures, mayBeIncomplete }
 }
 
 const hasNoAcls = async (client: ApiClient): Promise<boolean> =>
@@ -118,14 +126,17 @@ async function read<Result>(where: string, { title }: ImportKind, run: () => Pro
 }
 
 function compare(kind: ImportKind, desired: readonly ImportItem[], present: readonly ImportItem[]): ImportStep {
-  const existing = new Map(present.map(item => [item.name, item]))
+  const keyOf = ({ name }: ImportItem): string => referenceOf({ kind: kind.title, name })
+  // Several binding rules can have the same name.
+  const existing = grouped(present, keyOf)
   const { isEquivalent, isCurrent = sameData } = kind
   const added = desired.filter(
-    item => !existing.has(item.name) && (isEquivalent === undefined || !present.some(one => isEquivalent(item, one))),
+    item => !existing.has(keyOf(item)) && (isEquivalent === undefined || !present.some(one => isEquivalent(item, one))),
   )
   const changed = desired.flatMap(item => {
-    const current = existing.get(item.name)
-    return current === undefined || isCurrent(item.content, current.content)
+    const candidates = existing.get(keyOf(item)) ?? []
+    const current = candidates.at(-1)
+    return current === undefined || candidates.some(({ content }) => isCurrent(item.content, content))
       ? []
       : [{ desired: item, existing: current }]
   })
@@ -139,9 +150,14 @@ const outcomeOf = ({ kind: { title }, added, changed, same }: ImportStep): Impor
   same,
 })
 
-async function write(to: ApiClient, { kind, added, changed }: ImportStep, failures: WriteFailure[]): Promise<void> {
-  const steps = [...added.map(desired => ({ desired, existing: undefined })), ...changed]
-  for (const { desired, existing } of steps) {
+const writesOf = ({ added, changed }: ImportStep) => [
+  ...added.map(desired => ({ desired, existing: undefined })),
+  ...changed,
+]
+
+async function write(to: ApiClient, step: ImportStep, failures: WriteFailure[]): Promise<void> {
+  const { kind } = step
+  for (const { desired, existing } of writesOf(step)) {
     try {
       await kind.write(to, desired, existing)
     } catch (error) {

@@ -37,7 +37,7 @@ export async function* compareKeys(from: ApiClient, to: ApiClient): AsyncGenerat
 }
 
 /** Reads a key or a folder. Since 1.22, Consul rejects a path with a name such as `a%20b`, but lists such a key. */
-async function pairsAt(client: ApiClient, name: string): Promise<readonly KvPair[]> {
+export async function pairsAt(client: ApiClient, name: string): Promise<readonly KvPair[]> {
   const isFolder = name.endsWith('/')
   try {
     return await kvPairs(client, name, isFolder ? { recurse: '' } : {})
@@ -60,7 +60,7 @@ function difference(desired: readonly KvPair[], present: readonly KvPair[]): Key
 }
 
 /** Number of keys read or written concurrently. */
-const concurrency = 32
+export const concurrency = 32
 
 /**
  * Writes keys with their flags concurrently.

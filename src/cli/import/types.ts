@@ -1,5 +1,6 @@
 import type { ApiClient } from '../api/client.js'
 import type { CopiedObject, SkippedRecordList } from '../../backup/consul/index.js'
+import type { ObjectName } from './prune/types.js'
 
 export interface ClusterPair {
   readonly from: ApiClient
@@ -35,6 +36,8 @@ export interface ImportKind {
   readonly isCurrent?: (desired: ImportItem['content'], present: ImportItem['content']) => boolean
   /** Whether an object with another name already serves as the desired one. */
   readonly isEquivalent?: (desired: ImportItem, present: ImportItem) => boolean
+  /** The objects within the item that a write creates. */
+  readonly newParts?: (desired: ImportItem, existing: ImportItem | undefined) => readonly ObjectName[]
   /**
    * Creates the object, or replaces `existing` if given.
    * @throws MusterError CLI_ANSWER

@@ -33,6 +33,7 @@ import { kvRoutes } from './kv.js'
 import { operatorAutopilotRoutes } from './operator/autopilot.js'
 import { operatorKeyringRoutes } from './operator/keyring.js'
 import { operatorMachineRoutes } from './operator/machines.js'
+import { operatorImportRoutes } from './operator/imports.js'
 import { operatorMirrorRoutes } from './operator/mirror.js'
 import { operatorRaftRoutes } from './operator/raft.js'
 import { profileRoutes } from './profile.js'
@@ -84,6 +85,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   operatorKeyringRoutes,
   operatorMachineRoutes,
   operatorMirrorRoutes,
+  operatorImportRoutes,
   operatorUsageRoutes,
   internalUiRoutes,
   aclRoutes,

@@ -1,9 +1,10 @@
 import t, { type Test } from 'tap'
+import { jwtConfig } from '../../acl/store/requests.js'
 import { proxyOf, runImport, startCluster } from './clusters.js'
 
 const accessor = 'bbbbbbbb-1111-4111-8111-000000000001'
 const node = { Node: 'ext', Address: '192.0.2.1' }
-const unchanged = { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n)+$/ }
+const unchanged = { code: 0, out: /^([a-z ]+: 0 added, 0 replaced, \d+ the same\n){8}/ }
 
 /** Imports these responses twice, and asserts that the second run writes nothing. */
 async function importTwice(t: Test, responses: Record<string, object | number>) {
@@ -103,4 +104,13 @@ void t.test('queries without a name and all kinds of config entries are reported
   t.match(err, '1 prepared query: has no name')
   t.notMatch(err, accessor, 'the ID is enough to run the query')
   t.match(err, '1 config entry (jwt-provider/sso)')
+})
+
+void t.test('binding rules that differ only in their description are written once', async t => {
+  const [from, to] = [await startCluster(t), await startCluster(t)]
+  await from.ok('PUT', '/v1/acl/auth-method', { Name: 'ci', Type: 'jwt', Config: jwtConfig })
+  for (const Description of ['a', 'b'])
+    await from.ok('PUT', '/v1/acl/binding-rule', { AuthMethod: 'ci', BindType: 'role', BindName: 'app', Description })
+  await runImport(from, to)
+  t.match(await runImport(from, to), unchanged)
 })

@@ -392,6 +392,8 @@ const ofOperators: Readonly<Record<string, readonly Expected[]>> = {
   ],
   'GET /v1/changes': [{ requires: 'anybody' }, { target: '/v1/changes?accessor=0', requires: may('acl:read') }],
   'GET /v1/operator/mirror': [{ requires: 'anybody' }],
+  'GET /v1/operator/imports': [{ requires: may('acl:write') }],
+  'PUT /v1/operator/imports': [{ body: {}, requires: may('acl:write') }],
   'GET /v1/operator/raft/configuration': [{ requires: may('operator:read') }],
   'DELETE /v1/operator/raft/peer': [{ requires: may('operator:write'), whenAllowed: replyWith(400) }],
   'POST /v1/operator/raft/transfer-leader': [{ requires: may('operator:write') }],
