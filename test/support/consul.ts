@@ -88,6 +88,11 @@ export async function startConsul(t: Test): Promise<Consul> {
         'Consul has registered itself',
         async () => (await api<unknown[]>('GET', '/v1/catalog/nodes')).length > 0,
       )
+      // Consul 1.10 may create its management token in the legacy form, and upgrade it a moment later.
+      await until(
+        'Consul has upgraded its token',
+        async () => (await api<{ AccessorID: string }>('GET', '/v1/acl/token/self')).AccessorID !== '',
+      )
     },
   }
   t.teardown(() => consul.kill())

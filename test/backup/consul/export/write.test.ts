@@ -41,6 +41,7 @@ void t.test('the writes stop when a Consul agent takes the node over, also for a
     await write([{ Services: services }], exists)
     t.strictSame([consul.nodes.get('a')?.entry.ID, consul.nodes.get('a')?.Services.length], ['agent', 63])
   }
+  t.equal(consul.count('txn'), 2)
 })
 
 void t.test('a service that is too large for Consul holds up nothing else', async t => {
