@@ -236,13 +236,11 @@ t.test('the Kubernetes manifest installs three servers and a client agent with A
     t.equal(await statusOfClient(), 'alive')
   })
 
-  await t.test('a node that has lost its directory names the command with which it returns', async t => {
+  await t.test('a node that has lost its directory enrolls again at the same address', async t => {
     const previous = filesTokenOf(pods)
     await pod(client).stop()
     await restart(client, { retainsData: false })
-    const remedy = `muster force-leave -prune ${client}`
-    await until('it reports the remedy', async () => (await muster(client, 'ready')).includes(remedy))
-    await prune()
+    await until('it has new tokens', () => filesTokenOf(pods) !== previous)
     await untilInDns(pods)
     t.match(await muster(servers[0], `acl token read -self -token=${previous}`), 'ACL not found')
   })
