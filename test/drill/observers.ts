@@ -4,6 +4,7 @@ import { encodeQuestion, exchangeUdp, readReply } from '../dns/support/dns-clien
 import { declaredKeys, declaredNames, declaredPrefix } from './declared.js'
 import { tokens, type Deployment } from './deployment.js'
 import { atOldAddress, clients, remote, servers } from './expectations.js'
+import { closingController } from '../../src/lib/async/closing-controller.js'
 
 /** A counter that is written twice a second, as a key and as an address in each datacenter. */
 export type Counter = 'key' | 'address' | 'remote address'
@@ -48,7 +49,7 @@ export class Observers {
   /** The number of pairs of agent and source. */
   sources = 0
   readonly #deployment: Deployment
-  readonly #stopped = new AbortController()
+  readonly #stopped = closingController()
   readonly #loops: Promise<void>[] = []
   readonly #acknowledged = new Map<Counter, { readonly count: number; readonly at: number }[]>()
 
