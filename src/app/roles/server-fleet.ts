@@ -13,8 +13,12 @@ import { fieldsOf } from '../../lib/data/plain-data.js'
 import type { SnapshotSchedule } from '../snapshots/snapshot-schedule.js'
 import type { RoleDeps } from './role.js'
 import { ServerCalls } from './server-calls.js'
+import { pause } from '../../lib/async/pause.js'
+import { untilClosed } from '../../lib/async/until-closed.js'
 
 const method = 'fleet/reports'
+/** A report notes when each problem was first seen. A client agent builds one for every heartbeat. */
+const reportIntervalMs = 5000
 
 interface FleetSources {
   readonly catalog: Catalog
@@ -27,6 +31,16 @@ interface FleetSources {
 /** Serves this server's problem reports to the other servers, and collects theirs. That needs no leader. */
 export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operator }: FleetSources): FleetSource {
   const { nodeId, problems, clock } = deps
+  const reporting = untilClosed(async closed => {
+    for (;;) {
+      await pause(clock, reportIntervalMs, closed)
+      if (closed.aborted) return
+      problems.report(clock)
+    }
+  })
+  deps.closers.add('problem reports', () => {
+    reporting.close()
+  })
   const calls = new ServerCalls(deps, catalog)
   const local = (withClients: boolean): ServerReports => {
     const report = problems.report(clock)
