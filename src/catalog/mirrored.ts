@@ -13,7 +13,7 @@ export function assertKeyNotMirrored({ mirror }: Pick<DraftReads, 'mirror'>, key
   throw mirroredFrom(
     mirror.get()?.address ?? '',
     `key ${JSON.stringify(key)}`,
-    'or add its prefix to mirror.kv_exclude',
+    'or add its prefix to mirror.kv_exclude and release its locks there',
   )
 }
 

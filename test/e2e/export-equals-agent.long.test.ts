@@ -117,8 +117,25 @@ void t.test('a copy equals what a Consul agent with the same services writes', {
     (await consul.get<{ Status: string }[]>('/v1/health/checks/web?node-meta=machine:copy'))
       .map(one => one.Status)
       .join()
+  await consul.put('/v1/catalog/register', { Node: 'copy', Address: copy.address })
+  await until('the metadata that a registration has replaced is back', async () => (await statuses()) === 'passing')
+
+  await consul.put('/v1/kv/color', 'old')
+  const snapshot = await (await consul.api('/v1/snapshot')).arrayBuffer()
+  await consul.put('/v1/kv/color', 'new')
+  await copy.put('/v1/agent/check/warn/two')
+  const state = async () => `${await statuses()} ${await (await server.api('/v1/kv/color?raw')).text()}`
+  await until('both changes have arrived', async () => (await state()) === 'warning new')
+  t.ok((await consul.api('/v1/snapshot', { method: 'PUT', body: snapshot })).ok)
+  await until(
+    'the restore is noticed before a blocking query ends',
+    async () => (await state()) === 'warning old',
+    45_000,
+  )
+
   await copy.crash()
   await until('the service check of the dead machine fails', async () => (await statuses()) === 'critical')
   await copy.start()
+  await until('the agent accepts a result', () => copy.put('/v1/agent/check/pass/two').then(() => true))
   await until('it passes again', async () => (await statuses()) === 'passing')
 })

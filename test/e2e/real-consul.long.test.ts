@@ -121,8 +121,9 @@ void t.test('muster import -prune deletes what was deleted in a real Consul', { 
   t.equal((await agent.api('/v1/acl/token/self', { headers: { 'X-Consul-Token': appToken } })).status, 403)
 
   await api('PUT', '/v1/kv/theirs', 'x')
-  const back = ['import', `-from=127.0.0.1:${agent.http}`, `-http-addr=${address}`, `-token=${consulToken}`, '-prune']
-  t.match(await muster(back), { code: 1, out: '? theirs', err: 'deletes nothing: the destination is a Consul' })
+  const back = ['import', `-from=127.0.0.1:${agent.http}`, `-http-addr=${address}`, `-token=${consulToken}`]
+  t.match(await muster(back), { code: 0, out: '? theirs' })
+  t.match(await muster([...back, '-prune']), { code: 1, err: 'nothing was written: the destination is a Consul' })
 })
 
 void t.test('a snapshot of a real Consul can be inspected and restored', { skip }, async t => {

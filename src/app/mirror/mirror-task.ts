@@ -68,7 +68,11 @@ export class MirrorTask {
   #start(): void {
     const settings = this.#settings
     const { mirror } = settings
-    const cache = new ConsulCache({ consul: () => consulApiOf(mirror), clock: this.#deps.clock })
+    const cache = new ConsulCache({
+      consul: () => consulApiOf(mirror),
+      clusterId: () => this.#deps.catalog.clusterId.get(),
+      clock: this.#deps.clock,
+    })
     this.#lagSeconds = () => (mirror.address === '' ? NaN : cache.lagSeconds)
     const inbound = startMirroring({
       ...this.#deps,

@@ -16,7 +16,7 @@ export interface ExportState {
 
 type Finding = readonly [code: ProblemCode, cause: string, remedy: string]
 
-const writeHint = 'give mirror.token write access to all nodes and services'
+const writeHint = 'mirror.token must exist in Consul and write all nodes and services; a new token needs a restart'
 const removeCopies = '"muster mirror remove-copies'
 
 const conflictTexts: Readonly<Record<ConflictReason, readonly [string, string]>> = {
@@ -82,7 +82,7 @@ function* denials({ rejections, diverging, pruneError }: ExportResult, nodes: De
     yield [
       'export-failing',
       `the copies of ${nodes(diverging)} differ again after each write, so they are written less often`,
-      'stop any other program that changes these nodes in Consul, and avoid IDs that differ only in case',
+      'stop any other program that changes these nodes in Consul, and avoid IDs that differ only in case; this problem ends a minute after the last write',
     ]
   if (pruneError !== undefined)
     yield [

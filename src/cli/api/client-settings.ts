@@ -14,6 +14,8 @@ export interface ClientSettings {
   readonly target:
     | { readonly kind: 'tcp'; readonly tls: boolean; readonly host: string; readonly port: number }
     | { readonly kind: 'unix'; readonly path: string }
+  /** What to do if the target cannot be reached, if another flag than `-http-addr` specifies it. */
+  readonly addressHint?: string | undefined
   readonly token: string
   /** Whether the local credential may be used. A token that is specified but empty also rules it out. */
   readonly usesLocalCredential?: boolean

@@ -48,11 +48,11 @@ export class ApiClient {
   }
 
   /** Creates a client from the flags, the environment and the settings file. */
-  static async connect(flags: ParsedFlags, io: Io): Promise<ApiClient> {
+  static async connect(flags: ParsedFlags, io: Io, addressHint?: string): Promise<ApiClient> {
     const reportHint = (hint: string): void => {
       io.err(`Nothing is shown: ${hint}\n`)
     }
-    return new ApiClient(await clientSettings(flags, io), reportHint, new SavedTokens(io.env))
+    return new ApiClient({ ...(await clientSettings(flags, io)), addressHint }, reportHint, new SavedTokens(io.env))
   }
 
   get hasToken(): boolean {
@@ -292,7 +292,8 @@ export class ApiClient {
         cause: error,
         hint: hasDefaultPort
           ? 'the default port is 80, or 443 with https://; agents listen on 8500 by default'
-          : 'start one with "muster agent -dev", or set the address with -http-addr or MUSTER_HTTP_ADDR',
+          : (this.#settings.addressHint
+            ?? 'start one with "muster agent -dev", or set the address with -http-addr or MUSTER_HTTP_ADDR'),
       },
     )
   }

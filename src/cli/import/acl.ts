@@ -183,7 +183,7 @@ async function readTokens({ client, skipped, now }: ImportReadContext): Promise<
 const hiddenSecrets = (): MusterError =>
   new MusterError('CLI_ANSWER', 'the secrets of tokens are hidden', {
     status: 403,
-    hint: 'use a token with acl = "write"',
+    hint: 'use a token with acl = "write", or for -prune a management token',
   })
 
 export const isManagement = ({ Policies }: Fields): boolean =>

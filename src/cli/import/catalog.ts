@@ -23,11 +23,11 @@ async function readNodes({ client, skipped }: ImportReadContext): Promise<readon
   const items: ImportItem[] = []
   for (const node of await client.get<readonly Fields[]>('/v1/catalog/nodes')) {
     const name = text(node.Node)
-    if (isExportedCopy(node)) {
+    const nodeChecks = checks.get(name) ?? []
+    if (isExportedCopy({ ...node, Checks: nodeChecks })) {
       skipped.add('node', exportedCopyReason, name)
       continue
     }
-    const nodeChecks = checks.get(name) ?? []
     if (nodeChecks.some(({ CheckID }) => CheckID === serfHealthCheckId)) {
       skipped.add('node', 'managed by an agent, which registers it and its services: run muster there', name)
       continue

@@ -6,8 +6,8 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { importAll, type ImportOutcome, type ImportReport } from './import.js'
 import { absentText, pruneJson, pruneProblems } from './prune/output.js'
-import { recordAndPrune } from './prune/prune.js'
-import { flagsOfSource } from './source-flags.js'
+import { assertCanPrune, recordAndPrune } from './prune/prune.js'
+import { connectToSource } from './source.js'
 import type { Io } from '../output/io.js'
 
 export const command: CliCommand = {
@@ -48,7 +48,8 @@ export const command: CliCommand = {
     const isDryRun = flagIsSet(flags, 'plan')
     const json = wantsJson(flags)
     const prunes = flagIsSet(flags, 'prune')
-    const clusters = { from: await ApiClient.connect(flagsOfSource(flags), io), to: await ApiClient.connect(flags, io) }
+    const clusters = { from: await connectToSource(flags, io), to: await ApiClient.connect(flags, io) }
+    if (prunes) await assertCanPrune(clusters)
     const copied = await importAll(clusters, { isDryRun, allowUnprotected: flagIsSet(flags, 'allow-unprotected') })
     const pruned = await recordAndPrune(clusters, copied.created, { isDryRun, prunes })
     const report = { ...copied, failures: [...copied.failures, ...pruned.failures] }

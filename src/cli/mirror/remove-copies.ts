@@ -1,4 +1,4 @@
-import { deleteNodeOperation, exporterOf } from '../../backup/consul/index.js'
+import { deleteNodeOperation, exporterOf, livenessCheckId } from '../../backup/consul/index.js'
 import { text } from '../../lib/data/field-values.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'
@@ -8,9 +8,10 @@ import { printable } from '../../lib/text/printable.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient } from '../api/client.js'
 import type { CliCommand } from '../command.js'
-import { flagsOfSource } from '../import/source-flags.js'
+import { connectToSource } from '../import/source.js'
 import type { Io } from '../output/io.js'
 import { readMirrorState } from './state.js'
+import { grouped } from '../../lib/data/grouped.js'
 
 export const command: CliCommand = {
   usage: 'mirror remove-copies -from=ADDRESS [options]',
@@ -43,14 +44,18 @@ export const command: CliCommand = {
   ],
   rejectsArguments: true,
   async run(flags, io) {
-    const consul = await ApiClient.connect(flagsOfSource(flags), io)
+    const consul = await connectToSource(flags, io)
     const isSelected = await selection(flags, io)
     const nodes = await consul.get<readonly Fields[]>('/v1/catalog/nodes')
     if (nodes.length === 0)
       throw new MusterError('CLI_ANSWER', 'Consul shows no nodes', {
         hint: 'set -from-token to a token with node:write',
       })
-    const copies = nodes.filter(isSelected)
+    const filter = `CheckID == "${livenessCheckId}"`
+    const checks = grouped(await consul.get<readonly Fields[]>('/v1/health/state/any', { filter }), ({ Node }) =>
+      text(Node),
+    )
+    const copies = nodes.filter(node => isSelected({ ...node, Checks: checks.get(text(node.Node)) }))
     for (const node of copies) {
       await consul.put('/v1/txn', {}, [deleteNodeOperation(node)])
       io.out(`Removed ${printable(text(node.Node))}\n`)

@@ -1,13 +1,22 @@
 import { randomUUID } from 'node:crypto'
 import t, { type Test } from 'tap'
-import { completeService, membersFailed, mirrorNode, register, releaseNode } from '../../../src/catalog/index.js'
+import {
+  completeService,
+  memberLeft,
+  membersFailed,
+  mirrorKeys,
+  mirrorNode,
+  pushNode,
+  register,
+  releaseNode,
+} from '../../../src/catalog/index.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { hours } from '../../../src/lib/time/duration.js'
 import { nodeFields } from '../../../src/model/catalog/node-fields.js'
 import { serve } from '../../http/support/serve.js'
 import { until } from '../../support/until.js'
 import { RecentConsul } from './recent-consul.js'
-import { addMachine, lead, passing, waitFor } from './two-clusters.js'
+import { addMachine, clusterId, lead, passing, waitFor } from './two-clusters.js'
 
 /** A machine `n1` that has moved to muster. */
 async function open(t: Test) {
@@ -102,6 +111,71 @@ void t.test('a machine that goes back is mirrored before Consul has given it a s
   consul.setNode({ Node: 'n1', ID: randomUUID(), Address: '192.0.2.9' })
   consul.setCheck({ Node: 'n1', CheckID: 'up', Name: 'up', ServiceID: 'web', Status: 'passing' })
   t.ok(await waitFor(muster, 'n1'))
+})
+
+void t.test(
+  'a copy whose metadata another program has replaced is still updated, removed, and never mirrored',
+  async t => {
+    const { consul, muster, id, setStatus, exports } = await open(t)
+    const first = await lead(t, consul, muster)
+    await isCurrent(first)
+    consul.setNode({ Node: 'n1', Address: '192.0.2.9' })
+    await setStatus('critical')
+    await exports('critical')
+    t.match(consul.nodes.get('n1')?.entry, { Meta: { 'muster-cluster-id': clusterId } })
+    await isCurrent(first)
+    first.stop()
+    consul.setNode({ Node: 'n1', Address: '192.0.2.9' })
+    await muster.catalog.execute(memberLeft(id, hours(1)))
+    await isCurrent(await lead(t, consul, muster))
+    t.strictSame([consul.nodes.has('n1'), muster.catalog.nodes.find('n1')], [false, undefined])
+  },
+)
+
+void t.test("a restore of Consul's snapshot reaches both directions, although its indexes go back", async t => {
+  const { consul, muster, exports } = await open(t)
+  consul.honorsWait = true
+  await isCurrent(await lead(t, consul, muster))
+  await until('the keys are watched', () => consul.requests.some(one => /^kv.*wait=60s/.test(one)))
+  consul.keys = [{ Key: 'restored' }]
+  consul.restore()
+  // Less than the minute after which a blocking query for keys ends anyway.
+  t.ok(await until('the key is mirrored', () => muster.catalog.kv.get('restored'), 50_000))
+  await exports('passing')
+})
+
+void t.test('a mirrored key that this catalog loses, as in a restore, is copied again', async t => {
+  const { consul, muster } = await open(t)
+  consul.keys = [{ Key: 'a' }]
+  await isCurrent(await lead(t, consul, muster))
+  await muster.catalog.execute(mirrorKeys({ put: [], remove: ['a'] }))
+  t.ok(await until('it is back', () => muster.catalog.kv.get('a'), 50_000))
+})
+
+void t.test('an agent of this cluster at mirror.address is an error, and no conflict', async t => {
+  const { muster } = await open(t)
+  const leader = await lead(t, { address: `http://127.0.0.1:${muster.port}` }, muster)
+  for (const code of ['mirror', 'export'])
+    await leader.reports(new RegExp(`^${code}-failing: .* is an agent of this cluster`))
+  t.notMatch(leader.problems().join(), 'conflict')
+})
+
+void t.test('a status does not wait for all services of a very large machine', async t => {
+  const { consul, muster, setStatus, exported } = await open(t)
+  await addMachine(muster, 'large')
+  const services = Array.from({ length: 5000 }, (_, at) => ({ ...completeService({ name: `s${at}` }), node: 'large' }))
+  const node = muster.catalog.nodes.find('large') ?? nodeFields.fromApi({})
+  await pushNode(muster.catalog, { node, put: { services, checks: [] }, remove: { services: [], checks: [] } })
+  const written = () => consul.nodes.get('large')?.Services.length ?? 0
+  let writtenBefore = 0
+  consul.beforeResponse = request => {
+    if (exported()?.Status !== 'critical') writtenBefore = written()
+    return request === 'txn' ? setStatus('critical') : undefined
+  }
+  const leader = await lead(t, consul, muster)
+  await isCurrent(leader)
+  t.ok(writtenBefore < 2000, `${writtenBefore} services were written first`)
+  t.strictSame([written(), leader.problems()], [5001, []])
 })
 
 void t.test('a copy that never converges is a problem, and still gets each new status', async t => {

@@ -22,6 +22,8 @@ const except = (rows: readonly Fields[], field: string, id: unknown): Fields[] =
 export class RecentConsul {
   address = ''
   hasLeader = true
+  /** Whether blocking queries time out. */
+  honorsWait = false
   readonly nodes = new Map<string, StoredNode>()
   /** Nodes of peered clusters, as they are listed. */
   readonly peered: Fields[] = []
@@ -30,6 +32,9 @@ export class RecentConsul {
   readonly requests: string[] = []
   /** Runs after a response is computed, and before it is sent. It may return another status. */
   beforeResponse: (request: string) => Promise<unknown> | number | undefined = () => undefined
+  keys: readonly Fields[] = []
+  keyIndex = 10
+  #restores = 0
   #index = 100
   #registrationIndex = 100
   readonly #changed = new Notifier()
@@ -81,6 +86,15 @@ export class RecentConsul {
     this.#changed.notify()
   }
 
+  /** As after a restore of an empty snapshot, the indexes go back, and blocking queries end with their old result. */
+  restore(): void {
+    for (const name of this.nodes.keys()) if (name !== 'old-1') this.nodes.delete(name)
+    this.#index = this.#registrationIndex = 50
+    this.keyIndex--
+    this.#restores++
+    this.#changed.notify()
+  }
+
   #advance(): number {
     this.#changed.notify()
     return (this.#registrationIndex = ++this.#index)
@@ -97,12 +111,28 @@ export class RecentConsul {
     const [path = '', search] = target.split('?')
     const [query, body] = [new URLSearchParams(search), await text(request)]
     this.requests.push(target)
-    const index = () => (path === 'kv/' ? 1 : path === 'catalog/services' ? this.#registrationIndex : this.#index)
-    while (Number(query.get('index')) >= index()) await this.#changed.next(new AbortController().signal)
-    const [status, value] = path === 'txn' ? this.#transact(JSON.parse(body) as Fields[]) : this.#read(path, query)
+    const index = () =>
+      path === 'kv/' ? this.keyIndex : path === 'catalog/services' ? this.#registrationIndex : this.#index
+    const run = () =>
+      [index(), path === 'txn' ? this.#transact(JSON.parse(body) as Fields[]) : this.#read(path, query)] as const
+    const [restores, timeout] = [this.#restores, new AbortController()]
+    if (this.honorsWait)
+      setTimeout(
+        () => {
+          timeout.abort()
+        },
+        1000 * parseInt(query.get('wait') ?? '0'),
+      ).unref()
+    let result = run()
+    while (Number(query.get('index')) >= result[0] && !timeout.signal.aborted) {
+      await this.#changed.next(timeout.signal)
+      if (this.#restores !== restores) break
+      result = run()
+    }
+    const [responseIndex, [status, value]] = result
     const [headers, json] = [
       {
-        'x-consul-index': index(),
+        'x-consul-index': responseIndex,
         'x-consul-knownleader': String(this.hasLeader || path === 'status/leader'),
         'content-encoding': 'gzip',
       },
@@ -121,10 +151,17 @@ export class RecentConsul {
     const named = this.nodes.get(path.replace('internal/ui/node/', ''))
     if (named !== undefined) return [200, listed(named)]
     if (path === 'internal/ui/nodes') return [200, query.has('filter') ? [] : [...nodes.map(listed), ...this.peered]]
-    if (path === 'catalog/nodes') return [200, nodes.map(({ entry, ModifyIndex }) => ({ ...entry, ModifyIndex }))]
+    if (path === 'catalog/nodes')
+      return [
+        200,
+        nodes
+          .filter(({ entry }) => !query.has('node-meta') || 'Meta' in entry)
+          .map(({ entry, ModifyIndex }) => ({ ...entry, ModifyIndex })),
+      ]
     if (path === 'catalog/services') return [200, {}]
     if (path === 'health/state/any') return [200, nodes.flatMap(({ Checks }) => except(Checks, 'Status', 'passing'))]
     if (path === 'status/leader') return [200, this.hasLeader ? '10.0.0.1:8300' : '']
+    if (path === 'kv/') return [200, this.keys]
     if (path === 'agent/members') return [200, this.members]
     return [path.endsWith('authorize') ? 401 : 404]
   }

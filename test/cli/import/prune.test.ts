@@ -218,8 +218,8 @@ void t.test(
     const older = await proxyOf(t, to, { '/v1/operator/imports': 404 })
     await absent(from, older)
     for (const { AccessorID } of early) await from.ok('DELETE', `/v1/acl/token/${AccessorID}`)
-    const { code, out, err } = await runImport(from, older, '-prune')
-    t.match({ code, err }, { code: 1, err: 'does not record what was imported' })
+    const { code, out, err } = await runImport(from, older)
+    t.match({ code, err }, { code: 0, err: 'does not record what was imported' })
     t.ok(early.every(({ AccessorID, SecretID }) => out.includes(`? ${AccessorID}`) && !(out + err).includes(SecretID)))
 
     await absent(from, to)
@@ -231,6 +231,21 @@ void t.test(
     )
   },
 )
+
+void t.test('-prune into a Consul writes nothing, because the clusters were probably swapped', async t => {
+  const [from, to] = await startPair(t)
+  const { AccessorID } = await addToken(from)
+  const consul = await proxyOf(t, to, { '/v1/operator/imports': 404 })
+  t.match(await runImport(from, consul, '-prune'), { code: 1, err: 'nothing was written' })
+  t.equal(to.catalog.tokens.get(AccessorID), undefined)
+})
+
+void t.test('the hint for a source that does not listen names -from', async t => {
+  const closed = await startCluster(t)
+  const to = await startCluster(t)
+  await closed.server.close()
+  t.match(await runImport(closed, to), { code: 1, err: 'check the address in -from' })
+})
 
 void t.test('a token that a rollback has copied to the source does not count as imported', async t => {
   const [from, to] = await startPair(t)

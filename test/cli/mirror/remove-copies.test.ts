@@ -13,6 +13,9 @@ async function removeCopies(
 ): Promise<string> {
   const { port, requests } = await startApiStub(t, {
     'GET /v1/catalog/nodes': { body: nodes },
+    'GET /v1/health/state/any': {
+      body: [{ Node: 'unmarked', CheckID: 'musterHealth', Output: 'Exported by the muster cluster own' }],
+    },
     'GET /v1/operator/mirror': { body: { ClusterID, Export } },
     'GET /v1/agent/members': { body: members },
     'PUT /v1/txn': { body: {} },
@@ -25,6 +28,7 @@ void t.test("remove-copies deletes only one cluster's copies, and with -stale on
   t.equal(await removeCopies(t, []), 'Member,gone')
   t.equal(await removeCopies(t, ['-cluster-id=other']), 'foreign')
   t.equal(await removeCopies(t, ['-stale'], { Export: true }), 'gone')
+  t.equal(await removeCopies(t, [], { nodes: [{ Node: 'unmarked', Meta: {} }] }), 'unmarked')
 })
 
 void t.test('remove-copies deletes nothing if it is unclear which nodes are meant', async t => {

@@ -10,6 +10,7 @@ import type { ConsulApi } from '../mirror/consul-client.js'
 import { earliestChange, pauseAfter, retryDelays } from '../pacing.js'
 import {
   assertHasLeader,
+  assertOtherCluster,
   listNodes,
   nextIndex,
   nodesWithNewStatus,
@@ -23,6 +24,7 @@ import { MusterError } from '../../../lib/errors.js'
 export interface ConsulCacheDeps {
   /** Called for each read, which fails if it throws. */
   readonly consul: () => ConsulApi
+  readonly clusterId: () => string | undefined
   readonly clock: Clock
 }
 
@@ -197,6 +199,8 @@ export class ConsulCache {
     fullRead.started++
     fullRead.dueAt = Infinity
     this.#newer.clear()
+    const clusterId = this.#deps.clusterId()
+    if (clusterId !== undefined) await assertOtherCluster(api, clusterId, closed).catch(falseIfDenied)
     const listing = await listNodes(api, this.#listing, closed)
     const nodes = new Map(listing.nodes)
     for (const [key, { index, node }] of this.#newer) if (index > listing.index) nodes.set(key, node)

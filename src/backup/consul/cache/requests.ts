@@ -3,9 +3,17 @@
 
 import { createHash } from 'node:crypto'
 import { text } from '../../../lib/data/field-values.js'
-import { fieldsOf, objectsOf, without, type Fields } from '../../../lib/data/plain-data.js'
+import { fieldsOf, objectsOf, tryParseObject, without, type Fields } from '../../../lib/data/plain-data.js'
 import { mapArrayItems } from '../../../lib/json/array-items.js'
-import { noLeaderError, noNodesError, queryConsul, rowsOf, type ConsulApi } from '../mirror/consul-client.js'
+import {
+  noLeaderError,
+  noNodesError,
+  queryConsul,
+  rowsOf,
+  shortWaitSeconds,
+  type ConsulApi,
+} from '../mirror/consul-client.js'
+import { MusterError } from '../../../lib/errors.js'
 
 /** Consul's nodes with their services and checks, by name in lower case. */
 export type ListedNodes = ReadonlyMap<string, Fields>
@@ -57,9 +65,22 @@ function parseNode(json: Buffer): Fields {
   return text(node.ID) === '' && 'consul-version' in meta ? { ...node, Meta: without(meta, 'consul-version') } : node
 }
 
-/** Blocks until the catalog changes, for up to a minute, and returns its index. The filter empties the response. */
+/** Blocks until the catalog changes or the wait is over, and returns its index. The filter empties the response. */
 export const nextIndex = async (api: ConsulApi, index: number, closed: AbortSignal): Promise<number> =>
-  (await queryConsul(api, `${nodesPath}?filter=${encodeURIComponent('Node == ""')}`, index, closed)).index
+  (await queryConsul(api, `${nodesPath}?filter=${encodeURIComponent('Node == ""')}`, index, closed, shortWaitSeconds))
+    .index
+
+/**
+ * After the machine at `mirror.address` has moved, a muster agent responds there.
+ * @throws MusterError MIRROR_OF_ITSELF
+ */
+export async function assertOtherCluster(api: ConsulApi, clusterId: string, closed: AbortSignal): Promise<void> {
+  const { body = '' } = await queryConsul(api, '/v1/operator/mirror', 0, closed)
+  if (tryParseObject(body.toString())?.ClusterID === clusterId)
+    throw new MusterError('MIRROR_OF_ITSELF', `${api.address} is an agent of this cluster`, {
+      hint: 'set mirror.address to a Consul server, and restart the muster servers',
+    })
+}
 
 export async function assertHasLeader(api: ConsulApi, closed: AbortSignal): Promise<void> {
   const { body } = await queryConsul(api, '/v1/status/leader', 0, closed)

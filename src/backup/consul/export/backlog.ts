@@ -13,6 +13,8 @@ interface NodeWrites {
   wanted: NodeCopy | undefined
   /** How often that has been written. */
   attempts: number
+  /** The size of the last update. A change counts twice, because a registration may have to follow it. */
+  size: number
   writtenAt: number
   /** Whether the node has yet to be read back. Until then, the cache may lack the write. */
   isUnconfirmed: boolean
@@ -88,7 +90,10 @@ export class ExportBacklog {
         node.wanted = wanted
         node.attempts = 0
       } else if (now < retryAt(node)) return
-      node.attempts++
+      // A large update takes several rounds, which count as one attempt while it shrinks.
+      const size = 2 * update.changes.length + update.registrations.length
+      if (node.attempts <= 0 || size >= node.size) node.attempts++
+      node.size = size
       node.writtenAt = now
       node.isUnconfirmed = true
       selected.push(update)
@@ -134,6 +139,7 @@ export class ExportBacklog {
       name,
       wanted: undefined,
       attempts: 0,
+      size: 0,
       writtenAt: -Infinity,
       isUnconfirmed: false,
       behindSince: undefined,

@@ -2,8 +2,8 @@ import { forEachInSlices } from '../../../lib/async/in-slices.js'
 import { objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import type { ConsulSnapshot } from '../cache/consul-cache.js'
 import type { Machines } from './machines.js'
-import { exporterOf } from './mark.js'
-import { copyOfConsulNode, livenessCheckId } from './node-copy.js'
+import { exporterOf, livenessCheckId } from './mark.js'
+import { copyOfConsulNode } from './node-copy.js'
 import type { ConsulNode, ExportInput } from './plan.js'
 
 /** Selects the nodes in Consul that concern the export. */

@@ -4,11 +4,8 @@ import type { CatalogReads, Node } from '../../../catalog/index.js'
 import { list, number, stringMap, text } from '../../../lib/data/field-values.js'
 import { fieldsOf, objectsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { serfHealthCheckId } from '../../../model/catalog/health.js'
-import { markKey } from './mark.js'
+import { livenessCheckId, markKey, markOutput } from './mark.js'
 import { isSharedService } from '../mirror/node-request.js'
-
-/** Replaces `serfHealth`, because Consul's leader deletes each node with that check that is no gossip member. */
-export const livenessCheckId = 'musterHealth'
 
 /** It has only the fields that every Consul accepts. */
 export interface ServiceCopy {
@@ -95,7 +92,7 @@ export function copyOfLocalNode(catalog: CatalogReads, node: Node, clusterId: st
       ServiceID: serviceId,
       ServiceName: serviceName,
       ServiceTags: tagsOf.get(serviceId) ?? [],
-      Output: hasFailed && serviceId !== '' ? failedAgentOutput : '',
+      Output: id === serfHealthCheckId ? markOutput(clusterId) : hasFailed && serviceId !== '' ? failedAgentOutput : '',
       Type: type,
     })),
   }

@@ -2,16 +2,23 @@
 
 import { grouped } from '../../../lib/data/grouped.js'
 import { sameData, type Fields } from '../../../lib/data/plain-data.js'
-import { livenessCheckId, type CheckCopy, type NodeCopy, type ServiceCopy } from './node-copy.js'
+import { livenessCheckId, markKey } from './mark.js'
+import type { CheckCopy, NodeCopy, ServiceCopy } from './node-copy.js'
 import type { ConsulNode } from './plan.js'
 
 /** Operations that belong in one transaction, so that no instance appears without its checks. */
 export type Change = readonly Fields[]
 
+/** An `unmarked` copy has lost its metadata, so only its liveness check names the cluster. */
+type CopyState = 'absent' | 'marked' | 'unmarked'
+
+const stateOf = (node: NodeCopy['node'] | undefined): CopyState =>
+  node === undefined ? 'absent' : markKey in node.Meta ? 'marked' : 'unmarked'
+
 export interface NodeUpdate {
   readonly node: string
   /** Starts each transaction, and fails it if another writer has changed the node. */
-  readonly guard?: { readonly verb: 'cas' | 'delete-cas'; readonly node: Fields; readonly isNew: boolean }
+  readonly guard?: { readonly verb: 'cas' | 'delete-cas'; readonly node: Fields; readonly state: CopyState }
   /** The node's own checks. No service is written unless Consul accepts these. */
   readonly nodeChecks: Change
   readonly changes: readonly Change[]
@@ -21,7 +28,7 @@ export interface NodeUpdate {
 
 export const nodeRemoval = ({ content: { node } }: ConsulNode): NodeUpdate => ({
   node: node.Node,
-  guard: { verb: 'delete-cas', node: { Node: node.Node }, isNew: false },
+  guard: { verb: 'delete-cas', node: { Node: node.Node }, state: stateOf(node) },
   nodeChecks: [],
   changes: [],
   registrations: [],
@@ -89,6 +96,6 @@ export function nodeUpdate(wanted: NodeCopy, existing: ConsulNode | undefined): 
   // A recent Consul ignores a write that changes only the case of the name.
   const isSameNode = sameData({ ...present.node, Node }, wanted.node)
   if (nodeChecks.length + others.length + registrations.length === 0 && isSameNode) return undefined
-  const guard = { verb: 'cas', node: wanted.node, isNew: existing === undefined } as const
+  const guard = { verb: 'cas', node: wanted.node, state: stateOf(present.node) } as const
   return { node: Node, guard, nodeChecks, changes: others, registrations }
 }

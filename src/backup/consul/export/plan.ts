@@ -3,8 +3,8 @@
 import type { Fields } from '../../../lib/data/plain-data.js'
 import { serfHealthCheckId } from '../../../model/catalog/health.js'
 import type { Machine, Machines } from './machines.js'
-import { exporterOf, isExportedCopy } from './mark.js'
-import { livenessCheckId, statusOf, type NodeCopy } from './node-copy.js'
+import { exporterOf, isExportedCopy, livenessCheckId } from './mark.js'
+import { statusOf, type NodeCopy } from './node-copy.js'
 import { text } from '../../../lib/data/field-values.js'
 
 export interface ConsulNode {
@@ -71,6 +71,7 @@ export function planExport(input: ExportInput): ExportPlan {
       else returned.push(machine)
     }
   }
+  conflicts.push(...frozenCopies(input).map(name => ({ name, reason: 'registered' as const })))
   const reclaimed = [...nodes].flatMap(([key, node]) => (members.get(key)?.isRunning && isReclaimed(node) ? node : []))
   return { copies, prunes, conflicts, returned, reclaimed, ...planRemovals(input) }
 }
@@ -90,6 +91,13 @@ function hasLiveAgent(node: ConsulNode | undefined): boolean {
   const status = statusOf(node?.content, serfHealthCheckId)
   return status === undefined ? text(node?.entry.ID) !== '' : status === 'passing'
 }
+
+/** A copy that a program has registered with a node ID is no longer updated, so it passes after its machine is gone. */
+const frozenCopies = ({ clusterId, machines, nodes, members }: ExportInput): readonly string[] =>
+  [...nodes]
+    .filter(([key]) => ['left', 'failed'].includes(machines.get(key)?.state ?? 'left') && !members.has(key))
+    .filter(([, node]) => otherOwnerOf(node, clusterId) === 'registered')
+    .flatMap(([, { content }]) => (statusOf(content, livenessCheckId) === 'passing' ? content.node.Node : []))
 
 const isReclaimed = ({ entry, content }: ConsulNode): boolean =>
   !isExportedCopy(entry) && statusOf(content, livenessCheckId) !== undefined

@@ -63,7 +63,7 @@ function firstPart(update: NodeUpdate): UpdatePart {
   }
   const laterChecks = update.nodeChecks.slice(nodeChecks.length)
   if (later.length + laterChecks.length === 0) return { now: update, rest: undefined }
-  const guard = update.guard && { ...update.guard, isNew: false }
+  const guard = update.guard && { ...update.guard, state: 'marked' as const }
   return {
     now: { ...update, nodeChecks, changes, registrations: [] },
     rest: { ...update, ...(guard && { guard }), nodeChecks: laterChecks, changes: later },

@@ -1,5 +1,5 @@
 import { mapConcurrently } from '../../../lib/async/map-concurrently.js'
-import { number } from '../../../lib/data/field-values.js'
+import { number, text } from '../../../lib/data/field-values.js'
 import { fieldsOf, type Fields } from '../../../lib/data/plain-data.js'
 import { errorCode, errorMessage, MusterError } from '../../../lib/errors.js'
 import { nodeKeyOf } from '../cache/requests.js'
@@ -21,6 +21,8 @@ export interface WriteContext {
 }
 
 const concurrentRegistrations = 8
+/** What one node may write in a round, so that it does not delay the others. About 350 services with a check fit. */
+const perNode = { transactions: 12, registrations: 400 }
 
 /** Writes the copies of nodes to Consul, and never a node that has meanwhile got another owner. */
 export class CopyWriter {
@@ -28,14 +30,17 @@ export class CopyWriter {
   readonly #indexes = new Map<string, number>()
 
   /**
-   * Writes updates in as few transactions as possible. A rejected change does not hold up the others.
+   * Writes updates in as few transactions as possible. A rejected change does not hold up the others. A very large
+   * update is written in part, and the next round finds the rest.
    * @throws MusterError MIRROR_REFUSED, MIRROR_UNREACHABLE
    */
   async write(updates: readonly NodeUpdate[], context: WriteContext): Promise<readonly Rejection[]> {
     const rejections: Rejection[] = []
     const canGuard = (update: NodeUpdate): boolean => update.guard === undefined || this.#indexOf(update) !== undefined
-    for (let pending = updates; pending.length > 0;) {
-      if (!pending.every(canGuard)) await this.#readIndexes(context)
+    let [pending, passes] = [updates, 0]
+    while (pending.length > 0 && passes < perNode.transactions) {
+      const rejectedBefore = rejections.length
+      if (!pending.every(canGuard)) await this.#readIndexes(pending, context)
       const remaining: NodeUpdate[] = []
       for (const batch of inTransactions(pending.filter(canGuard))) {
         const written = await this.#commit(batch, rejections, context)
@@ -43,24 +48,33 @@ export class CopyWriter {
         rejections.push(...(await register(written, context)))
       }
       pending = remaining
+      // Rejected changes return in every round, and must not use up the limit.
+      if (rejections.length === rejectedBefore) passes++
     }
     return rejections
   }
 
   #indexOf({ node, guard }: NodeUpdate): number | undefined {
-    return guard?.isNew === true ? 0 : this.#indexes.get(node.toLowerCase())
+    return guard?.state === 'absent' ? 0 : this.#indexes.get(node.toLowerCase())
   }
 
-  async #readIndexes({ consul, clusterId, closed }: WriteContext): Promise<void> {
-    const path = `/v1/catalog/nodes?leader&node-meta=${markKey}:${clusterId}`
-    const entries = await rowsOf(await queryConsul(consul, path, 0, closed))
+  async #readIndexes(updates: readonly NodeUpdate[], { consul, clusterId, closed }: WriteContext): Promise<void> {
+    const unmarked = new Set(
+      updates.flatMap(({ node, guard }) => (guard?.state === 'unmarked' ? node.toLowerCase() : [])),
+    )
+    const filter = unmarked.size === 0 ? `&node-meta=${markKey}:${clusterId}` : ''
+    const entries = await rowsOf(await queryConsul(consul, `/v1/catalog/nodes?leader${filter}`, 0, closed))
     this.#indexes.clear()
     this.#record(entries, clusterId)
+    this.#record(
+      entries.filter(entry => unmarked.has(nodeKeyOf(entry)) && text(entry.ID) === ''),
+      '',
+    )
   }
 
-  #record(entries: readonly Fields[], clusterId: string): void {
+  #record(entries: readonly Fields[], mark: string): void {
     for (const entry of entries)
-      if (exporterOf(entry) === clusterId) this.#indexes.set(nodeKeyOf(entry), number(entry.ModifyIndex, 0))
+      if (exporterOf(entry) === mark) this.#indexes.set(nodeKeyOf(entry), number(entry.ModifyIndex, 0))
   }
 
   /** Repeats a transaction without the changes that failed, and returns the parts that it had in the end. */
@@ -114,7 +128,9 @@ async function register(
   written: readonly UpdatePart[],
   { consul, closed }: WriteContext,
 ): Promise<readonly Rejection[]> {
-  const requests = written.flatMap(({ now: { node, registrations } }) => registrations.map(body => ({ node, body })))
+  const requests = written.flatMap(({ now: { node, registrations } }) =>
+    registrations.slice(0, perNode.registrations).map(body => ({ node, body })),
+  )
   const rejections: Rejection[] = []
   await mapConcurrently(requests, concurrentRegistrations, ({ node, body }) =>
     putToConsul(consul, '/v1/catalog/register', body, closed).catch((error: unknown) => {

@@ -28,8 +28,10 @@ export interface ConsulResponse {
 }
 
 /** The blocking wait in seconds, and the extra time allowed for the response in milliseconds. */
-const blockingWaitSeconds = 60
+export const blockingWaitSeconds = 60
 const responseTimeoutMs = 60_000
+/** A restore lowers Consul's index, which a blocking query shows only when it times out. */
+export const shortWaitSeconds = 5
 /** Maximum response size, after decompression. It is below the maximum string length. */
 const maxBytes = 400 * 1024 * 1024
 
@@ -77,8 +79,9 @@ export async function queryConsul(
   path: string,
   index: number,
   signal: AbortSignal,
+  waitSeconds = blockingWaitSeconds,
 ): Promise<ConsulResponse> {
-  const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${blockingWaitSeconds}s` : ''
+  const waiting = index > 0 ? `${path.includes('?') ? '&' : '?'}index=${index}&wait=${waitSeconds}s` : ''
   const request = {
     method: 'GET',
     path: path + waiting,
@@ -173,6 +176,6 @@ function statusError(address: string, path: string, status: number, body: Buffer
   const hint =
     status === 429 || status >= 500
       ? 'check that Consul has a leader, and that its request limits are not exceeded'
-      : 'set mirror.token to a token from that Consul cluster that can read nodes, services and keys'
+      : 'mirror.token must exist in that Consul cluster and read nodes, services and keys; a new token needs a restart'
   return new MusterError('MIRROR_REFUSED', message, { status, hint })
 }

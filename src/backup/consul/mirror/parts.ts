@@ -4,10 +4,21 @@ import { firstOf } from '../../../lib/async/first-of.js'
 import { SyncLag } from '../../../lib/async/sync-lag.js'
 import type { ConsulCache, ConsulSnapshot } from '../cache/consul-cache.js'
 import { earliestChange } from '../pacing.js'
-import { keysPath, queryConsul, rowsOf, type ConsulApi } from './consul-client.js'
+import {
+  blockingWaitSeconds,
+  keysPath,
+  queryConsul,
+  rowsOf,
+  shortWaitSeconds,
+  type ConsulApi,
+  type ConsulResponse,
+} from './consul-client.js'
 import { copyKeys } from './keys.js'
 import { NodeMirror } from './nodes.js'
 import type { RoundResult } from './unlisted.js'
+import { pause } from '../../../lib/async/pause.js'
+import { forEachInSlices } from '../../../lib/async/in-slices.js'
+import { hours } from '../../../lib/time/duration.js'
 
 export interface PartDeps {
   readonly catalog: Catalog
@@ -51,16 +62,52 @@ export function nodesPart(deps: PartDeps): MirrorPart {
 }
 
 export function keysPart(deps: PartDeps, prefix: string): MirrorPart {
-  const { source, clock } = deps
+  const { catalog, source, clock } = deps
   const lag = new SyncLag(clock)
-  let [index, readAt] = [0, clock.monotonic()]
+  let [index, readAt, copies] = [0, clock.monotonic(), '']
+  let waitSeconds = blockingWaitSeconds
+  const query = (after: number, signal: AbortSignal) =>
+    queryConsul(source, `${keysPath(prefix)}?recurse`, after, signal, waitSeconds)
+  const changeInConsul = async (signal: AbortSignal): Promise<ConsulResponse> => {
+    const timesOutAt = clock.monotonic() + (waitSeconds - 1) * 1000
+    const response = await query(index, signal)
+    // A restore in Consul ends the query early with its old result, and may lower the index.
+    return response.index === index && clock.monotonic() < timesOutAt ? query(0, signal) : response
+  }
+  const restoreHere = async (signal: AbortSignal): Promise<ConsulResponse> => {
+    while (!signal.aborted) {
+      const { revision } = catalog
+      if ((await versionOfCopies(catalog, prefix)) !== copies) break
+      await catalog.wait(catalog.kv.topics.below(prefix), revision, hours(1), signal)
+      await pause(clock, 1000, signal)
+    }
+    signal.throwIfAborted()
+    return query(0, signal)
+  }
   const read: MirrorPart['read'] = async (mode, closed) => {
     const waitingSince = clock.monotonic()
-    const response = await queryConsul(source, `${keysPath(prefix)}?recurse`, mode === 'changed' ? index : 0, closed)
+    const response = await (mode === 'changed' ? firstOf(closed, changeInConsul, restoreHere) : query(0, closed))
     if (response.index !== index) lag.changed(earliestChange(readAt, waitingSince, clock.monotonic()))
     readAt = clock.monotonic()
+    // A restore during this round or its pause would not end the next query early.
+    waitSeconds = response.index === index ? blockingWaitSeconds : shortWaitSeconds
     index = response.index
-    return async () => copyKeys(deps, prefix, closed, await rowsOf(response))
+    return async () => {
+      const result = await copyKeys(deps, prefix, closed, await rowsOf(response))
+      copies = await versionOfCopies(catalog, prefix)
+      return result
+    }
   }
   return { name: `keys below ${JSON.stringify(prefix)}`, lag, read }
+}
+
+/** Changes with the mirrored keys under a prefix, but not with the keys that this cluster has taken over. */
+async function versionOfCopies({ kv, mirror }: Catalog, prefix: string): Promise<string> {
+  let [count, newest] = [0, 0]
+  await forEachInSlices([...kv.keysBelow(prefix)], key => {
+    if (!mirror.covers(key)) return
+    count++
+    newest = Math.max(newest, kv.get(key)?.modified ?? 0)
+  })
+  return `${count} ${newest}`
 }

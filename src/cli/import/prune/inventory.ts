@@ -170,7 +170,7 @@ export async function listDestinationData(
     !checks.some(({ CheckID }) => CheckID === serfHealthCheckId)
     && !declared.has(text(node.Node).toLowerCase())
     && text(node.Origin) === ''
-    && !isExportedCopy(node)
+    && !isExportedCopy({ ...node, Checks: checks })
   return [
     ...(await listQueries(client, await readOrigins(client, 'query', {}))),
     ...(await listNodes(client, isExternal)),

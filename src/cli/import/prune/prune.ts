@@ -24,6 +24,25 @@ export interface PruneReport {
   readonly failures: readonly WriteFailure[]
 }
 
+const noRecord = 'the destination is a Consul or an earlier muster, and does not record what was imported'
+
+/**
+ * Runs before an import with `-prune`. With swapped addresses, the import would bring revoked tokens back into Consul.
+ * @throws MusterError CLI_ANSWER
+ */
+export async function assertCanPrune(clusters: ClusterPair): Promise<void> {
+  // Any other failure is reported after the import.
+  if (
+    await SourceRecord.read(clusters).then(
+      record => record === undefined,
+      () => false,
+    )
+  )
+    throw new MusterError('CLI_ANSWER', `-prune cannot work, so nothing was written: ${noRecord}`, {
+      hint: 'set -http-addr to an upgraded muster server and -from to the source, or leave out -prune',
+    })
+}
+
 /**
  * Runs after an import: records what it has created, finds what the source no longer has, and deletes that on request.
  * A failed request is reported and never thrown, because the import itself is complete.
@@ -41,8 +60,7 @@ export async function recordAndPrune(
     })
   // The source is read last, so that what a concurrent import copies is not taken for deleted.
   const record = await attempt('use the import record', SourceRecord.read(clusters))
-  if (record === undefined && obstacles.length === 0)
-    obstacles.push('the destination is a Consul or an earlier muster, and does not record what was imported')
+  if (record === undefined && obstacles.length === 0) obstacles.push(noRecord)
   const destination = await attempt('list the destination', readDestination(clusters.to))
   if (destination === undefined) return { absent: [], obstacles, unrecorded: 0, failures: [] }
   const source = await attempt('list the source', readSource(clusters.from, destination))

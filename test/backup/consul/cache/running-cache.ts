@@ -5,7 +5,7 @@ import { untilClosed } from '../../../../src/lib/async/until-closed.js'
 
 /** Reads a Consul until the test ends. */
 export function runningCache(t: Test, source: ConsulApi, clock: Clock = systemClock): ConsulCache {
-  const cache = new ConsulCache({ consul: () => source, clock })
+  const cache = new ConsulCache({ consul: () => source, clusterId: () => undefined, clock })
   const running = untilClosed(closed => cache.run(closed))
   t.teardown(() => {
     running.close()

@@ -1,7 +1,8 @@
 import t from 'tap'
 import type { Machine } from '../../../../src/backup/consul/export/machines.js'
-import { copyOfConsulNode, livenessCheckId } from '../../../../src/backup/consul/export/node-copy.js'
+import { copyOfConsulNode } from '../../../../src/backup/consul/export/node-copy.js'
 import { planExport, type ConsulNode } from '../../../../src/backup/consul/export/plan.js'
+import { livenessCheckId } from '../../../../src/backup/consul/export/mark.js'
 
 type Checks = Readonly<Record<string, string>>
 
@@ -64,6 +65,8 @@ void t.test('the export overwrites or prunes no node that belongs to something e
     [{ ...failed, nodes: { a: ofAgent('passing') }, members: { a: true } }, 'return a'],
     [{ nodes: { a: nodeOf('', { [livenessCheckId]: 'critical' }) }, members: { a: true } }, 'reclaim a'],
     [{ nodes: { a: nodeOf('', { [livenessCheckId]: 'critical' }) } }],
+    [{ nodes: { a: nodeOf('', { [livenessCheckId]: 'passing' }) } }, 'conflict a registered'],
+    [{ ...failed, nodes: { a: nodeOf('', { [livenessCheckId]: 'passing' }) } }, 'conflict a registered'],
   ]
   for (const [at, [situation, ...steps]] of cases.entries()) t.strictSame(stepsOf(situation), steps, `case ${at}`)
 })

@@ -1,11 +1,13 @@
 import { MusterError } from '../../lib/errors.js'
 import { flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import { ApiClient } from '../api/client.js'
+import type { Io } from '../output/io.js'
 
 /**
- * Returns the flags for connecting to the source cluster.
+ * Creates a client for the cluster of `-from`.
  * @throws MusterError USAGE
  */
-export function flagsOfSource(flags: ParsedFlags): ParsedFlags {
+export function connectToSource(flags: ParsedFlags, io: Io): Promise<ApiClient> {
   const [from, token] = [flagValue(flags, 'from'), flagValue(flags, 'from-token')]
   if (from === undefined || from === '')
     throw new MusterError('USAGE', 'Missing -from', { hint: 'write -from=http://consul:8500' })
@@ -14,5 +16,5 @@ export function flagsOfSource(flags: ParsedFlags): ParsedFlags {
     values.set('token', [token])
     values.delete('token-file')
   }
-  return { ...flags, values }
+  return ApiClient.connect({ ...flags, values }, io, 'check the address in -from')
 }
