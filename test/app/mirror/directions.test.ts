@@ -73,15 +73,14 @@ async function consultsPermissions(t: Test, allowUnprotected: boolean, hasQuorum
     t,
     Object.fromEntries(lists.map(one => [`GET /v1/${one}`, { body: [{ Node: 'a', Name: 'a' }] }])),
   )
-  const barrier = t.capture(deps.catalog, 'barrier', () =>
-    hasQuorum ? Promise.resolve() : Promise.reject(new Error('no quorum')),
-  )
+  t.capture(deps.catalog, 'barrier', () => (hasQuorum ? Promise.resolve() : Promise.reject(new Error('no quorum'))))
   let isConsulted = false
   const anyone = async () => {
     isConsulted = true
     return []
   }
-  const running = new MirrorExport({ ...deps, anyone }).start(
+  const exporting = new MirrorExport({ ...deps, anyone })
+  const running = exporting.start(
     {
       ...deps.settings.mirror,
       export: true,
@@ -92,11 +91,10 @@ async function consultsPermissions(t: Test, allowUnprotected: boolean, hasQuorum
   t.teardown(() => {
     running.close()
   })
-  await until('the round has read Consul', async () => {
-    await deps.clock.advance(100)
-    return isConsulted || barrier.calls.length > 0
-  })
-  await nextTurn()
+  await until(
+    'the round has ended',
+    () => deps.metrics.now('mirror.exported_nodes') === 0 || exporting.problems(unrestrictedCaller).length > 0,
+  )
   return isConsulted
 }
 

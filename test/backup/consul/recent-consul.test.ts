@@ -178,6 +178,18 @@ void t.test('a status does not wait for all services of a very large machine', a
   t.strictSame([written(), leader.problems()], [5001, []])
 })
 
+void t.test('a copy is deleted at once if its member is removed before the copy was read back', async t => {
+  const { consul, muster, id, exports } = await open(t)
+  const slow = deferred()
+  consul.beforeResponse = request => (consul.nodes.has('n1') && request.includes('ui/node') ? slow.promise : undefined)
+  const { metrics } = await lead(t, consul, muster)
+  await exports('passing')
+  await muster.catalog.execute(memberLeft(id, undefined))
+  await until('a round has seen that', () => metrics.now('mirror.exported_nodes') === 0)
+  slow.resolve()
+  t.ok(await until('the copy is deleted', () => !consul.nodes.has('n1'), 50_000))
+})
+
 void t.test('a copy that never converges is a problem, and still gets each new status', async t => {
   const { consul, muster, update, setStatus, exports } = await open(t)
   for (const ID of ['db', 'DB']) await update({ Service: { ID, Service: 'db' } })

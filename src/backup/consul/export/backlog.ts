@@ -67,6 +67,11 @@ export class ExportBacklog {
     )
   }
 
+  /** Whether a node was written recently, given its name in lower case. */
+  has(key: string): boolean {
+    return this.#nodes.has(key)
+  }
+
   /**
    * Returns the updates to write now, and counts them as attempts.
    * @param changedAt the earliest time of a change that the previous plan did not have

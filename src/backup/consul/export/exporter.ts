@@ -66,7 +66,7 @@ export class Exporter {
   readonly #backlog = new ExportBacklog()
   readonly #writer = new CopyWriter()
   readonly #startedAt: number
-  /** The names that this leader has seen as members, and that Consul still has. */
+  /** The names that this leader has seen as members, and that Consul may still have. */
   #seen = new Set<string>()
   #members: ExportInput['members'] | undefined
   /** The writes that have been read back since the last round started. */
@@ -153,7 +153,10 @@ export class Exporter {
     const nodes = await this.#consulNodes.read(snapshot, machines, clusterId)
     if (this.#members === undefined || !isSettled({ clusterId, machines, nodes, members: this.#members }))
       this.#members = await readMembers(consul, closed)
-    this.#seen = new Set([...[...this.#seen].filter(key => nodes.has(key)), ...machines.keys()])
+    this.#seen = new Set([
+      ...[...this.#seen].filter(key => nodes.has(key) || this.#backlog.has(key)),
+      ...machines.keys(),
+    ])
     const isPastGrace = clock.monotonic() - this.#startedAt >= unknownCopyGraceMs
     return { clusterId, machines, nodes, members: this.#members, isObsolete: key => isPastGrace || this.#seen.has(key) }
   }
