@@ -10,11 +10,11 @@ export interface ServerFiles {
   readonly isSelf: boolean
   /** An `absent` server is expected back, but does not write now. */
   readonly state: 'alive' | 'absent' | 'failed'
-  /** Undefined if it never declared anything in the section, like every server of release 0.2.0 or earlier. */
+  /** Undefined if the server never declared anything in the section, or if it runs release 0.2.0 or earlier. */
   readonly digest: string | undefined
   /** The revision at which it published the digest, or 0. */
   readonly published: number
-  /** It runs 0.2.0 or earlier, so its files are unknown. */
+  /** Whether the server runs 0.2.0 or earlier, in which case its files are unknown. */
   readonly isUnknown: boolean
 }
 
@@ -28,7 +28,10 @@ export interface Agreement {
   readonly isWriter: boolean
   /** Names of the servers that declare something else. */
   readonly conflicting: readonly string[]
-  /** Names of the servers that declare nothing although this one does, or never did although this one did. */
+  /**
+   * Names of the servers that declare nothing although this server declares objects. If this server has removed all its
+   * declarations, the list has only the servers that never published a digest.
+   */
   readonly abstaining: readonly string[]
 }
 
@@ -39,7 +42,7 @@ export function serverFiles(
   self: string,
 ): readonly ServerFiles[] {
   const filesOf = (id: string, build = ''): Pick<ServerFiles, 'digest' | 'published' | 'isUnknown'> => {
-    // A downgrade leaves a digest behind.
+    // A server that was downgraded still has its last digest in the catalog. That digest is ignored.
     const isUnknown = predatesDeclarations(build)
     const record = isUnknown ? undefined : digests.get(section, id)
     return { digest: record?.digest, published: record?.modified ?? 0, isUnknown }
@@ -57,8 +60,9 @@ export function serverFiles(
 }
 
 /**
- * The server that received the newest files last writes them. A failed server holds nothing back unless its files are
- * the newest, which the others must not undo.
+ * Compares this server's files with those of the others. The writer is the live server that was the last to publish the
+ * newest digest. A failed server is ignored unless it has the newest files, because the other servers must not undo
+ * those files.
  */
 export function agreementOf(servers: readonly ServerFiles[]): Agreement {
   const own = servers.find(({ isSelf }) => isSelf)?.digest
@@ -79,8 +83,9 @@ export function agreementOf(servers: readonly ServerFiles[]): Agreement {
 }
 
 /**
- * Returns the changes that the writer may apply. While files conflict, it only adds objects, and not even that if they
- * belong with an update, so that no reader sees half a release. It deletes only what no server may still declare.
+ * Returns the changes that the writer may apply. An object is deleted only if no server may still declare it. While the
+ * files of the servers conflict, the writer only creates objects. If the changes then include an update, it applies
+ * none of them, so that no reader sees half of a deployment.
  */
 export function permittedChanges<Some extends Pick<Change, 'op'>>(
   { conflicting, abstaining }: Agreement,

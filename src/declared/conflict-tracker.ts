@@ -6,10 +6,10 @@ import type { RoundLoop } from './round-loop.js'
 
 /** Files that differ are reported after this long, since they do not reach all servers at the same moment. */
 const conflictReportDelayMs = 3000
-/** They are compared entry by entry after this long, which leaves time for that before the report. */
+/** Files that differ are compared entry by entry after this long, so that the result is ready for the report. */
 const compareAfterMs = 1000
 
-/** The first entry that differs, and the server whose location it has, unless that is this one. */
+/** The first entry that differs. `server` names the server that its location refers to; undefined means this server. */
 export type FirstDifference = Subject & { readonly server: string | undefined }
 
 export interface LastingConflict extends Conflict {

@@ -49,7 +49,7 @@ export class Declarations {
   #load: DeclaredLoad
   #updated: Promise<unknown> = Promise.resolve()
   #isLeader = false
-  /** Whether the update in progress is delayed, so that it is no sign of a deployment. */
+  /** Whether the update in progress only applies delayed removals. It then does not restart the quiet periods. */
   #isDelayedUpdate = false
 
   /** Nothing is written before the catalog is loaded. */
@@ -166,8 +166,9 @@ export class Declarations {
   }
 
   /**
-   * Returns the problems that other declarations would have, and the changes that a comparison of config files misses:
-   * those of keys, whose files change on their own, and those that the catalog rejects.
+   * Previews a load of other declarations. Returns their problems, and two kinds of changes that a comparison of the
+   * config files would miss: changes to keys, whose values can come from separate files, and changes that the catalog
+   * would reject.
    */
   async plan(
     { declared, settings }: Pick<DeclaredLoad, 'declared' | 'settings'>,
@@ -205,7 +206,8 @@ export class Declarations {
         ...rejected.values(),
         ...(references ? brokenReferences(kind, load, withoutDeclaredTokens(references, this.#load)) : []),
       ]
-      // The reconciler of equal declarations also knows what only an attempt to write reveals.
+      // Some failures appear only during a write. If the same declarations are already running, their reconciler knows
+      // those failures.
       const running = this.#reconcilers.find(
         one => one.kind.section === kind.section && one.kind.digest() === kind.digest(),
       )
@@ -213,7 +215,7 @@ export class Declarations {
       const problems = running
         ? problemsOf(running, [...failures, ...known], caller)
         : failureProblems(kind, failures, caller)
-      // The writes of ACL objects are all called updates.
+      // Every write of an ACL object has the op `update`, even if it creates the object.
       const isNew = (change: Change): boolean =>
         kind.resource === 'acl'
         && !catalog.aclOrigins.all().some(one => one.kind === change.kind && one.name === change.name)

@@ -3,7 +3,10 @@ import { errorCode, errorMessage, MusterError } from '../lib/errors.js'
 import type { Change, DeclaredKind, Failure } from './kind.js'
 import { planChanges, together } from './transactions.js'
 
-/** Rejections that no write of an earlier stage can resolve, unlike a link to a policy that is yet to be created. */
+/**
+ * The rejections that would also occur in a real run. Other rejections may disappear once an earlier stage has been
+ * written, for example that of a link to a policy that is yet to be created.
+ */
 const finalRejections = new Set(['ACL_NAME_TAKEN', 'SECRET_FILE'])
 
 export interface DryRun {

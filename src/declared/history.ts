@@ -15,6 +15,7 @@ export function holdIfRetired(
 ): Change {
   const { op, kind, name, id = name } = change
   if (dissent === undefined || op === 'delete' || origins.get(kind as DeclaredType, id) !== undefined) return change
-  // The history lacks what was retired under an earlier release.
+  // The history lacks the objects that were retired under an earlier release. An unconfirmed server therefore holds the
+  // change even if the object is not in the history.
   return dissent.isUnconfirmed || history.has(section, historyHash(change)) ? { ...change, isHeld: true } : change
 }

@@ -6,8 +6,9 @@ import type { Logger } from '../lib/telemetry/index.js'
 import type { DeclaredSection } from '../model/catalog/declared.js'
 
 /**
- * Files may be deleted and copied again, or half written, until none has changed for this long. It exceeds a pause of
- * three seconds by the second that polling can take to notice its end.
+ * How long no file must change before the files count as final. Until then, a deployment may still be deleting, copying
+ * or writing them. This allows for a pause of three seconds in a deployment, plus the second that polling can take to
+ * notice the next change.
  */
 export const quietMs = 4000
 
@@ -37,7 +38,7 @@ export interface Change extends Subject {
   readonly isTakeover?: boolean
   /** The deletion ends only the declaration, and leaves the object to the API. */
   readonly isRelease?: boolean
-  /** It is reported instead of applied, because it may restore something that other servers lack. */
+  /** The change is reported instead of applied, because it may restore something that other servers lack. */
   readonly isHeld?: boolean
 }
 
@@ -48,13 +49,19 @@ export interface Failure extends Subject {
   readonly remedy: string
 }
 
-/** The servers that have not failed and lack this server's files. What was retired does not return while they do. */
+/**
+ * The servers that have not failed and lack this server's files. While there are such servers, retired objects are not
+ * created again.
+ */
 export interface Dissent {
   readonly servers: readonly string[]
   readonly digests: readonly string[]
-  /** Whether one of them declares something else, or has removed everything, as opposed to never having had files. */
+  /**
+   * Whether one of these servers declares something else, or has removed all its declarations. False if none of them
+   * ever had such files.
+   */
   readonly isConflict: boolean
-  /** Whether this server has been in conflict ever since it started, as one from an old image is. */
+  /** Whether this server has been in conflict ever since it started, for example because it runs from an old image. */
   readonly isUnconfirmed: boolean
 }
 
@@ -67,7 +74,7 @@ export interface DeclaredKind {
   readonly resource: 'acl' | 'key' | 'query' | 'node'
   /** The leader applies its own files at once, whatever the other servers declare. */
   readonly followsLeader?: true
-  /** What follows if the servers' files differ, unless it is that changes wait. */
+  /** For messages: what happens while the files of the servers differ. Omit it if changes simply wait. */
   readonly effectOfConflict?: string
   /** Accepts the declarations of a load, and resolves once the files that they name have been read. Never rejects. */
   update(load: DeclaredLoad): Promise<void> | void

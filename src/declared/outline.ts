@@ -49,7 +49,7 @@ export function outlineOf(digest: string, sorted: readonly DeclaredEntry[], othe
   return { digest, chunks, chunk, hashes, position, ...(entry && { entry }) }
 }
 
-/** Returns the first entry that not all servers have alike, from the first of the outlines that has it. */
+/** Finds the first entry that differs between the servers, and returns the first outline that has this entry. */
 export function firstDifference<Some extends Outline>(
   own: Some,
   others: readonly Some[],

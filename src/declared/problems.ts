@@ -69,7 +69,10 @@ function distinct(failures: readonly Failure[]): readonly Failure[] {
   )
 }
 
-/** A reload has never failed because of an ACL object, whose secret file may be written afterwards. */
+/**
+ * Converts problems to the diagnostics of a reload. Problems of ACL objects are only warnings and never fail the
+ * reload, because a secret file may be written afterwards.
+ */
 export const diagnosticsOf = ({ followsLeader }: DeclaredKind, problems: readonly Problem[]): readonly Diagnostic[] =>
   problems.map(({ code, at, cause, remedy }) => ({
     severity: followsLeader === true ? 'warning' : problemSeverities[code],

@@ -44,7 +44,7 @@ export class Reconciler {
   #hasSettled = false
   #rejected: readonly Failure[] = []
   #held: readonly Failure[] = []
-  /** Whether this process has been out of conflict once. */
+  /** Whether, at any time since this process started, its files were free of conflicts or the cluster was new. */
   #isConfirmed = false
   #undeclaredSince: number | undefined
   #unwrittenSince: number | undefined
@@ -72,7 +72,7 @@ export class Reconciler {
     this.#log = new ReconcilerLog(this.kind, log, clock)
   }
 
-  /** Whether the declarations have been in the catalog once, as far as they could be written. */
+  /** Whether the declarations have been written at least once, apart from those that could not be written. */
   get hasSettled(): boolean {
     return this.#hasSettled
   }
@@ -115,7 +115,7 @@ export class Reconciler {
     const dissent = this.#dissent(digest)
     const stages = isLeader() ? kind.difference(dissent) : []
     await this.#remember(kind.permissions?.() ?? [])
-    // The digest comes last, because a full store still accepts a deletion.
+    // The digest is published last. A full store would reject that write, but it still accepts the deletions.
     const isComplete = await this.#apply({ stages, dissent, isWriter: isLeader })
     await this.#publish(digest)
     return isComplete
@@ -139,7 +139,8 @@ export class Reconciler {
   async #publish(digest: string): Promise<Agreement> {
     const { catalog, server } = this.#deps
     const { section } = this.kind
-    // Even without a change, the command makes the state current before it is first trusted.
+    // Until the declarations have settled, even an unchanged digest is published. The command brings this server's copy
+    // of the catalog up to date before the digests in it are compared.
     if (digest !== (catalog.digests.get(section, server)?.digest ?? '') || (digest !== '' && !this.#hasSettled))
       await catalog.execute(publishDigest(section, server, digest))
     const agreement = this.#agreement(catalog)
@@ -184,7 +185,8 @@ export class Reconciler {
     if (agreement.isUndeclared && stages.every(stage => stage.length === 0)) this.#hasDeclared = false
     const retiring = stages.flat().flatMap(change => (change.op === 'delete' ? historyHash(change) : []))
     const deadlineOf = this.quiet.deadlines(retiring)
-    // After a reload, this server deletes what the writer would wait with. Locations may differ, and are left to it.
+    // After a requested reload, this server applies the deletions itself, because the writer would wait for its quiet
+    // period. Changes that only record a location are left to the writer, whose files may have other paths.
     const replacesWriter = !agreement.isWriter && this.quiet.isReloaded && retiring.length > 0
     const guarded = (change: Change): Change | [] => {
       if (change.op === 'record' && replacesWriter) return []

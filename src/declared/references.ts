@@ -23,7 +23,7 @@ export function brokenReferences(
   const kind = (['query', 'node'] as const).find(type => sectionOfType[type] === section)
   if (kind === undefined) return []
   let declaredSecrets: ReadonlySet<string> | undefined
-  // A declared token is about to be written, or has a problem of its own.
+  // A declared token does not count as missing: it is about to be written, or it is reported as a problem itself.
   const isMissing = (secret: string): boolean =>
     isTokenInvalid(secret) && !(declaredSecrets ??= secretsOf(load)).has(secret.toLowerCase())
   const known = new Set([load.settings.datacenter, ...datacenters()])

@@ -58,7 +58,10 @@ export class RoundLoop {
     this.#requested.resolve()
   }
 
-  /** Requests a round. Resolves to whether one that started after the call left nothing to do within `ms`. */
+  /**
+   * Requests a round, and waits at most `ms`. Resolves to true if a round that started after this call has left nothing
+   * to do.
+   */
   async settle(ms: number): Promise<boolean> {
     const waiter = deferred<true>()
     this.#waiters.add(waiter)

@@ -19,7 +19,10 @@ import { hashOf } from '../digest.js'
 /** Entries that are read in one turn of the event loop. */
 const sliceSize = 100
 
-/** What was found under a name. `signature` changes with it, and is '' for an error, so that it is tried again. */
+/**
+ * What was found under a name. `signature` changes whenever the file or directory changes. For an error it is '', so
+ * that the name is read again.
+ */
 export type Found = { readonly signature: string; readonly isLink?: boolean } & (
   | { readonly type: 'file'; readonly value: Buffer; readonly hash: bigint; readonly changedAt: number }
   | { readonly type: 'directory'; readonly path: string; readonly listedAt: number }
@@ -49,7 +52,7 @@ export class FileIndex {
     return this.#files === 0
   }
 
-  /** Reads a name again, and of the files below it those whose metadata has changed. */
+  /** Reads a name again. If it is a directory, only the files whose metadata has changed are read. */
   async read(name: string): Promise<void> {
     const gone = new Set([name, ...this.#order.below(name === '' ? '' : `${name}/`)])
     let count = 0

@@ -85,15 +85,16 @@ export class KeyFiles {
   }
 
   /**
-   * Whether the absence of a name proves nothing, because it or the whole source cannot be read. A source that includes
-   * the agent's own files is probably not the intended one.
+   * Whether a name that has no value may nevertheless exist. That is so if the name or a directory above it cannot be
+   * read, or if the source is empty. It is also so if the source includes the agent's own files, because it is then
+   * probably the wrong directory.
    */
   isUnknown(name: string): boolean {
     if (this.isEmpty || this.#hasExcluded || this.errors.has('') || this.errors.has(name)) return true
     return name.includes('/') && this.errors.size > 0 && this.isUnknown(name.slice(0, name.lastIndexOf('/')))
   }
 
-  /** Whether a value came from the file of the agent that a name leads to. */
+  /** Whether `name` leads to one of the agent's own files, and `value` came from that file. */
   isExcludedValue(name: string, value: Buffer): boolean {
     const { privateFiles, path: root } = this.source
     return this.#hasExcluded && privateFiles?.isOriginOf(value, path.join(root, name), name) === true
@@ -123,8 +124,8 @@ export class KeyFiles {
     do {
       await nextTurn()
       while (remainingMs() > 0) await pause(clock, remainingMs())
-      // Reading a part of a source that has failed as a whole could not tell whether it has recovered.
-      // The target of a link changes without an event for the link.
+      // If the whole source has failed, only reading all of it shows whether it has recovered. Links are always read
+      // again, because a change to the target of a link causes no event for the link.
       const { errors, links } = this.#index
       const names = errors.has('') ? [''] : new Set([...this.#changed, ...links, ...errors.keys()])
       this.#changed.clear()

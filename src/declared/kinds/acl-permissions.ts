@@ -44,7 +44,10 @@ export const scopedPermissions = (holder: Holder, one: Scoped): readonly bigint[
     permission(holder, 'identity', scopedName(one), ...scope),
   )
 
-/** The part of an object that can be replaced, but not reduced. A secret is the same under any token's name. */
+/**
+ * Hashes the part of an object that can only be replaced as a whole. The hash of a secret does not include the token's
+ * name, so it stays the same when the secret moves to another token.
+ */
 export function contentOf(object: AclObject): bigint {
   switch (object.kind) {
     case 'token':

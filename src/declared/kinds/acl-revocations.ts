@@ -26,7 +26,7 @@ export interface RevocationFacts extends Pick<Dissent, 'isConflict' | 'isUnconfi
   readonly stored: ReadonlyMap<string, AclObject>
   /** Whether the catalog has had a permission, and does not have it now. */
   readonly isRevoked: (permission: bigint) => boolean
-  /** Whether this server's files have had the content that an object has in the catalog. */
+  /** Whether this server's files declare, or earlier declared, the content that the object has in the catalog. */
   readonly hasDeclared: (stored: AclObject) => boolean
   /** Returns the rules of any policy in the catalog. */
   readonly rulesOf: (name: string) => string | undefined
@@ -35,8 +35,8 @@ export interface RevocationFacts extends Pick<Dissent, 'isConflict' | 'isUnconfi
 
 /**
  * Returns what the catalog should contain while other servers have other files: the leader's declarations without the
- * permissions that were revoked. An object that needs no reduction is returned as it is, and so is a stored one that
- * must stay.
+ * permissions that were revoked. A declared object without such permissions is returned unchanged. A stored object that
+ * must stay is also returned unchanged.
  * @param declared in dependency order
  */
 export function withoutRevoked(declared: readonly AclObject[], facts: RevocationFacts): readonly AclObject[] {
@@ -70,7 +70,10 @@ class Reduction {
     this.#results.set(nameKey(object.kind, object.name), sameData(reduced, object) ? object : reduced)
   }
 
-  /** To delete what only denies would restore permissions. */
+  /**
+   * Handles a stored object that is no longer declared. During a conflict, an object that only denies access stays,
+   * because deleting it would restore permissions.
+   */
   remove(stored: AclObject): void {
     const key = nameKey(stored.kind, stored.name)
     if (!this.#results.has(key))
@@ -107,10 +110,12 @@ class Reduction {
   #token(token: TokenWithSecret, stored: TokenWithSecret | undefined): TokenWithSecret | undefined {
     const { isRevoked, hasDeclared, isUnconfirmed } = this.#facts
     const isInUse = (): boolean => [...this.#facts.stored.values()].some(one => contentOf(one) === contentOf(token))
-    // The history lacks what was revoked under an earlier release.
+    // The history lacks the secrets that were revoked under an earlier release, so an unconfirmed server does not
+    // create a token with a secret that is not in use.
     if (stored === undefined && isUnconfirmed && !isInUse()) return undefined
     const isSecretRevoked = isRevoked(contentOf(token))
-    // Files that never had the stored secret do not revoke it.
+    // If the declared secret was revoked, the token must be absent. The exception is a stored token whose secret these
+    // files never declared: it stays, with the stored secret.
     if (isSecretRevoked && (stored === undefined || hasDeclared(stored))) return undefined
     return {
       ...this.#holder(token, stored),
@@ -140,7 +145,10 @@ class Reduction {
     }
   }
 
-  /** A link to what only denies revokes permissions, and its removal restores them. */
+  /**
+   * Returns the links that a token or role may have. For a policy or role that only denies access, the rule is
+   * reversed: adding the link revokes permissions, and removing the link restores them.
+   */
   #links(
     holder: Holder,
     kind: 'policy' | 'role',

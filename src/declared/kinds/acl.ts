@@ -18,8 +18,8 @@ import { readJoinTokenFile, readSecretFile } from './secret-file.js'
 const leaderCatchUpMs = 10_000
 
 /**
- * `acl.declared`. The leader's files apply at once, so that a revocation is not held up. Only what was revoked before
- * waits for the other servers.
+ * `acl.declared`. The leader's files apply at once, so that a revocation is not held up. If the files grant a
+ * permission that was revoked earlier, that permission waits until the other servers have the same files.
  */
 export class DeclaredAcls implements DeclaredKind {
   readonly section = 'acl.declared'
@@ -32,9 +32,12 @@ export class DeclaredAcls implements DeclaredKind {
   #entries: readonly DeclaredAccessEntry[] = []
   #changedAt = 0
   #defaultPolicy: DefaultPolicy = 'deny'
-  /** The contents of the objects in the files, and those in the catalog that the files have had. */
+  /** The content hashes of the declared objects, and of the stored objects that these files declared earlier. */
   #contents: ReadonlySet<bigint> = new Set()
-  /** The permissions in the files by digest, and in earlier files whose digest a server still has. */
+  /**
+   * The permissions in each version of this server's files, by digest. An earlier version is retained while any server
+   * still publishes its digest.
+   */
   readonly #releases = new Map<string, ReadonlySet<bigint>>()
   readonly #policyPermissions = new WeakMap<Policy, readonly bigint[]>()
 
@@ -155,7 +158,8 @@ export class DeclaredAcls implements DeclaredKind {
   #facts(dissent: Dissent): RevocationFacts {
     const { history, policies } = this.#deps.catalog
     const present = new Set(this.permissions())
-    // An object that moves to another file is deleted in between, although no other server lacks it.
+    // An object that moves to another file may be deleted in between, and then looks revoked. A permission therefore
+    // counts as revoked only if the files of another server may lack it.
     const isLacked = (permission: bigint): boolean =>
       dissent.digests.some(digest => this.#releases.get(digest)?.has(permission) !== true)
     return {

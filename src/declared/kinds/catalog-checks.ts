@@ -1,6 +1,9 @@
 import type { DeclaredKind, DeclaredLoad, KindDeps } from '../kind.js'
 
-/** `external_nodes`. It declares no objects, but a leader without it would silently stop running checks. */
+/**
+ * `external_nodes`. This setting declares no objects. The servers compare it all the same, because a new leader that
+ * lacks it would silently stop running checks.
+ */
 export class CatalogChecksSetting implements DeclaredKind {
   readonly section = 'external_nodes'
   readonly noun = 'a check'

@@ -224,7 +224,7 @@ export class DeclaredKeys implements DeclaredKind {
     return exact === undefined ? prefixes : [exact, ...prefixes]
   }
 
-  /** Returns `unknown` for a key that files which cannot be read may declare. */
+  /** Returns `unknown` if the key may be declared by a file that cannot be read. */
   #changeOf(key: string): Change | 'unknown' | undefined {
     const { catalog } = this.#deps
     const [entry, other] = this.#entriesOf(key)
@@ -260,7 +260,8 @@ export class DeclaredKeys implements DeclaredKind {
     const candidates = this.#candidatesOf(key)
     const nameIn = (entry: Entry): string => key.slice(nameOf(entry).length)
     const stored = kv.get(key)?.value
-    // An earlier release may have published a secret, or a file may have become one.
+    // The stored value may be a secret of the agent: an earlier release may have published it, or its file may have
+    // become a secret since. Such a key is deleted even if its files cannot be read.
     const isLeaked =
       stored !== undefined
       && (this.#privateFiles?.hasSecret(stored) === true

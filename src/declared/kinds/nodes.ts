@@ -62,7 +62,10 @@ export class DeclaredNodes implements DeclaredKind {
     this.#deps = deps
   }
 
-  /** The checks in this server's files by version, and those that the catalog still had when the files changed. */
+  /**
+   * The definitions of the checks in this server's files, by version. Includes the previous definitions that the
+   * catalog still referred to when the files changed.
+   */
   get definitions(): ReadonlyMap<string, CheckDefinition> {
     return this.#definitions
   }
