@@ -77,7 +77,8 @@ function choiceToDemote(
   if (diagnostic.severity === 'warning') return undefined
   const choice = choices.get(contribution.file)
   if (choice?.content === undefined) return choice
-  // New settings do not take a file's services away at a restart either.
+  // In a conflict with new settings, the content that the previous process applied also counts as running. A file
+  // therefore retains its services after a restart, just as after a reload.
   const isRunning =
     choice.content === choice.file.running || (kind === 'settings' && choice.file.isStored(choice.content.text))
   return isRunning && kind !== 'duplicate' ? undefined : choice

@@ -21,7 +21,10 @@ export const entryKey = ({ list, id }: Pick<Entry, 'list' | 'id'>): string => `$
 
 const watchId = ({ written }: DeclaredWatch): string => JSON.stringify(written)
 
-/** Whether `all` has a version of an entry. For a watch, that is also one of the same type in the same file. */
+/**
+ * Whether `all` has a version of an entry. Watches have no ID, so any watch of the same type in the same file counts as
+ * a version.
+ */
 export function declares(all: DeclaredEntries, { list, id, declared }: Entry): boolean {
   if (list !== 'watches') return all[list].has(id)
   const { written, origin } = declared as DeclaredWatch

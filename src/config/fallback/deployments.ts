@@ -27,7 +27,10 @@ export class Deployments {
     }
   }
 
-  /** Only a file's first change counts, so that one which a program rewrites every second delays nothing. */
+  /**
+   * Only the first change of each file prolongs a deployment. Otherwise, a file that a program rewrites every second
+   * would prevent the deployment from ending.
+   */
   recordChange(path: string, now: number): void {
     if (now < this.#current.endsAt && this.#current.changed.has(path)) return
     this.record(now)

@@ -54,7 +54,10 @@ export class FileSet {
     return this.#files
   }
 
-  /** The files that have disappeared, by path. One that returns before {@link forget} has its last good content. */
+  /**
+   * The files that have disappeared, by path. If a file returns before {@link forget} is called, it still has its last
+   * good content.
+   */
   get deleted(): ReadonlyMap<string, TrackedFile> {
     return this.#deleted
   }
@@ -95,9 +98,9 @@ export class FileSet {
   }
 
   /**
-   * Rereads the files whose metadata changed, or only those in `changed` if nothing else can be affected. A missing
-   * directory keeps its files. So does one that was replaced by an empty directory, unless `timing` is `at once`.
-   * Returns warnings for skipped file names.
+   * Rereads the files whose metadata changed, or only those in `changed` if nothing else can be affected. If a
+   * directory is missing, its previous files are retained. They are also retained if it was replaced by an empty
+   * directory, unless `timing` is `at once`. Returns warnings for skipped file names.
    */
   refresh(changed: ReadonlySet<string> | undefined, timing: LoadTiming): readonly Diagnostic[] {
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))

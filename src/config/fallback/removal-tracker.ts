@@ -35,8 +35,9 @@ export interface RemovalInput {
 const previewEvent: DeploymentEvent = { endsAt: Infinity }
 
 /**
- * Decides when entries that have left the files stop running. Those of a deleted file run until its deployment ends.
- * All run for as long as a file that the same deployment made invalid stays so, since they may have moved there.
+ * Decides when entries that were removed from the files stop running. The entries of a deleted file run until the
+ * deployment ends. If the same deployment made a file invalid, all removed entries run for as long as that file is
+ * invalid, since they may have moved into it.
  */
 export class RemovalTracker {
   readonly #files: FileSet
@@ -99,7 +100,8 @@ export class RemovalTracker {
           ? previousEntries(input)
           : []
     const all = new Map(before.removals.map(removal => [entryKey(removal), removal]))
-    // A file that is deleted and copied again at once looks edited, while others are still missing.
+    // While any file is missing, removals from edited files are delayed too. A deployment may be replacing all files,
+    // and a file that is deleted and copied again at once looks edited.
     const state = deleted.size > 0 ? 'delayed' : 'new'
     for (const entry of removed) {
       if (!all.has(entryKey(entry))) all.set(entryKey(entry), { ...entry, state, event: record(), heldBy: [] })

@@ -11,7 +11,10 @@ export interface Removal extends Entry {
   /** The content of its file that last declared it. */
   readonly text: string
   readonly event: DeploymentEvent
-  /** The entry runs until this is `applied`: `delayed` until the event ends, `held` while `heldBy` has files. */
+  /**
+   * The entry runs until the state is `applied`. The state is `held` while `heldBy` lists any invalid file, and
+   * `delayed` while the removal waits for its event to end.
+   */
   readonly state: 'new' | 'delayed' | 'held' | 'applied'
   readonly heldBy: readonly string[]
 }
@@ -63,7 +66,8 @@ function advance(
   for (const [path, { content }] of isRecent ? justBroken : [])
     if (isRunning(removal) || (content !== undefined && mayDeclare(content, removal))) heldBy.add(path)
   if (heldBy.size > 0) return { ...removal, state: 'held', heldBy: [...heldBy] }
-  // The correction is a deployment too, and may not be complete yet.
+  // The files that held this removal are no longer invalid. Their correction is a deployment too and may not be
+  // complete yet, so the removal is delayed once more.
   if (removal.state === 'held' && mayDelay) return { ...removal, state: 'delayed', heldBy: [], event: record() }
   const isDelayed = removal.state === 'delayed' && isRecent && mayDelay
   return { ...removal, state: isDelayed ? 'delayed' : 'applied', heldBy: [] }
@@ -79,7 +83,10 @@ function isReplaced(entry: Entry, { declared, checkFile }: RemovalContext['combi
   return declares(declared, entry) || checks.some(({ id }) => checkFile(id) !== undefined)
 }
 
-/** Decides whether an entry returns whose removal was applied before the file broke. */
+/**
+ * Whether an invalid file may declare an entry. If so, the entry runs again even though its removal was applied before
+ * the file became invalid.
+ */
 function mayDeclare({ text, diagnostics }: ConfigContent, { list, id, declared }: Entry): boolean {
   const name = list === 'objects' ? (declared as DeclaredObject).definition.name : id
   return text.includes(`"${name}"`) || text.includes(`'${name}'`) || diagnostics[0]?.code === 'unreadable'

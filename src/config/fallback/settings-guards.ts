@@ -16,7 +16,8 @@ export const hasInvalidSettings = ({ invalidParts }: ConfigContent): boolean =>
 export function mayHideSettings({ file: { candidate }, content }: VersionChoice): boolean {
   if (content === candidate) return false
   if (candidate.parsed) return hasInvalidSettings(candidate)
-  // The last good version replaces the file, unless the file visibly has a security block.
+  // The file cannot be parsed. Its last good version, if there is one, can stand in for it, unless the new text appears
+  // to contain a security setting.
   return content === undefined || /\b(acl|encrypt|tls|join_token_file)["']?\s*[:={]/i.test(candidate.text)
 }
 
