@@ -20,7 +20,7 @@ interface DeclaredTemplatesDeps {
   readonly agent: Agent
   readonly api: () => Pick<HttpServer, 'get' | 'addresses'>
   readonly tokens: Pick<AgentTokens, 'default' | 'onSet'>
-  /** The files stay as they are while this lasts. */
+  /** While a change of cluster is in progress, the rendered files are not updated. */
   readonly clusterChange: ClusterChange | undefined
   readonly clock: Clock
   readonly lastGood: LastGoodStore

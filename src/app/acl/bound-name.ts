@@ -5,8 +5,8 @@ import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 
 /*
- * The node name to which the agent token is bound. The agent could not register under another, so it retains that name
- * when the host name changes. With another agent token, the file no longer applies.
+ * Persists the node name to which the agent token is bound. That token cannot register any other node, so the agent
+ * retains the name when the host name changes. The file is ignored once the agent has another token.
  */
 
 const fileIn = (dataDir: string): string => path.join(dataDir, 'bound-name.json')

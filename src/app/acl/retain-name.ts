@@ -32,7 +32,7 @@ export function retainName(deps: RetainNameDeps, role: Role): { close(): void } 
     if (role.callers === undefined || dataDir === '' || enrollment !== 'none') return
     let checked = ''
     for (let delayMs = checkIntervalMs; !closed.aborted; await pause(clock, delayMs, closed)) {
-      // Without a server, the failure to resolve the token would be cached for the requests that carry it.
+      // Wait for a leader. An earlier lookup would fail, and the cached failure would affect requests with this token.
       if (role.membership.leader() === '') continue
       const token = tokens.agent
       try {
@@ -58,7 +58,8 @@ async function check(deps: RetainNameDeps, { callers, catalog }: Role, token: st
     persistBoundName(settings.dataDir, token, settings.nodeName)
     return
   }
-  // The tokens of `muster init` are this server's own, unless its file was copied from another member.
+  // `muster init` bound its tokens to this server, so another name means that the host was renamed. The exception is a
+  // name that belongs to another member, from which the file was then copied.
   const isOtherMachine = catalog.members.named(binding.node).some(({ info }) => info.id !== nodeId)
   const isRenamed = settings.server && settings.hostName !== '' && initFileIn(load) !== undefined && !isOtherMachine
   if (!isRenamed || readBoundName(settings.dataDir, token) !== undefined) return

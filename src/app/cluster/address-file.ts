@@ -4,11 +4,14 @@ import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
 import { replaceFileSync } from '../../lib/fs/durable-files.js'
 import { tryReadFile } from '../../lib/fs/try-read-file.js'
 
-/** Has the advertised address, once the machine has had it. 0.4.0 reads it too. */
+/** Stores the advertised address once it has been seen on an interface of this machine. 0.4.0 reads this file too. */
 const addressFile = (dataDir: string): string => path.join(dataDir, 'local-address')
 const choiceFile = (dataDir: string): string => path.join(dataDir, 'local-interface.json')
 
-/** Stands for the address that an agent of 0.4.0 may have left for a container bridge's. */
+/**
+ * The placeholder for a previous address that was not recorded. An agent of 0.4.0 recorded only its current address,
+ * and may have moved from the right address to that of a container bridge.
+ */
 export const unknownAddress: NamedAddress = { name: '', address: '' }
 
 /** Returns the address of this machine that the agent last advertised. */

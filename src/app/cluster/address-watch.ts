@@ -21,8 +21,8 @@ export interface AddressWatchDeps {
   /** Returns the local address from which the other agents are reached, if any is. */
   readonly sourceAddress: () => Promise<string | undefined>
   /**
-   * Outlives the restart. An agent that has changed its address may have had to take a second choice, so it chooses
-   * again whenever the machine's addresses change.
+   * Survives a restart within the process. An agent that has changed its address may have had to accept a less suitable
+   * address, so it chooses again whenever the machine's addresses change.
    */
   readonly history: { hasChangedAddress: boolean }
   /** Restarts the agent within the process. */
@@ -47,7 +47,10 @@ export class AddressWatch {
   #choice: AddressChoice | undefined
   readonly #local = new Set<string>()
   #lost: readonly string[] = []
-  /** In monotonic ms. A loss that the first poll finds has no grace. */
+  /**
+   * When a poll last found no address missing, in monotonic ms. An address that is already missing at the first poll
+   * therefore gets no grace period.
+   */
   #completeAt = -Infinity
   /** The machine's addresses when the agent last chose. */
   #chosenFrom: readonly string[] = []
@@ -162,7 +165,10 @@ export class AddressWatch {
     if (this.#lost.length > 0 || previous !== undefined) this.#tryPeersAt = -Infinity
   }
 
-  /** Any other interface may be a container bridge, so its address counts only if the peers are reached from it. */
+  /**
+   * Moves to the local address from which the peers are reached. An address on another interface is accepted only after
+   * this test, because that interface may be a container bridge.
+   */
   async #tryPeers(present: readonly NamedAddress[]): Promise<void> {
     const { preview, sourceAddress, clock } = this.#deps
     this.#tryPeersAt = Infinity
@@ -170,14 +176,17 @@ export class AddressWatch {
     const reaching = present.find(({ address }) => address === source)
     const { current, previous } = this.#choice ?? {}
     if (this.#isClosed || (this.#lost.length === 0 && previous === undefined)) return
-    // The routes may follow the address, and the servers may be down for now.
+    // If no peer was reached, retry later: routes can appear after their address, and the servers may be down for now.
     if (reaching === undefined) this.#tryPeersAt = Math.min(this.#tryPeersAt, clock.monotonic() + retryMs)
     else if (reaching.address !== current?.address)
       this.#moveTo(preview(this.#choiceWith(reaching)), present, ({ address }) => address === source)
     else if (previous?.address === unknownAddress.address) this.#persist({ current, previous: undefined })
   }
 
-  /** Restarts if that gives other addresses, unless a literal setting still needs a lost one. */
+  /**
+   * Restarts the agent if the `next` settings have other cluster addresses. Does nothing if they still need a lost
+   * address, which happens when a setting names that address literally.
+   */
   #moveTo(
     next: AddressSettings | undefined,
     present: readonly NamedAddress[],

@@ -132,7 +132,8 @@ function openClients(
     return client
   }
   return {
-    // Servers compare the ID of their etcd cluster instead, because they call each other before they have a catalog.
+    // Calls between servers have no guard, because servers call each other before they have a catalog. They compare the
+    // ID of their etcd cluster instead.
     client: open('servers', isServer ? undefined : guard),
     remote: open('remote-servers', wanGuard),
     agentRpc: open('agents', guard),

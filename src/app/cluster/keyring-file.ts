@@ -49,8 +49,9 @@ export function removeForeignKeyring(settings: Settings, key: string): void {
 }
 
 /**
- * Adds to failures that concern encryption that the keyring file overrides `encrypt`, because correcting the setting
- * then has no effect. The override alone is no problem: it is normal after a key rotation.
+ * If a failure concerns encryption and the keyring file overrides `encrypt`, adds a failure that reports the override,
+ * because correcting the setting would have no effect. The override alone is not reported: it is normal after a key
+ * rotation.
  */
 export function withKeyringOverride(failures: readonly JoinFailure[], deps: KeyringDeps): readonly JoinFailure[] {
   const { settings, identities } = deps

@@ -36,8 +36,9 @@ export function takeNewNodeId(deps: NewNodeIdDeps): (reason: string) => void {
 }
 
 /**
- * Discards what a clone has from its original, and returns its new node ID with what was moved aside. The ID is written
- * last, so that the agent is still found to be a clone after a crash or a failed write.
+ * Discards the state that a clone has inherited from its original. Returns the new node ID, and how many registrations
+ * were moved to which file. The ID is written last, so that the agent is still found to be a clone after a crash or a
+ * failed write.
  */
 export async function replaceIdentity(
   dataDir: string,

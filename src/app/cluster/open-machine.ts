@@ -55,7 +55,10 @@ const runningAddresses = (): readonly NamedAddress[] =>
 
 const maxPeers = 5
 
-/** A single server has only its client agents to try. For one without any, the default route decides. */
+/**
+ * Returns the local address from which this agent reaches its peers. The peers of a single server are its client
+ * agents. If there are no peers, returns the address of the interface with the default route.
+ */
 async function addressTowardPeers(membership: Membership | undefined, self: string): Promise<string | undefined> {
   if (membership === undefined) return undefined
   const servers = membership.servers().map(({ name, address, ports }) => ({ name, address, port: ports.lan }))

@@ -68,8 +68,8 @@ export class ServerClusterId {
   }
 
   /**
-   * Such a server stores no ID while it is alone. The package starts one, so every cluster that is built from the same
-   * machine image would otherwise have the same ID.
+   * An unconfigured server stores no ID while it is alone. Installing the package starts such a server, so its ID would
+   * end up in machine images, and all clusters built from one image would share it.
    */
   get #isUnconfigured(): boolean {
     return this.#deps.settings.hasNoRole || this.#deps.settings.dev

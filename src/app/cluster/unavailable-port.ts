@@ -36,7 +36,11 @@ export async function unavailablePort(
   return undefined
 }
 
-/** A wildcard cannot be tried while the agent listens on one of its addresses. Link-local ones need an interface. */
+/**
+ * Returns the addresses on which to test a port. A wildcard cannot be bound while the agent listens on one of its
+ * addresses, so the machine's IPv4 addresses are tested instead. IPv6 is skipped, because a link-local address needs an
+ * interface.
+ */
 const addressesOf = (bind: string): readonly string[] =>
   isWildcard(bind)
     ? machineInterfaces().flatMap(({ address, isIdle }) => (isIPv6(address) || isIdle === true ? [] : address))

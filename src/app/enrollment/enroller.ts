@@ -79,8 +79,8 @@ export class Enroller {
   }
 
   /**
-   * Enrolls at the operator's request, and resolves with whether the agent will restart. One that is enrolled in that
-   * cluster and role already stays as it is.
+   * Enrolls at the operator's request, and resolves with whether the agent will restart. Does nothing if the agent
+   * already has a working enrollment in the token's cluster and role.
    */
   readonly enroll = (text: string, addresses: readonly string[]): Promise<boolean> =>
     this.#attempts.add(async () => {
@@ -89,7 +89,8 @@ export class Enroller {
       await assertAddresses(addresses)
       if (this.#hasEnrolled) return true
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
-      // A server without a catalog may have been removed, or may still be joining with its present secrets.
+      // An enrolled server without a catalog may have been removed, so it enrolls again. It reuses its secrets, because
+      // it may also still be joining with them.
       const isCutOffServer = isEnrolled && settings.server && !this.#role.catalog.loaded
       const isRenamed = newName(settings) !== undefined
       if (isEnrolled && !isCutOffServer && !isRenamed && !(await this.#areTokensUnknown())) return false
@@ -138,7 +139,7 @@ export class Enroller {
       throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint })
     }
     const token = readTokenFile(joinTokenFile)
-    // With the same secrets, a snapshot that has this agent's earlier tokens can still be restored.
+    // The agent reuses its secrets, so that they still work after the restore of a snapshot with its earlier tokens.
     const secrets = isOwn && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
     await this.#enroll(token, this.#configured, secrets)
   }
@@ -208,7 +209,10 @@ export class Enroller {
     return this.#deps.identities.agent.keyring?.keys.some(key => key.servers.publicKey === ca) === true
   }
 
-  /** False without a definite response. A client agent that knows a leader has had its last heartbeat accepted. */
+  /**
+   * True only if the servers definitely do not know the agent token. A client agent that knows a leader skips the
+   * lookup, because a server has accepted its last heartbeat.
+   */
   async #areTokensUnknown(): Promise<boolean> {
     const { settings, tokens } = this.#deps
     const { catalog, membership, callers } = this.#role

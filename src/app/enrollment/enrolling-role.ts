@@ -10,8 +10,8 @@ export interface EnrollingRole extends AgentRole {
 const waiting: JoinFailure = { reason: 'it is contacting the servers', hint: undefined }
 
 /**
- * Lets an agent of any role enroll. One that must enroll first runs its checks and reports why it waits, but it has no
- * key, so it takes no part in a cluster.
+ * Lets an agent of any role enroll. While its enrollment is pending, the agent runs its checks and reports why it
+ * waits. It has no encryption key yet, so it takes no part in a cluster.
  */
 export function withEnrollment(role: AgentRole, deps: EnrollerDeps): EnrollingRole {
   const enroller = new Enroller(deps, role)

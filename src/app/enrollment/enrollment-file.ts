@@ -65,7 +65,7 @@ export function pendingEnrollment(dataDir: string, node: string, ca: string): Pe
     if (saved.text('node') === node && saved.text('ca') === ca)
       return { node, ca, secrets: readAgentSecrets(saved.object('secrets')), nodeId: saved.optionalText('nodeId') }
   } catch {
-    // There is none to repeat.
+    // There is no previous request to repeat.
   }
   return {
     node,

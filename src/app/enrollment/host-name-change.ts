@@ -7,9 +7,9 @@ import type { RoleDeps } from '../roles/role.js'
 import { readEnrollment, updateEnrollment } from './enrollment-file.js'
 
 /*
- * An enrolled machine with a new host name was either renamed or cloned. With `join_token_file`, it first tries to
- * enroll under that name. If that fails, it goes on trying while it uses the enrollment that it has, unless the servers
- * find the original.
+ * /* An enrolled machine with a new host name was either renamed or cloned. With `join_token_file`, it first tries to
+ * enroll under the new name. If that fails, it runs with its previous enrollment and continues to try. It gives up the
+ * previous enrollment if the servers report that the original machine is running.
  */
 
 interface RenameDeps extends Pick<RoleDeps, 'settings' | 'log'> {
@@ -39,7 +39,8 @@ export function giveUpCopiedEnrollment(deps: RenameDeps): (reason: string) => vo
   const { settings, log } = deps
   let isDone = !hasOtherHostName(settings)
   return reason => {
-    // The machine that has enrolled from this address is the original, whose node a clone has taken while it was off.
+    // If the enrollment was made from this address, this machine is the original and retains it. The other agent is
+    // then a clone that took over the node while this machine was off.
     if (isDone || readEnrollment(settings.dataDir)?.address === settings.advertiseAddr) return
     const names = { node: settings.nodeName, host: settings.hostName }
     log.child('cluster').warn('this machine is a clone; giving up the enrollment of its original', { ...names, reason })

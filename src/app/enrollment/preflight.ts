@@ -81,7 +81,7 @@ export function settingsWith(enrollment: AgentEnrollment, config: Pick<StartConf
   throw unfit(`the configuration is not valid for ${roleOf(enrollment)}: ${message}`, hint)
 }
 
-/** They would take precedence over those of the enrollment. */
+/** Rejects an agent that has another key or other tokens, which would override those of the enrollment. */
 function assertNoOtherCredentials(token: JoinString, next: Settings, { key, secrets }: AgentEnrollment): void {
   const { encrypt } = next.encryption
   if (encrypt !== key && (encrypt === '' || readEncryptionKey(encrypt).servers.publicKey !== token.ca))

@@ -74,7 +74,10 @@ const hasTarget = ({ definition }: Check): boolean =>
   !['', 'ttl'].includes(impliedType(key => key in definition))
   || ['UDP', 'OSService', 'TLS'].some(key => key in definition)
 
-/** The nodes that files once declared, and that have a check which nothing runs and no client has written since. */
+/**
+ * Returns the nodes that are no longer declared and have a frozen check. A check is frozen if nothing runs it, and no
+ * client has updated it since the declaration was removed.
+ */
 export const abandonedNodes = (catalog: CatalogReads): readonly string[] =>
   [...catalog.nodes.all()].flatMap(({ node, id }) => {
     if (id === '' || catalog.members.get(id) !== undefined || isDeclaredNode(catalog, node)) return []

@@ -76,7 +76,8 @@ export class ExternalChecks {
     const { catalog, definitions, otherLeader } = this.#deps
     if (definitions().size === 0 && this.#running.length === 0) return []
     const leader = otherLeader()
-    // A leader of an earlier release does not mark the checks. It has no digest, unless a downgrade left one behind.
+    // A leader of an earlier release neither runs the checks nor marks them as not checked. Such a leader normally has
+    // no digest, but a downgrade can leave a digest behind, so its version is tested too.
     const runsNone =
       leader !== undefined
       && (predatesDeclarations(leader.build) || catalog.digests.get('nodes', leader.id) === undefined)

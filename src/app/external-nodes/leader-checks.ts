@@ -190,7 +190,10 @@ export class LeaderChecks {
     if (this.#isDue(check)) this.loop.request()
   }
 
-  /** Only a new output that replaces another result waits for `check_update_interval`. */
+  /**
+   * Whether the latest result must be written now. If only the output differs between two results of a check, the write
+   * waits for `check_update_interval`. Any other change is due at once.
+   */
   #isDue({ assigned: { node, id }, latest, writtenAt }: RunningCheck): boolean {
     const { catalog, clock, settings } = this.#deps
     const stored = catalog.checks.get(node, id)
@@ -234,7 +237,7 @@ export class LeaderChecks {
     }
   }
 
-  /** Returns a check that is no longer current once it has been stopped, or this server has been deposed. */
+  /** Wraps a check so that its `isCurrent` is false once the check is stopped or this server loses leadership. */
   #fenced(check: RunningCheck): AssignedCheck {
     const { assigned } = check
     const isRunning = (): boolean => this.#deps.isLeader() && this.#running.get(keyOf(assigned)) === check

@@ -65,7 +65,7 @@ export function validSettings({ settings, diagnostics }: ConfigLoad): Settings {
 
 type SettingTest = (settings: Settings) => boolean
 
-/** What the file of `muster init` must be the only one to set. */
+/** The settings that only the file of `muster init` may set. */
 const secrets: Readonly<Record<string, SettingTest>> = {
   'encrypt': ({ encryption }) => encryption.encrypt !== '',
   'acl.tokens.master': ({ acl }) => acl.tokens.initialManagement !== '',
@@ -74,7 +74,7 @@ const secrets: Readonly<Record<string, SettingTest>> = {
   'acl.tokens.dns': ({ acl }) => acl.tokens.dns !== '',
 }
 
-/** What it sets too, so that other files may only agree. */
+/** The other settings in the file of `muster init`. Other files may set them only to the same values. */
 const protections: Readonly<Record<string, SettingTest>> = {
   'acl.enabled': ({ acl }) => acl.enabled,
   'acl.default_policy': ({ acl }) => acl.defaultPolicy === 'deny',
@@ -90,7 +90,7 @@ const contradictions: Readonly<Record<string, SettingTest>> = {
   'primary_datacenter': isSecondary,
   'encrypt_verify_incoming': ({ encryption }) => !encryption.encryptVerifyIncoming,
   'encrypt_verify_outgoing': ({ encryption }) => !encryption.encryptVerifyOutgoing,
-  // The command would not find the agent after its restart.
+  // With a random HTTP port, `muster init` would not find the agent after the restart.
   'ports.http': ({ ports }) => ports.http === 0,
 }
 
@@ -119,7 +119,10 @@ export function assertNoConflict(load: ConfigLoad, ownFile: string | undefined):
 /** The settings that the file changes, also indirectly. */
 const changedByInit = /^(?:acl\.|encrypt|server$|bootstrap|bind_addr|advertise_addr|serf_[lw]an$|ui_config\.)/
 
-/** The restart would apply such a setting too, and the agent might then fail or lose sight of its data. */
+/**
+ * Throws if a changed setting is waiting for a restart. The restart of `muster init` would apply that change too, and
+ * the agent might then fail or no longer find its data.
+ */
 export function assertNoPendingRestart(running: Settings, next: Settings): void {
   const { needsRestart } = settingsDifference(running, next, () => undefined)
   const keys = needsRestart.map(({ key }) => key).filter(key => !changedByInit.test(key))

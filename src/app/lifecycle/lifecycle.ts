@@ -20,7 +20,7 @@ interface StopRequest {
 const leaveTimeoutMs = 15_000
 /** How long to wait for a server to acknowledge a restart. The agent serves requests meanwhile. */
 const announceTimeoutMs = 8000
-/** The same after a change of address, which may have broken every connection. */
+/** Replaces `announceTimeoutMs` after a change of address, which may have broken every connection. */
 const readdressTimeoutMs = 1000
 
 /**

@@ -224,7 +224,8 @@ async function untilStopped(daemon: Daemon, logs: LogHub, lifecycle: Lifecycle):
   if (reason === 'left') await drain(daemon.agent.settings.leaveDrainTime, log, lifecycle.forced.signal)
   await daemon.close()
   log.info('stopped')
-  // Any program can send a signal. A service manager knows whether it did, and otherwise restarts the agent.
+  // Any program can send a signal, so a supervised agent exits with 1. The service manager then restarts the agent,
+  // unless it has sent the signal itself.
   if (lifecycle.isStoppedBySignal && process.env.MUSTER_SUPERVISED === '1') return 1
   return (reason === 'left' || lifecycle.isStoppedOnCommand) && !lifecycle.forced.signal.aborted ? 0 : 1
 }

@@ -16,12 +16,15 @@ type ExclusionDeps = Pick<RoleDeps, 'clock' | 'log'> & { readonly catalog: Catal
 const retryDelayMs = 1000
 
 /**
- * Applies `mirror.kv_exclude`. Mirroring a prefix again overwrites its keys, so a leader whose files merely lack the
- * prefix does not do that.
+ * Applies `mirror.kv_exclude`. Mirroring a prefix again overwrites its keys, so it is not enough that the leader's
+ * files lack the prefix. The leader must have seen the prefix being removed from them, or be the only server.
  */
 export class MirrorExclusions {
   readonly #deps: ExclusionDeps
-  /** The prefixes that this server saw removed from its files, with the revision of the mirror's record then. */
+  /**
+   * The prefixes that this server saw being removed from its files. Each maps to the revision that the mirror's record
+   * had at that time.
+   */
   readonly #withdrawn = new Map<string, number | undefined>()
   #settings: MirrorSettings | undefined
   #error: unknown

@@ -9,7 +9,8 @@ import { countWithNames } from './count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
 /**
- * Why one machine's tokens can still change other nodes: they are not bound, or an agent ignores that they are.
+ * Why one machine's tokens can still change other nodes: the tokens are not bound to their node, or an agent of an
+ * earlier release ignores the binding.
  * @param members the agents of this datacenter, and the servers of the others
  */
 export function bindingProblems(

@@ -45,7 +45,7 @@ export const configProblems =
     return [...inFiles, ...waiting]
   }
 
-/** Overrides that are a problem each. One more problem counts the rest. */
+/** Maximum overrides that are reported as separate problems. One more problem counts the rest. */
 const maxOverrides = 50
 
 /** The services and checks that differ from their files. */

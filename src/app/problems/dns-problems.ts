@@ -9,7 +9,8 @@ export const dnsProblems =
   ({ authorizer }) => {
     const problems = new Map<string, Problem>()
     for (const { instances, datacenter } of dns.criticalAnswers()) {
-      // A token's permissions in another datacenter are unknown here, unless it can grant itself any.
+      // A token's permissions in another datacenter are unknown here. Services there are shown only to a token with
+      // acl:write, which could grant itself any permission.
       if (datacenter !== '' && !authorizer.allows('acl', 'write')) continue
       const readable = instances.find(
         ({ node, service }) =>

@@ -49,7 +49,7 @@ export class ProblemList {
   report(clock: Clock): ProblemReport | undefined {
     try {
       const mask = (text: string): string => maskMessage(text, this.#secrets)
-      // A server that accepts the report ends this problem.
+      // `no-servers` is omitted, because it is no longer true once a server receives this report.
       const problems = this.#unmasked(unrestrictedCaller).filter(({ code }) => code !== 'no-servers')
       return this.#summarizer.summarize(problems, mask, clock.now())
     } catch {

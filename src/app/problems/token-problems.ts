@@ -9,8 +9,8 @@ const isInitial = ({ type, description }: Token): boolean =>
   type === 'management' && initialDescriptions.includes(description)
 
 /**
- * Tokens from earlier values of `initial_management`, since a new value only adds a token. Without the setting, the
- * newest is taken to be in use.
+ * Reports the tokens from earlier values of `initial_management`. They stay valid, because a new value only adds a
+ * token. If the setting is absent, the newest of these tokens is assumed to be in use.
  * @param secret the current value, or ''
  */
 export function initialTokenProblems(catalog: Pick<CatalogReads, 'tokens'>, secret: string): ProblemSource {

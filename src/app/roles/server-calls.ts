@@ -6,7 +6,10 @@ import type { RoleDeps } from './role.js'
 
 const timeout = 3000
 
-/** Calls between the servers of a datacenter whose responses ACLs do not filter, so that no token may make them. */
+/**
+ * Calls between the servers of a datacenter. ACLs do not filter the responses, so the caller must be a server: no token
+ * is sufficient.
+ */
 export class ServerCalls {
   readonly #deps: Pick<RoleDeps, 'settings' | 'nodeId' | 'rpc'>
   readonly #catalog: Catalog

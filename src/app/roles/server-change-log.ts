@@ -22,7 +22,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
   if (settings.changeLog.enabled) catalog.observeCommits(recorder.observe)
   problems.add(changeLog.problems)
   closers.add('change log', () => changeLog.close())
-  // With Raft, the removal of a previous server of this name has a gap of its own.
+  // With Raft, a previous server with the same name does not count, because its removal is already recorded as a gap.
   const wasServer = catalog.whenLoaded.then(
     () =>
       catalog.members

@@ -33,8 +33,9 @@ const unloaded = {
 }
 
 /**
- * Delays readiness until the declared objects have been written once. A single server does not count as serving before
- * that either, which is what the health check of the image tests. An entry that is added later does not fail it.
+ * Delays readiness until the declared objects have been written once. Until then, a single server also does not count
+ * as `serving`, the level that the health check of the container image tests. Once it is serving, entries that are
+ * added later do not change that.
  */
 export function afterDeclarations(
   { readiness: source, store }: { readonly readiness: ReadinessSource; readonly store: string },

@@ -17,7 +17,10 @@ import { pause } from '../../lib/async/pause.js'
 import { untilClosed } from '../../lib/async/until-closed.js'
 
 const method = 'fleet/reports'
-/** A report notes when each problem was first seen. A client agent builds one for every heartbeat. */
+/**
+ * How often a server builds its own problem report, because building it records when each problem was first seen. A
+ * client agent needs no such timer, since it builds a report for every heartbeat.
+ */
 const reportIntervalMs = 5000
 
 interface FleetSources {

@@ -74,7 +74,8 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   const deps: ServerDeps = { ...roleDeps, stalls }
   const clusterId = new ServerClusterId(deps, catalog)
 
-  // The membership needs the WAN and the leader's tasks. Those read it in turn, but only once they have started.
+  // The membership depends on the WAN and the leader's tasks, which in turn read the membership. The cycle is safe,
+  // because they read it only after they have started.
   const wan: Wan = openWan(deps, catalog, () => membership)
   const permissions = acl.enabled
     ? new TokenPermissions({ state: catalog, datacenter, defaultPolicy: acl.defaultPolicy, now: () => clock.now() })

@@ -7,8 +7,9 @@ import { nearlyFullBytes, type DiskUsage } from '../problems/disk-problems.js'
 const megabytes = (bytes: number): string => `${Math.ceil(bytes / 1e6)} MB`
 
 /**
- * Requires that a new file leaves room for the store to double, as it does while etcd defragments, without the disk
- * becoming nearly full. This applies to every disk, because subvolumes and datasets share space with other devices.
+ * Checks that the disk would not be nearly full after the new file is written and the store has doubled. The store
+ * doubles while etcd defragments. The check also applies if the file is on another device than the store, because
+ * subvolumes and datasets can share their space.
  * @throws MusterError SNAPSHOT_NO_SPACE
  */
 export async function assertSpaceFor(bytes: number, usage: DiskUsage, dataDir: string): Promise<void> {
