@@ -3,7 +3,9 @@ import type { JoinFailure } from './join-failure.js'
 
 const maxFailures = 64
 
-/** The last failure of each thing that is retried. One that is not repeated expires, since its cause may be gone. */
+/**
+ * The last failure of each operation that is retried. A failure expires unless it recurs, since its cause may be gone.
+ */
 export class RecentFailures {
   readonly #clock: Clock
   readonly #ttlMs: number

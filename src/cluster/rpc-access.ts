@@ -40,7 +40,8 @@ export class RpcAccess implements RpcAuthorizer {
   admit(call: IncomingCall, { requires, filtersBy }: Parameters<RpcAuthorizer['admit']>[1]): Caller | Promise<Caller> {
     const { aclsEnabled, key } = this.#deps
     if (!aclsEnabled || (requires === 'nothing' && filtersBy === 'nothing')) return unrestrictedCaller
-    // Servers may make any RPC. Only those meant for servers also pass while the cluster key is not known yet.
+    // A caller with a valid proof is a server, and may make any RPC. While the cluster key is not known yet, no proof
+    // can be verified. The RPCs that require a server are then allowed, and the others depend on the token.
     if (requires === 'server' ? this.isServer(call) : key.verify(call.proof, call.method, call.body))
       return unrestrictedCaller
     const found = this.#resolver.of(call.token)

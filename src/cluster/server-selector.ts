@@ -20,9 +20,11 @@ export interface ServerSelectorDeps {
 }
 
 /**
- * Decides which server of a datacenter gets this agent's requests. It checks the selected server regularly, and selects
- * another only once that one is current: it responds in time, and is in contact with a majority. While none is, nothing
- * moves. Only these checks connect to an unreachable server, so all of the agent's loops share their backoff.
+ * Decides which server of a datacenter gets this agent's requests. A server is current if it responds in time and is in
+ * contact with a majority. The selector checks the selected server regularly, and if the check fails, switches once
+ * another server is known to be current. While no server is current, it switches only from a frozen server to a server
+ * that still serves stale reads. Only these checks connect to an unreachable server, so all of the agent's loops share
+ * their backoff.
  */
 export class ServerSelector {
   readonly #deps: ServerSelectorDeps
@@ -34,8 +36,8 @@ export class ServerSelector {
   /** Since when the selected server has been slow or stale without a check of the others. */
   #recoveryWaitFrom: number | undefined
   /**
-   * After all servers have closed their ports, the agent connects to as few as possible until this time. It is infinite
-   * until the first of them is back.
+   * After all servers have closed their ports, the agent connects to as few servers as possible until this time. The
+   * value is Infinity until the first server is back.
    */
   #restartWaitUntil = -Infinity
   /** Whether a request waits because it has failed on all servers that are not marked as unreachable. */
@@ -109,8 +111,9 @@ export class ServerSelector {
   }
 
   /**
-   * The delay of a loop after its consecutive failures. It ends early when a server becomes current. Unless the loop is
-   * urgent, it does not end while no server responds, and in a large cluster it lets the heartbeats go first.
+   * Waits before a loop retries after consecutive failures. The wait ends early when a server becomes current. A loop
+   * that is not urgent continues to wait for as long as no server responds. In a large cluster, such a loop also waits
+   * a random time after the recovery, so that the heartbeats go first.
    */
   async backOff(failures: number, signal: AbortSignalLike, { isUrgent = false } = {}): Promise<void> {
     const { rpc, clock, random } = this.#deps
@@ -192,7 +195,7 @@ export class ServerSelector {
     const result = await checkServer(this.#deps, selected)
     if (result === 'current') {
       this.#busyAlternativeAt = this.#recoveryWaitFrom = undefined
-      // They may have restarted since they were last tried.
+      // The unreachable servers may have restarted since they were last tried.
       const unreachable = others.filter(address => rpc.health(address).state === 'unreachable')
       await (this.#isExhausted && !this.#isRestarting
         ? findCurrentServer(this.#deps, unreachable)
@@ -234,7 +237,10 @@ export class ServerSelector {
     return current
   }
 
-  /** Returns the first server that has started if it is current. If it is not, the others probably are not either. */
+  /**
+   * Checks the servers in turn until one is reachable, and returns that server if it is current. Otherwise the search
+   * ends, because the remaining servers are probably not current either.
+   */
   async #checkFirstStarted(others: readonly string[]): Promise<string | undefined> {
     const rank = (address: string): number => Number(this.#deps.rpc.health(address).state === 'unreachable')
     for (const address of others.toSorted((a, b) => rank(a) - rank(b))) {
@@ -273,7 +279,10 @@ export class ServerSelector {
     await Promise.all(others.map(vacateIfNeeded))
   }
 
-  /** Moves requests off a server, which cannot redirect them itself. A write is given more time, since it must fail. */
+  /**
+   * Moves requests off a server that cannot redirect them itself. A write that was sent cannot be repeated elsewhere
+   * and must fail, so it is interrupted only after the server has been silent for `failoverMs`.
+   */
   #vacate(address: string): void {
     const { rpc } = this.#deps
     rpc.interrupt(address, rpc.health(address).silentMs >= rpc.timings.failoverMs)

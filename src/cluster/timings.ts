@@ -32,14 +32,20 @@ export const fixedTimings = {
   quorumProbeMs: step,
   /** After this long without a quorum, a server's data is stale: it reports an age, and its agents move. */
   staleAfterMs: 2 * step,
-  /** After this long it is no longer ready. That is later, because probes and alerts act on readiness. */
+  /**
+   * After this long without a quorum, a server is no longer ready. This is later than `staleAfterMs`, because probes
+   * and alerts act on readiness.
+   */
   unreadyAfterMs: 4 * step,
-  /** How often a server checks its own etcd, and how long that or another server may take to respond. */
+  /** How often a server checks its own etcd, and how long that etcd or another server may take to respond. */
   etcdProbeMs: 0.5 * step,
   etcdTimeoutMs: 0.7 * step,
   /** How long a server may be silent before autopilot counts it as failed. */
   serverFailedMs: 15 * step,
-  /** When a connection is pinged: after a request that no input has followed, and else after its last input. */
+  /**
+   * When a silent connection is pinged: `request` after it has sent a request, and otherwise `input` after it last
+   * received anything.
+   */
   pingAfterMs: { request: 0.5 * step, input: 15 * step },
   /** After a restart of all servers, how long an agent waits for the first one before it connects to the others. */
   restartWaitMs: 5 * step,
@@ -93,7 +99,10 @@ export interface Timings {
   readonly groupLeaseMs: Duration
   /** How often the server renews that lease. */
   readonly renewalMs: number
-  /** How long after a renewal it accepts heartbeats without another, which a partitioned server cannot get. */
+  /**
+   * How long after renewing the group lease a server accepts heartbeats. It must then renew the lease again, which
+   * fails if the server is partitioned.
+   */
   readonly renewalValidMs: number
   /** How long after an overload the silence of an agent is excused. */
   readonly overloadHoldMs: number
@@ -116,7 +125,7 @@ export interface Timings {
   readonly heartbeatTimeoutMs: number
   /** The longest backoff. */
   readonly maxBackoffMs: number
-  /** How long an agent spares a busy server the work that can wait. */
+  /** How long an agent holds back the work that can wait while its server is busy. */
   readonly deferMs: number
   /** How long an agent waits for a server that is busy or starting before it also connects to the others. */
   readonly recoveryWaitMs: number
@@ -144,7 +153,7 @@ export function timings(leaseMs: number): Timings {
     statusMs: leaseMs / 8,
     slackMs,
     failoverMs,
-    // What remains after waiting for the check to time out, and for another server to respond.
+    // The part of `failoverMs` that remains after a check has timed out and another server has responded.
     checkMs: failoverMs - slowMs - 1.5 * step,
     slowMs,
     hedgeMs: 0.2 * step + slackMs / 2,

@@ -77,7 +77,7 @@ export interface FormationDeps {
 }
 
 const callTimeoutMs = 2000
-/** Longer than an attempt to bootstrap, which repeats its failure. */
+/** How long a failure is reported. Longer than an attempt to bootstrap, so it lasts until the next attempt fails. */
 const failureTtlMs = 60_000
 
 /**

@@ -21,11 +21,13 @@ export interface ClientJoinerDeps {
 }
 
 /**
- * Why an agent contacts addresses, which decides whether they may move it to another cluster.
+ * Why an agent contacts addresses. The reason decides whether the agent may move to another cluster that it finds
+ * there.
  *
- * - `request`: the operator has just given them, with `muster join` or in the settings of this start. They may.
- * - `retry`: the operator gave them earlier. They may while none of the agent's own servers responds.
- * - `search`: the same, but a server that is slow or unreachable gets no additional connection.
+ * - `request`: the operator has just given the addresses, with `muster join` or in the settings of this start. The
+ *   agent may move.
+ * - `retry`: the operator gave them earlier. The agent may move only while none of its own servers responds.
+ * - `search`: like `retry`, but the agent opens no additional connection to a server that is slow or unreachable.
  */
 export type JoinReason = 'request' | 'retry' | 'search'
 
@@ -72,7 +74,7 @@ export class ClientJoiner {
     const others = () => found.filter(({ id }) => id !== (pool.clusterId ?? id))
     const [other] = others()
     if (other !== undefined && others().length === found.length && (reason === 'request' || pool.isDown)) {
-      // The addresses of an earlier join would lead back in the next outage.
+      // Forget the addresses of an earlier join. In the next outage, they would lead back to the previous cluster.
       if (reason === 'request') knownAddresses?.setJoined([])
       pool.moveTo(other.id, other.servers)
     }

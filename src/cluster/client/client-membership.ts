@@ -51,7 +51,7 @@ export interface ClientMembershipOptions extends ClientJoinerDeps, DiagnosisDeps
   readonly onLeft?: () => void
   /** Called after each heartbeat that shows this node ID to belong to a running agent with another name. */
   readonly onCloned?: (reason: string) => void
-  /** The same if that agent has this one's name too. */
+  /** Like `onCloned`, for a running agent that has both the node ID and the name of this agent. */
   readonly onDuplicated?: (reason: string) => void
   /** Called when `retry_join` runs out of attempts. The agent exits with this error. */
   readonly onJoinExhausted: (error: MusterError) => void

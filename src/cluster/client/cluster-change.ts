@@ -1,7 +1,10 @@
 import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
 
-/** The other agents get 30 s to register, after the few that this one needs to connect. */
+/**
+ * The minimum time for which the previous cluster's data is used: a few seconds for this agent to connect, plus 30 s
+ * for the other agents to register.
+ */
 const minPreviousDataMs = 35_000
 
 /**
@@ -28,8 +31,9 @@ export class ClusterChange {
   }
 
   /**
-   * The data of a cluster to which the agent returns, as after its restore, applies at once.
-   * @param leaseMs grows with the size of the cluster, as does the time until all agents have moved
+   * Records a move to the cluster `id`. If the agent returns to the cluster that it last left, for example after that
+   * cluster was restored, the new data applies at once.
+   * @param leaseMs scales the wait: a larger cluster has a longer lease, and its agents need longer to move
    * @param from the ID of the cluster that the agent leaves
    */
   start(id: string, leaseMs: number, from?: string): void {

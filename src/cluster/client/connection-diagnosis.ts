@@ -11,7 +11,10 @@ export interface DiagnosisDeps {
   readonly extendFailures?: (failures: readonly JoinFailure[]) => readonly JoinFailure[]
 }
 
-/** Explains why a client agent has no server. If it never had one, only the failure of its `retry_join` shows that. */
+/**
+ * Explains why a client agent has no server. If the agent has never known a server, the cause appears only in the
+ * failure of its `retry_join`.
+ */
 export class ConnectionDiagnosis {
   readonly #deps: DiagnosisDeps
   #joinFailures: readonly JoinFailure[] = []

@@ -10,7 +10,7 @@ import { hostPort } from '../../lib/net/host-port.js'
 import { DeduplicatingLog, type Logger } from '../../lib/telemetry/index.js'
 import type { Member, MemberStatus } from '../types.js'
 
-/** Of each list. */
+/** Maximum addresses in each of the lists `members` and `joined`. */
 const maxAddresses = 32
 /** The burst lets the file follow a cluster that is being set up. */
 const writeLimit = { rate: 1 / 60, burst: 10 }

@@ -13,7 +13,10 @@ import { MessageReader } from '../rpc/index.js'
 import type { CachedMembers, Member, MemberCounts } from '../types.js'
 import type { ServerPool } from './server-pool.js'
 
-/** Every agent follows the list up to this many members. It starts again at `resume`, so that it does not alternate. */
+/**
+ * Up to `max` members, every agent replicates the whole list. An agent that has switched to a sample switches back only
+ * when the datacenter has shrunk to `resume`, so that it does not alternate between the two.
+ */
 export const followedSize = { max: 512, resume: 448 }
 /** How long an agent of a larger datacenter follows the list after it was last needed, in ms. */
 export const followMs = 600_000
@@ -77,7 +80,7 @@ export class MemberListCache implements CachedMembers {
     const { clock, pool } = this.#deps
     this.#neededAt = clock.monotonic()
     if (!this.isSample || pool.isDown) return
-    // A fetch that has already started may be that of a sample.
+    // A fetch that is already in flight may return only a sample. In that case, fetch again.
     const fetched = Promise.resolve(this.#update).then(() => (this.isSample ? this.refresh() : undefined))
     await waitAtMost(clock, maxWaitMs, fetched)
   }

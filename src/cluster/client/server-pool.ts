@@ -60,7 +60,7 @@ export class ServerPool {
     return this.#servers
   }
 
-  /** That of the server that last accepted a heartbeat. One of an earlier release has none. */
+  /** The cluster ID of the server that last accepted a heartbeat. Undefined if that server runs an earlier release. */
   get clusterId(): string | undefined {
     return this.#clusterId
   }
@@ -116,8 +116,8 @@ export class ServerPool {
 
   /**
    * Wraps a client for any agent, so that background work does not connect to a server that is slow or unreachable. An
-   * address that has failed the TLS handshake may belong to a client agent by now. One of another cluster is up.
-   * Calls to a server share the connection that this pool has to it.
+   * address is still called if it failed only because a client agent or an agent of another cluster responded there.
+   * Calls to a server share this pool's connection to that server.
    */
   sparing(rpc: Pick<RpcClient, 'call'>): Pick<RpcClient, 'call'> {
     return {

@@ -42,8 +42,9 @@ export class ServerSearch {
   }
 
   /**
-   * If this agent knows only one server, requests the list of servers from it. A server that leaves just after its
-   * successor has joined rejects the heartbeats that would name the successor, and soon exits. Never rejects.
+   * If this agent knows only one server, requests the list of servers from it. This matters when that server leaves
+   * just after its successor has joined. It then rejects heartbeats and soon exits, so no heartbeat response would name
+   * the successor. Never rejects.
    */
   async queryOnlyServer(): Promise<void> {
     const { pool, joiner } = this.#deps

@@ -255,7 +255,10 @@ export class RemoteTokenResolver {
     }
   }
 
-  /** After a change of cluster, a valid token stays so as in an outage. DNS would otherwise lose the held data. */
+  /**
+   * Whether a token retains its last resolution because the agent has just moved to another cluster. A token that was
+   * valid then stays valid, as in an outage. DNS could otherwise not serve the previous cluster's data.
+   */
   #isHeld(secret: string): boolean {
     const isChanging = (this.#deps.pool.clusterChange?.remainingMs ?? 0) > 0
     return isChanging && this.extendsCache && typeof this.lastResolution(secret) === 'object'

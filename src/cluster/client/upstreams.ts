@@ -22,7 +22,10 @@ export interface UpstreamCandidates {
 
 /** Maximum agents tried per request. Each unreachable one delays the client by seconds. */
 const maxTries = 5
-/** A blocking query that moves between working agents may use more, since a key rotation restarts each etcd in turn. */
+/**
+ * Maximum additional tries for a blocking query that moves between working agents. It can need many, since a key
+ * rotation restarts each etcd in turn.
+ */
 const maxMoves = 32
 
 /**
@@ -34,7 +37,7 @@ const acceptedAfterMs = { up: 500, unknown: 10_000 }
 
 /**
  * Calls `attempt` with the best candidate that has not been tried, until it has a result. A blocking query may outlast
- * a restart of each of them, so after a long wait all others count as untried again.
+ * a restart of every candidate. So if an attempt fails after a long wait, all other candidates count as untried again.
  */
 async function tryEach<Result>(
   candidates: UpstreamCandidates,

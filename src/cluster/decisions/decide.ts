@@ -15,7 +15,7 @@ import {
 
 export interface DecisionRequest extends DecidedRequest {
   readonly nodeId: string
-  /** Sealed by that agent. */
+  /** Sealed by the client agent that has `nodeId`. */
   readonly challenge: string
 }
 

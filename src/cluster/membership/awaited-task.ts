@@ -76,7 +76,10 @@ function reasonToRemove({ deadline, closedSince }: Wait, now: number): string | 
   return now >= deadline ? 'its agent has not returned within ten minutes of the restore' : undefined
 }
 
-/** If the ports of agents that have returned refuse connections too, a firewall rejects them. */
+/**
+ * Whether a firewall rejects connections to the client agents. That is assumed if even the ports of agents that are
+ * known to be alive refuse connections.
+ */
 async function hasFirewall({ catalog, isClosedPort }: AwaitedTaskDeps): Promise<boolean> {
   const returned = catalog.members
     .all()

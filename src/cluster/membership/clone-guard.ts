@@ -44,7 +44,7 @@ export async function replacedAgent(
     if (original.name !== info.name && original.address !== info.address) throw nodeIdInUse(original)
     return original
   }
-  // Behind a firewall, the original shows only by its heartbeats.
+  // If a firewall blocks the probes, only recent heartbeats show that the original is running.
   const recentMs = 1.25 * timingsOf(catalog.members.count).heartbeatMs
   const hasJustStarted = !original.server && clock.monotonic() - respondingSince() < recentMs
   const findings = state === 'failed' ? undefined : investigate([record], recentMs)

@@ -123,7 +123,10 @@ export class ClusterMembership implements Membership {
     return this.#overload.durationMs
   }
 
-  /** Why this server is not a member, if another agent has its node ID. That member is not this server's to change. */
+  /**
+   * The error if another agent has this server's node ID. The member with that ID is then the other agent, so this
+   * server must not change it.
+   */
   get conflict(): MusterError | undefined {
     return this.#localHeartbeat.conflict
   }

@@ -192,7 +192,8 @@ class Liveness {
       const status = suspect && nextStatus(suspect, absence, now, this.#lastReturnAt)
       if (status === undefined || suspect?.finding === undefined) continue
       ids[status].push(info.id)
-      // A marker expires with the lease, but a closed connection ends it at once.
+      // This assumes that the marker lasted its full time after the last heartbeat. A closed connection ends a marker
+      // early, so no duration is reported for the finding `closed`.
       const silentMs = now.monotonic - suspect.since + timingsOf(catalog.members.count).leaseMs - suspicionMs
       causes.set(info.name, silenceCause(suspect.finding, absence, suspect.finding === 'closed' ? undefined : silentMs))
     }

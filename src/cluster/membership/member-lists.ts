@@ -39,7 +39,10 @@ export class MemberLists {
     return this.#cached.members
   }
 
-  /** Responds to a client agent. Changes and parts cost the same in a datacenter of any size. */
+  /**
+   * Responds to a client agent. The cost of a request for changes or for selected members does not grow with the
+   * datacenter.
+   */
   respond({ since, ids, sample }: MemberListRequest): MemberListResponse {
     const { catalog } = this.#options
     const { members } = catalog

@@ -120,8 +120,9 @@ async function reconcileMember(
       if (catalog.livenessMarkers.get(info.id) === undefined && !countsAsAlive(info.id)) return
       const service = consulService(info)
       // Skip a member that is leaving or restarting: a marker can outlast a short restart, so it does not prove that
-      // the agent is back. One `interval` after the restart was due to end, it does. `absence` is then still set only
-      // because the agent sends its heartbeats to a server of an older release, which does not clear it.
+      // the agent is back. If the marker still exists one `interval` after the restart was due to end, the agent is
+      // back. `absence` is then still set only because the agent sends its heartbeats to a server of an older release,
+      // which does not clear it.
       const command: CatalogCommand<boolean> = current => {
         const record = current.members.get(info.id)
         const { absence } = record ?? {}

@@ -78,7 +78,7 @@ export interface Heartbeat {
   readonly isAddressLost?: boolean
   /** Whether a server has found another running agent with this node ID. */
   readonly isClone?: boolean
-  /** Only sent. Servers hold it in memory, apart from the member. */
+  /** Set only by the sender. Servers hold the report in memory, and do not store it in the member's record. */
   readonly problemReport?: object | undefined
 }
 

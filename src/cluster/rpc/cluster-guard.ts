@@ -16,8 +16,8 @@ const remedies = {
 
 /**
  * Prevents an agent from talking to another cluster at an address that it remembers. Its requests carry its cluster ID,
- * or that of a pinned address, and an agent with another ID rejects them unprocessed. Earlier releases have no ID, and
- * match any.
+ * or that of a pinned address, and an agent with another ID rejects them unprocessed. An agent of an earlier release
+ * has no ID, and counts as part of any cluster.
  */
 export class ClusterGuard {
   readonly #clock: Clock
@@ -42,8 +42,9 @@ export class ClusterGuard {
   }
 
   /**
-   * Whether to serve a request with this cluster ID. A server that has no ID yet rejects every one: it would hold the
-   * request until it has formed or joined a cluster, which may be another.
+   * Whether to serve a request with this cluster ID. A server that has no ID yet rejects every request that carries an
+   * ID. It would otherwise hold the request until it has formed or joined a cluster, which may not be the caller's
+   * cluster.
    */
   admits(callerId: string | undefined): boolean {
     const { id } = this
@@ -52,7 +53,7 @@ export class ClusterGuard {
 
   /**
    * Reports that the agent at an address is not in the expected cluster, and returns the error for the request.
-   * @param id that of its cluster; undefined for a server that has none yet, which is no problem
+   * @param id that agent's cluster ID; undefined for a server without a cluster, which is not reported as a problem
    */
   recordSkipped(address: string, id: string | undefined): MusterError {
     if (id === undefined) return new MusterError('CLUSTER_OTHER', 'the server there has not joined a cluster yet')

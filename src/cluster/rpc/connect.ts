@@ -36,8 +36,8 @@ type Connected = (outcome: NewConnection | Error, isAccepted: boolean) => void
 /**
  * Opens a connection to another agent, with mutual TLS if `secured`. Calls `done` once, unless the returned function
  * cancels the attempt first.
- * @param timeouts `connectMs` is for TCP's handshake. That of the agents may take `patienceMs`: the connection then
- * waits in the peer's accept queue, and another attempt would only join the end of it.
+ * @param timeouts `connectMs` limits the TCP handshake. The agents' own handshake may take up to `patienceMs`, because
+ * the connection may be waiting in the peer's accept queue. Another attempt would only join the end of that queue.
  */
 export function connect(deps: ConnectDeps, address: string, timeouts: Timeouts, done: Connected): () => void {
   const attempt = new ConnectionAttempt(deps, timeouts, done)

@@ -5,8 +5,9 @@ import { busyRetryMs } from '../timings.js'
 const highLoad = { requests: 100, connections: 8, ms: 1000 }
 
 /**
- * Measures whether deferring requests would relieve a busy server. It would not if there are only a few of them, as on
- * a throttled machine, and their callers would wait for nothing. The HTTP API throttles a flood from a few agents.
+ * Measures whether deferring requests would relieve a busy server. A server can be busy with only a few deferrable
+ * requests, for example on a throttled machine. Deferring those would make their callers wait for nothing. A flood from
+ * only a few agents does not count either, because the HTTP API throttles it.
  */
 export class DeferrableLoad {
   readonly #clock: Clock
@@ -19,7 +20,7 @@ export class DeferrableLoad {
     this.#clock = clock
   }
 
-  /** It stays high for as long as the callers may be holding their requests back. */
+  /** The load stays high for as long as the callers may be holding their requests back. */
   get isHigh(): boolean {
     return this.#clock.monotonic() < this.#highUntil
   }

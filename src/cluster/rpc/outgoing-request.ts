@@ -63,7 +63,10 @@ export interface ResponseListener {
 export interface InFlightRequest {
   /** Makes the peer stop working on the request. */
   cancel(): void
-  /** Like `cancel`, but never at the price of a connection, so an earlier release finishes the request. */
+  /**
+   * Like `cancel`, but never closes a connection. A peer of an earlier release speaks HTTP/1.1, where closing is the
+   * only way to cancel, so that peer finishes the request.
+   */
   abandon(): void
   readonly hasConnection: boolean
 }

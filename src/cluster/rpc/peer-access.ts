@@ -8,8 +8,9 @@ import type { RpcRequirements } from './types.js'
 
 /**
  * Whether this peer may call the method. `verified servers` requires a `proven` peer, whose certificate shows that it
- * is a server. A certificate that is derived from the gossip key does. One from `cert_file` does only with
- * `verify_server_hostname`; without that setting it is accepted as a server's, but not proven.
+ * is a server. A certificate that is derived from the encryption key always proves the peer's role. A certificate from
+ * `cert_file` proves it only with `verify_server_hostname`; without that setting it is accepted as a server's, but not
+ * proven.
  * @param peer undefined if the caller presented no credentials, as over plaintext; only `verified servers` rejects that
  */
 export function peerMayCall(peer: TlsPeer | undefined, { from }: RpcRequirements): boolean {

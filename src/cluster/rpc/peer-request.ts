@@ -26,7 +26,7 @@ export interface PeerRequestDeps {
 /** A request to one agent. It handles the responses with which that agent reports that it has not run the request. */
 export class PeerRequest implements InFlightRequest, TransportRequest {
   readonly outgoing: OutgoingRequest
-  /** Set by the peer, among whose pending requests it identifies this one. */
+  /** Identifies this request among the pending requests of its `Peer`, which sets it. */
   id = 0
   readonly #deps: PeerRequestDeps
   #listener: ResponseListener

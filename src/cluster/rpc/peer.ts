@@ -13,9 +13,12 @@ import type { Transport, TransportDeps } from './transport.js'
 import { goneError, hungUpError } from './unreachable.js'
 import { InFlight } from '../../lib/data/in-flight.js'
 
-/** For each kind of request, so that no other kind can crowd out a heartbeat. */
+/** Maximum pending requests. Each kind is counted separately, so that other kinds cannot crowd out a heartbeat. */
 const maxPending = 65_536
-/** Attempts to connect to a responsive peer at once: as many as there are connections, within these bounds. */
+/**
+ * Bounds on the concurrent attempts to connect to a responsive peer. Within these bounds, the limit is the number of
+ * open connections.
+ */
 const maxAttempts = { min: 4, max: 64 }
 const failuresPerTurn = 64
 
@@ -27,8 +30,8 @@ export interface PeerDeps extends ConnectDeps {
 
 /**
  * Opens the connections to one agent, and holds the requests that wait for them. An attempt to connect outlives the
- * request that caused it. While the peer is slow, busy or unreachable, there is one attempt at a time. So no timeout
- * costs the peer a new connection.
+ * request that caused it. While the peer is slow, busy or unreachable, there is one attempt at a time. A request that
+ * times out therefore never causes an additional connection to the peer.
  */
 export class Peer {
   readonly health: PeerHealth
@@ -160,7 +163,8 @@ export class Peer {
       if (!this.#attempts.delete(attempt)) return
       this.health.recordFailure(error)
       this.#fail(error, request => !request.hasConnection)
-      // A slow peer's host still accepts connections, or it sends something on the open ones.
+      // The peer is gone if its host did not accept this connection and the open connections are silent. A peer that is
+      // merely slow would show at least one of these signs of life.
       if (!isAccepted && this.health.silentMs >= timings().connectMs) this.close(goneError(address))
     }
     const onConnected = async ({ socket, isMultiplexed }: NewConnection): Promise<void> => {
@@ -196,7 +200,7 @@ export class Peer {
     this.health.recordContact()
     transport.add(socket, this.#waiting)
     for (const other of [this.#multiplexed, this.#http1]) if (other !== transport) other?.retire()
-    // These were accepted before the release of the peer was known.
+    // Blocking queries that were queued before the peer's release was known may exceed the limit of its transport.
     let admitted = 0
     for (const request of isFirst ? this.#pending.blocking : []) {
       if (transport.rejects?.(request.outgoing, admitted) === true) request.interrupt(oldServerError)

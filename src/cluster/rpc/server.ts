@@ -190,7 +190,8 @@ class HttpRpcServer implements RpcServer {
     const isDeferrable = request.headers[headers.deferrable] !== undefined
     if (isDeferrable) this.#deferrableLoad.count(request.socket)
     const defers = this.#deferrableLoad.isHigh || this.acceptDelayMs >= overloadMs.accept
-    // With 1 ms, a caller of any release expects slow responses, but does not hold its requests back.
+    // A server that is busy but defers nothing reports 1 ms. Callers of any release then expect slow responses, but do
+    // not hold their requests back.
     response.setHeader(headers.busy, defers ? retryAfterMs : 1)
     return defers && isDeferrable
   }

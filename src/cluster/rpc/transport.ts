@@ -38,7 +38,8 @@ export interface TransportRequest extends Required<ResponseListener> {
   readonly outgoing: OutgoingRequest
   /**
    * Marks the request as sent, and returns all its headers.
-   * @param abort is called if the response is no longer needed. With `mayFinish`, that is not worth a connection.
+   * @param abort is called if the response is no longer needed. With `mayFinish`, the transport must let the request
+   * finish if aborting it would close a connection.
    */
   onSend(abort: (mayFinish: boolean) => void): string[]
   /** Makes it wait for another connection. Its response must not have started. */

@@ -249,7 +249,7 @@ export interface RpcClient {
     signal: AbortSignal,
     options?: RpcStreamOptions,
   ): Promise<void>
-  /** Those of a small cluster, until they are set. */
+  /** Defaults to the timings of a small cluster. */
   timings: Timings
   /** Returns what the requests to an address have shown about that agent. */
   health(address: string): PeerHealth

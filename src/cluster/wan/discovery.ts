@@ -84,7 +84,7 @@ export class WanDiscovery {
     }
   }
 
-  /** Exchanges lists of known servers with one address. Only an address that the operator gave is not pinned. */
+  /** Exchanges lists of known servers with one address. The address is pinned, unless the operator gave it. */
   async handshake(address: string): Promise<void> {
     const response = readWanHello(
       await this.#deps.options.client.call(address, methods.hello, this.#buildHello(), {

@@ -50,7 +50,7 @@ async function importEntries(entries: readonly StoreEntry[], store: Store): Prom
 export async function bootstrapCluster(context: MemberContext): Promise<string> {
   const { etcdProcess, member, log, signal } = context
   if (etcdProcess.hasData) {
-    // The etcd of a killed agent may still be running. A start takes it over, and only then can it be stopped.
+    // The etcd of a killed agent may still be running. It can be stopped only after `startEtcd` has adopted it.
     await startEtcd(context, { how: 'restart' }).catch((error: unknown) => {
       log.debug('etcd failed to start from the interrupted bootstrap', { reason: errorMessage(error) })
     })

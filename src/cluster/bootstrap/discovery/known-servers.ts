@@ -184,7 +184,8 @@ export class KnownLanServers {
   async joinThrough(address: string, signal: AbortSignal): Promise<void> {
     const options = { signal, timeout: timingMs.join, anyCluster: true }
     const { self } = await this.#sendHello(this.#options.agentRpc, address, options)
-    // A clone must not displace its original. If that has moved, the next handshakes find it.
+    // If a server with this ID still responds at another address, the new agent may be a clone, which must not displace
+    // it. If the known server has only moved, the next handshakes find it.
     const known = this.#entries.get(self.id)
     if (known?.responding === true && lanAddress(known.info) !== lanAddress(self)) return
     if (self.server) await this.hello(address, signal, timingMs.join)
@@ -244,8 +245,9 @@ export class KnownLanServers {
   }
 
   /**
-   * Whether a known server's address now belongs to an agent outside this server's cluster, or outside its previous
-   * one. The handshake is anonymous, because that agent would otherwise learn of this server and contact it.
+   * Whether a known server's address now belongs to an agent outside this server's cluster, or, if this server has no
+   * cluster now, outside its previous cluster. The handshake is anonymous, because that agent would otherwise learn of
+   * this server and contact it.
    */
   async #isReused(known: ServerInfo, signal: AbortSignal): Promise<boolean> {
     const { rpc, handshakeInfo, previousCluster, onOtherCluster } = this.#options
@@ -256,7 +258,8 @@ export class KnownLanServers {
     const { self, cluster = own } = readHelloResponse(response)
     if (self.id === known.id) return false
     if (cluster !== own) onOtherCluster?.(address, cluster)
-    // A server without a cluster would join any that a client agent names.
+    // While this server has no cluster, an address that now has a client agent also counts as reused. This server would
+    // otherwise join whichever cluster that agent names.
     return cluster !== own || (!self.server && handshakeInfo().cluster === undefined)
   }
 

@@ -17,7 +17,7 @@ const timingMs = { start: 1000, call: 10_000 }
 /** Compares the last entry that this server had committed before its start with the leader's log, once. */
 export class HistoryCheck {
   readonly #context: MemberContext
-  /** Undefined if there is nothing to compare, or no longer. */
+  /** Undefined if there is no entry to compare, or if the comparison is no longer needed. */
   #entry: CommittedEntry | undefined
 
   constructor(context: MemberContext) {

@@ -31,7 +31,11 @@ export function checkMayJoin(caller: Caller, { name }: ServerInfo, enrollment: E
   })
 }
 
-/** Such a server still has the secrets with which it would return by itself. @throws MusterError ACL_DENIED */
+/**
+ * Rejects a server that was removed with `muster remove`. It still has its secrets, and would otherwise rejoin by
+ * itself.
+ * @throws MusterError ACL_DENIED
+ */
 export function checkNotRemoved({ name }: ServerInfo, enrollment: Enrollment | undefined): void {
   if (enrollment?.removeTime !== undefined)
     throw new MusterError('ACL_DENIED', `server '${name}' was removed from this cluster with "muster remove"`, {

@@ -63,8 +63,8 @@ export async function joinRaft(
 }
 
 /**
- * Rejects with CLUSTER_JOIN_FAILED if the Raft port of every server is closed to this one. etcd admits one server at a
- * time, so its attempt would hold up the others.
+ * Rejects with CLUSTER_JOIN_FAILED if this server cannot reach the Raft port of any server in the cluster. etcd admits
+ * one server at a time, so an attempt that cannot succeed would delay the other joining servers.
  */
 async function assertRaftReachable(context: MemberContext, viaServer: ServerInfo): Promise<void> {
   const failure = await checkRaftPort(context, viaServer)

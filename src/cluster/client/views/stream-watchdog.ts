@@ -6,8 +6,9 @@ import type { ViewsOptions } from './views-types.js'
 /** After this many status intervals without a line, the selector checks its server. */
 const lateAfter = 1.5
 /**
- * A stream is overdue after this many status intervals without a line. The limit doubles if a stream is replaced within
- * its first three status lines, because a large view on a slow link takes longer, and is reset by a fourth.
+ * A stream is overdue after this many status intervals without a line. A large view on a slow link can take longer than
+ * that, so the limit doubles whenever an overdue stream is closed before its fourth status line. The limit returns to
+ * `min` once a stream has received four status lines.
  */
 const silenceLimit = { min: 2.5, max: 40 }
 
@@ -22,7 +23,10 @@ export interface WatchedStream {
   isOverdue: boolean
 }
 
-/** Detects an overdue view stream. Closes it only if its server responds, as its connection is then broken. */
+/**
+ * Detects an overdue view stream. The stream is closed only if its server responds to other requests, which shows that
+ * the stream's connection is broken.
+ */
 export class StreamWatchdog {
   readonly #deps: Pick<ViewsOptions, 'rpc' | 'servers' | 'clock'>
   readonly #onOverdue: () => void
@@ -63,7 +67,7 @@ export class StreamWatchdog {
     }
     if (silentMs >= lateMs) servers.failed()
     if (stream.isOverdue && (statusCount > 0 || servers.isDown)) this.#onOverdue()
-    // Once the stream is overdue, a check of its server has time to fail.
+    // Once the stream is overdue, wait long enough for the selector's check of its server to time out.
     const delay = stream.isOverdue
       ? rpc.timings.heartbeatTimeoutMs
       : (silentMs < lateMs ? lateMs : overdueMs) - silentMs

@@ -243,7 +243,7 @@ export class ViewFeed {
       stream.controller.abort()
       return
     }
-    // The first status precedes the views, so it does not apply to those that are already cached.
+    // The first status arrives before the views, so it does not show that the cached views are current.
     if (!isFirst || isOlderServer || this.#currentAt === -Infinity)
       this.#currentAt = Math.max(this.#currentAt, now - status.age)
     if (!isFirst || isOlderServer) this.#failures = 0
@@ -259,14 +259,17 @@ export class ViewFeed {
     else if (now >= stream.returnAt) void this.#returnToSelected(stream)
   }
 
-  /** Requests follow the selector by themselves, but a stream never ends. */
+  /**
+   * Moves the stream to the selected server. New requests go there by themselves, but a stream never ends, so it would
+   * stay on its current server.
+   */
   async #returnToSelected(stream: FeedStream): Promise<void> {
     const { servers, clock } = this.#options
     const [selected = stream.address] = servers.addresses()
     if (selected === stream.address) return
     stream.returnAt = clock.monotonic() + fixedTimings.returnMs.min
     if ((await this.#findCurrent(stream, [selected])) === undefined) return
-    // No reader notices the move: barriers wait for it, and it starts once the last one has been confirmed.
+    // Readers do not notice the move. New barriers wait for it, and it starts only after the pending ones have ended.
     const move = (this.#move ??= deferred())
     await Promise.all([...stream.barriers.values()].map(({ promise }) => promise))
     if (this.#stream !== stream || this.#move !== move) return
@@ -334,7 +337,7 @@ export class ViewFeed {
     stream.barriers.set(barrier, confirmed)
     const request = { stream: stream.id, datacenter, barrier }
     rpc.call(stream.address, viewMethods.barrier, request, { timeout: barrierTimeoutMs }).catch((error: unknown) => {
-      // An older server can offer no more than an open stream.
+      // An older server lacks this RPC. Its open stream then counts as the confirmation.
       confirmed.resolve(errorCode(error) === 'CLUSTER_UNKNOWN_METHOD')
     })
     const isConfirmed = await waitAtMost(clock, barrierTimeoutMs, confirmed.promise)

@@ -75,7 +75,10 @@ interface Visibility {
   readonly caller: Caller | undefined
 }
 
-/** Sends each stream a snapshot of a view, then its changes. A slow one gets several at once, or a new snapshot. */
+/**
+ * Sends each stream a snapshot of a view, then its changes. A slow stream gets several changes at once, or a new
+ * snapshot.
+ */
 export class ViewHub {
   readonly #options: ViewHubOptions
   readonly #sharedViews = new Map<string, SharedView>()

@@ -52,7 +52,10 @@ export const noFingerprint = ''
 /** A request for one view, with the index that the client already has (0: none). */
 export interface ViewSubscriptionRequest extends ViewId {
   readonly index: number
-  /** The {@link digestOfRows} of what the client has, since an index may recur after a restore. Not before 0.5.0. */
+  /**
+   * The {@link digestOfRows} of the client's rows. The index alone does not identify them, since it may recur after a
+   * restore. Agents before 0.5.0 omit it.
+   */
   readonly digest?: string
   /** The token that the view is filtered by; '' for anonymous. Never logged. */
   readonly token: string

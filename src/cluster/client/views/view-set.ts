@@ -56,7 +56,7 @@ export class ViewSet<Member extends View> extends Map<string, Member> {
       // Drop empty views first: made-up names are looked up only once.
       const oldest =
         candidates.find(({ empty, source }) => empty && source !== undefined)
-        // In an outage no new view gets content, and those that have some cannot be fetched again.
+        // In an outage, prefer any empty view, because a view with content could not be fetched again.
         ?? (isStale() ? [...this.values()].find(view => view.empty && !isWatched(view)) : undefined)
         ?? candidates[0]
       if (oldest === undefined) return false

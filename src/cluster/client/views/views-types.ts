@@ -78,7 +78,7 @@ export interface Views {
   save(): Iterable<SavedView>
   /** Adds views that were current `age` ms ago. They are served until a server replaces them. */
   restore(views: readonly SavedView[], age: number): void
-  /** After a change of cluster, the views that have entries retain them for `ms`; the others are loaded again. */
+  /** Call it after a change of cluster. Views with entries retain them for `ms`, and empty views are loaded again. */
   hold(ms: number): void
   /** The number of cached views, both DNS and exact. */
   readonly size: number

@@ -196,7 +196,7 @@ class ViewCache implements Views {
     return (isBlocking || this.#firstReads.admits(viewKey(id))) && this.#exact.makeRoom()
   }
 
-  /** DNS has no other source than its views, so there is always room for one. */
+  /** Subscribes even if no other view can be dropped to make room, because views are the only source for DNS. */
   #subscribeReduced(view: View): View {
     this.#reduced.makeRoom()
     return this.#subscribe(this.#reduced, view)

@@ -111,7 +111,10 @@ export class HeartbeatProcessor {
     if (result) this.#logJoinOrReturn(beat, known?.state)
   }
 
-  /** Registers such a member again if it has lost or regained its address. Resolves with the usual TTL. */
+  /**
+   * Handles a heartbeat of a member that is alive without a lease. The member is registered again only if it has lost
+   * or regained its address. Resolves with the usual TTL.
+   */
   async beatWithoutLease(beat: Heartbeat): Promise<Duration> {
     const { members } = this.#deps.catalog
     if ((members.get(beat.info.id)?.state === 'failed') !== (beat.isAddressLost === true))

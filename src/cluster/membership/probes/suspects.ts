@@ -18,7 +18,10 @@ export type Finding = 'heartbeating' | 'reached' | 'closed' | 'overloaded' | 'in
 export const isSilence = (finding: Finding): boolean => finding === 'dead' || finding === 'inconclusive'
 
 const { suspicionMs } = fixedTimings
-/** A suspect is listed as silent after this many milliseconds. One that only lost its lease is back sooner. */
+/**
+ * A suspect is listed as silent after this many milliseconds. A member that has only lost its lease gets a new marker
+ * before then.
+ */
 const silentAfterMs = 2 * suspicionMs
 
 /** A live member without a liveness marker. Times are monotonic milliseconds. */
@@ -45,8 +48,8 @@ export const newSuspect = (since: number): Suspect => ({
 
 /**
  * Applies the finding of an investigation that started at `at`. `reached` extends the deadline by a lease, like a
- * heartbeat. So does `inconclusive`, up to `maxDeadline`, so that all agents have a full lease to return when the
- * network recovers.
+ * heartbeat. `inconclusive` also extends it by a lease, but not beyond `maxDeadline`. That gives all agents a full
+ * lease to return when the network recovers.
  */
 export function withFinding(
   suspect: Suspect,
@@ -70,8 +73,8 @@ export function withFinding(
  * investigation.
  * @param absence the recorded reason why the member sends no heartbeats, if any: it is restarting, or silent
  * @param now the monotonic time, and how much longer the absence is excused
- * @param lastReturnAt when another suspect was last heard again. While they keep returning, the servers are working
- * through a backlog of connections, in which this one may be waiting.
+ * @param lastReturnAt when another suspect last got its marker back. While suspects keep returning, the servers are
+ * working through a backlog of connections, and this suspect's connection may be among them.
  */
 export function nextStatus(
   { since, deadline, finding }: Suspect,
