@@ -116,7 +116,7 @@ void t.test('a machine that a restored snapshot does not know enrolls again, but
   await waitForInstances(server, 'automatic', 'manual')
 
   t.match(await asOperator(server, 'remove', 'automatic'), { code: 0 })
-  await waitForReason(automatic, /was removed from the cluster, and the join token \w+ is older/)
+  await waitForReason(automatic, /was removed from the cluster, and the join token \w+ was created before/)
   t.strictSame(await instances(server), ['manual'])
   giveToken(automatic, await createJoinToken(server))
   await waitForInstances(server, 'automatic', 'manual')

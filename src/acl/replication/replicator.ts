@@ -170,7 +170,10 @@ function replicationError(source: string, kind: ReplicatedKind, response: Primar
   const failure = (message: string, hint: string): MusterError => new MusterError('ACL_COPY_REFUSED', message, { hint })
   const permission = kind === 'tokens' ? 'acl:write' : 'acl:read'
   if (response === undefined)
-    return failure(`no server of ${source} can be reached`, 'the local ACLs stay unchanged until one is reachable')
+    return failure(
+      `no server of ${source} can be reached`,
+      'the local ACLs stay unchanged until a server there is reachable',
+    )
   const excerpt = response.body.trim().slice(0, 200)
   if (response.status === 403 && excerpt.startsWith('ACL not found'))
     return failure(`${source} does not know the replication token`, 'set one: muster acl set-agent-token replication')

@@ -61,7 +61,7 @@ export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: E
   if (isBarredBy(byName, token))
     throw denied(
       'ENROLL_REMOVED',
-      `the node ${node} was removed from the cluster, and the join token ${token.id} is older than that`,
+      `the node ${node} was removed from the cluster, and the join token ${token.id} was created before the removal`,
       `to add it again, ${newTokenHint}`,
     )
   assertUsable(token, now)

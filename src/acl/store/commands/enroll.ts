@@ -65,7 +65,7 @@ export const enroll =
       if (existing === undefined && state.enrollments.count >= maxEnrollments)
         throw new MusterError('ENROLL_LIMIT', `${maxEnrollments} machines are enrolled already`, {
           status: 403,
-          hint: 'delete those that are gone with "muster remove"',
+          hint: 'delete the machines that no longer exist with "muster remove"',
         })
       deleteTokensOfNode(draft, state, { node, datacenter, isSecondary: context.isSecondary })
       const tokens = agentTokenKinds.map(kind => createToken(draft, state, kind, { request, token, context }))
