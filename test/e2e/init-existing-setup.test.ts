@@ -98,7 +98,7 @@ start && muster services register -name=api && init`),
 0
 Back up that file, and the data with "muster snapshot save".
 Warning: only agents on this machine can join 127.0.0.1
-Warning: client agents can join this server, but no second server: ...
+Warning: client agents can join this server, but a second server cannot join it: ...
 Warning: these services were registered through the API. ...: api
 Warning: these TTL checks will fail unless their updates have a token: service:job
 Warning: these templates and watches now need a token to read anything: conf/job.json5:1

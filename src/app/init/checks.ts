@@ -56,7 +56,7 @@ export function validSettings({ settings, diagnostics }: ConfigLoad): Settings {
     const found = (error.hint ?? '').split('"').filter(word => isIP(word) !== 0)
     throw cannotInit(
       `this machine has ${error.code === 'no-address' ? 'no private address' : `several private addresses: ${found.join(', ')}`}`,
-      'specify the one that the other machines reach: muster init -bind=ADDRESS',
+      'specify the address that the other machines can reach: muster init -bind=ADDRESS',
     )
   }
   const reason = error === undefined ? '' : `: ${diagnosticLine(error)}`

@@ -16,13 +16,15 @@ export async function etcdWarnings({ etcd }: Settings): Promise<readonly string[
     return []
   } catch (error) {
     const hint = error instanceof MusterError && error.hint !== undefined ? `\n  ${error.hint}` : ''
-    return [`client agents can join this server, but no second server: ${errorMessage(error)}${hint}`]
+    return [`client agents can join this server, but a second server cannot join it: ${errorMessage(error)}${hint}`]
   }
 }
 
 export const addressWarnings = ({ advertiseAddr }: Settings): readonly string[] =>
   isLoopback(advertiseAddr)
-    ? [`only agents on this machine can join ${advertiseAddr}\n  for others, change bind_addr and restart the agent`]
+    ? [
+        `only agents on this machine can join ${advertiseAddr}\n  to let other machines join, change bind_addr and restart the agent`,
+      ]
     : []
 
 /** Both paths get the encryption key and the management token. Whether git ignores them is not checked. */
@@ -60,17 +62,17 @@ export function tokenWarnings(agent: Pick<AgentApi, 'services' | 'checks' | 'dec
     ...listing(
       servicesFrom('api'),
       'these services were registered through the API. They stay in the catalog, but changing them now needs a token',
-      'create one for each with "muster acl token create -service-identity NAME", and register it again with that',
+      'create a token for each service with "muster acl token create -service-identity NAME", and register the service again with that token',
     ),
     ...listing(
       [...agent.checks().values()].flatMap(({ type, id }) => (type === 'ttl' ? id : [])),
       'these TTL checks will fail unless their updates have a token',
-      'give each application one from "muster acl token create -service-identity NAME"',
+      'give each application a token from "muster acl token create -service-identity NAME"',
     ),
     ...listing(
       servicesFrom('container'),
       'these services come from containers, which now need a token to register',
-      'create one that may write them, and set it as sources.docker.token',
+      'create a token that may write these services, and set it as sources.docker.token',
     ),
     ...listing(
       [
@@ -78,7 +80,7 @@ export function tokenWarnings(agent: Pick<AgentApi, 'services' | 'checks' | 'dec
         ...watches.flatMap(({ written, origin }) => (written.token ? [] : fileAndLine(origin))),
       ],
       'these templates and watches now need a token to read anything',
-      'create one with "muster acl token create", and set it as "token" in each',
+      'create a token with "muster acl token create", and set it as "token" in each template and watch',
     ),
   ]
 }

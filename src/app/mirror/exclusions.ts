@@ -89,7 +89,7 @@ export class MirrorExclusions {
         : [
             problem(
               `the leader's files lack ${length} of the excluded prefixes, whose keys stay excluded`,
-              'add them to mirror.kv_exclude on all servers; to mirror them again, then remove them while the leader runs',
+              'add the prefixes to mirror.kv_exclude on all servers; if you want them mirrored again, add them first and then remove them while the leader is running',
             ),
           ]),
     ]

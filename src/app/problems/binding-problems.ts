@@ -38,7 +38,7 @@ function unboundProblems(nodes: readonly string[], { authorizer }: Caller): read
     {
       code: 'acl-unbound-tokens',
       subject: 'agent tokens',
-      cause: `the agent tokens of ${which} are not bound to their node, so they can change the services of all others`,
+      cause: `the agent tokens of ${which} are not bound to their node, so they can change the services of all other nodes`,
       remedy: 'once all servers run 0.4.0 or later, run "muster acl agent-tokens -node=NAME -bind" for each node',
     },
   ]
@@ -54,7 +54,7 @@ function olderAgents(members: readonly Member[], { authorizer }: Caller): readon
     {
       code: 'acl-binding-ignored',
       subject: 'agent tokens',
-      cause: `a token that is bound to one node can change others through ${which} of 0.3.0 or earlier`,
+      cause: `a token that is bound to one node can change other nodes through ${which} of 0.3.0 or earlier`,
       remedy: 'upgrade the agents that "muster members" and "muster members -wan" list with such a version',
     },
   ]

@@ -16,7 +16,8 @@ export interface ExportState {
 
 type Finding = readonly [code: ProblemCode, cause: string, remedy: string]
 
-const writeHint = 'mirror.token must exist in Consul and write all nodes and services; a new token needs a restart'
+const writeHint =
+  'mirror.token must exist in Consul and have write access to all nodes and services; after changing the setting, restart the server'
 const removeCopies = '"muster mirror remove-copies'
 
 const conflictTexts: Readonly<Record<ConflictReason, readonly [string, string]>> = {

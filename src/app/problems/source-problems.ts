@@ -43,7 +43,8 @@ export const reapedServiceProblems =
         code: 'service-deregistered',
         subject: `service ${JSON.stringify(id)}`,
         cause: `it is declared at ${originText(origin)}, but deregister_critical_service_after removed it because its check ${JSON.stringify(checkId)} was critical`,
-        remedy: 'run "muster reload" to register it again; without that key, it would return as soon as it is healthy',
+        remedy:
+          'run "muster reload" to register it again; if you remove deregister_critical_service_after, the service stays registered and returns as soon as it is healthy',
         since,
         visibility: () => ({ requires: [{ resource: 'service', name }] }),
       }))

@@ -17,7 +17,7 @@ export const templateProblems =
           return [{ code: 'template-failed', subject, cause, remedy }]
         }
         if (state !== 'waiting') return []
-        const cause = `it is not written until this exists: ${waitingFor.map(reveal).join(', ')}`
+        const cause = `the file is not written until this data exists: ${waitingFor.map(reveal).join(', ')}`
         return [{ code: 'template-waiting', subject, cause, remedy: `create it, or use keyOrDefault at ${origin}` }]
       })
   }

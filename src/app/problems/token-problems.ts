@@ -31,7 +31,7 @@ export function initialTokenProblems(catalog: Pick<CatalogReads, 'tokens'>, secr
         return {
           code: 'acl-previous-token',
           subject: 'acl.tokens.initial_management',
-          cause: `the token ${id} of another value of this setting is still valid, with all permissions`,
+          cause: `the token ${id} was created from another value of this setting and is still valid, with all permissions`,
           remedy: `once all servers have the same value, run "muster acl token delete -id=${id}"; to retain the token, change its description`,
         }
       })
