@@ -176,6 +176,6 @@ function statusError(address: string, path: string, status: number, body: Buffer
   const hint =
     status === 429 || status >= 500
       ? 'check that Consul has a leader, and that its request limits are not exceeded'
-      : 'mirror.token must exist in that Consul cluster and read nodes, services and keys; a new token needs a restart'
+      : 'mirror.token must exist in that Consul cluster and have read access to nodes, services and keys; after changing the setting, restart the server'
   return new MusterError('MIRROR_REFUSED', message, { status, hint })
 }
