@@ -342,7 +342,7 @@ const nameTaken = (joining: AgentInfo, { info }: MemberRecord, ttl: Duration | u
     `Node name ${joining.name} is reserved by node ${info.id} with name ${info.name} (${info.address})`
       + (ttl === undefined
         ? ''
-        : `: it is alive, and if it is gone the name is free within ${Math.ceil(ttl / 1000)} s`),
+        : `: that node counts as alive; if its agent has stopped, the name is free within ${Math.ceil(ttl / 1000)} s`),
     { status: 409, hint: 'choose another node_name, or stop the other agent' },
   )
 

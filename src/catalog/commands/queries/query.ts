@@ -120,7 +120,7 @@ export const putDeclaredQuery =
       const [current, holder] = [state.queries.get(data.id), holderOfName(state, data)]
       if (holder !== undefined && holder.id !== data.id)
         throw new MusterError('QUERY_NAME_TAKEN', 'a query with this name was created through the API', {
-          hint: 'delete that one, or rename the one in the file',
+          hint: 'delete the existing query, or rename the query in the file',
         })
       assertQuery(data)
       draft.requireUnchanged(queryKey(data.id), current?.modified)
