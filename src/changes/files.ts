@@ -194,7 +194,10 @@ export class ChangeFiles implements ChangeStorage {
   async #assertSpace(): Promise<void> {
     const { bsize, blocks, bavail } = await this.#usageOf(this.#directory)
     if (bavail * bsize < Math.min(reservedBytes, (blocks * bsize) / 10))
-      throw new MusterError('CHANGES_NO_SPACE', 'the disk is nearly full, and the rest is left to the store')
+      throw new MusterError(
+        'CHANGES_NO_SPACE',
+        'the disk is nearly full, and the remaining space is reserved for the store',
+      )
   }
 }
 
