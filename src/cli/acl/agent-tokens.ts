@@ -29,7 +29,7 @@ export async function provisionAgentTokens(client: ApiClient, allServices = fals
   const { node, datacenter } = agent
   const existing = await client.get<readonly ApiToken[]>('/v1/acl/tokens')
   const unmarked = await unmarkedAgentTokens(existing, node, () => client.get('/v1/catalog/datacenters'))
-  const lines = [`Tokens that the agent ${node} now uses itself, after a restart too:`]
+  const lines = [`Tokens that the agent ${node} now uses itself, and retains across restarts:`]
   let isComplete = true
   const warnings = new Set<string>()
   const replaced: ApiToken[] = []

@@ -105,7 +105,7 @@ async function fetchChanges(client: ApiClient, query: ApiQuery, signal?: AbortSi
   const response = await client.request('GET', '/v1/changes', query, undefined, signal)
   if (response.status === 404 || isUnknownToOlderServer(response))
     throw new MusterError('CLI_ANSWER', 'the agent or its server has no change log', {
-      hint: 'it requires muster 0.4.0 or later on both',
+      hint: 'the change log requires muster 0.4.0 or later on both the agent and its server',
     })
   if (response.status !== 200) throw unexpected(response)
   return { report: JSON.parse(response.body) as ChangeReport, hidden: whyHidden(response) }

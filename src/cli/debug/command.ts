@@ -110,7 +110,7 @@ function selectedTargets(flags: ParsedFlags): readonly CaptureTarget[] {
   const words = (flags.values.get('capture') ?? []).flatMap(text => text.split(',')).map(word => word.trim())
   const invalid = words.find(word => !targets.some(target => target === word))
   if (invalid !== undefined)
-    throw new MusterError('USAGE', `-capture: "${invalid}" is not known`, { hint: `${targets.join(', ')} are` })
+    throw new MusterError('USAGE', `-capture: "${invalid}" is not known`, { hint: `use ${targets.join(', ')}` })
   return words.length === 0 ? targets : targets.filter(target => words.includes(target))
 }
 

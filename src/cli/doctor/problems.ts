@@ -21,7 +21,7 @@ const unresolvedToken = (body: string): DoctorResult => ({
   state: 'warning',
   message: `it cannot list its problems: ${printable(body.trim())}`,
   remedy:
-    "with ACLs, run it as root on the agent's machine without a token, or pass its acl.tokens.agent_recovery token",
+    "with ACLs, run this command as root on the agent's machine without a token, or pass the agent's acl.tokens.agent_recovery token",
 })
 
 /** Reports the agent's own list of problems. */

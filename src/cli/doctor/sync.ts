@@ -6,7 +6,7 @@ const unchecked: DoctorResult = {
   state: 'warning',
   message: 'this token cannot see the problems of the agent, nor whether the servers deny its services',
   remedy:
-    "run it as root on the agent's machine without a token, or pass one that may read the agent, its node and its services, with -token-file",
+    "run this command as root on the agent's machine without a token, or use -token-file with a token that may read the agent, its node and its services",
 }
 
 /** Reports the entries that the agent may not write to the catalog. */

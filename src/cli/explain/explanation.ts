@@ -137,7 +137,7 @@ function instanceVerdict(
   ]
   return {
     InDNS: false,
-    Reasons: [possible.join(', or ') || 'the data that DNS answers from does not have it as healthy'],
+    Reasons: [possible.join(', or ') || 'it is not listed as healthy in the data that DNS uses'],
   }
 }
 

@@ -65,7 +65,7 @@ export class ImportProtection {
     if (exposed.length === 0) return
     throw new MusterError(
       'IMPORT_UNPROTECTED',
-      `the source requires a token to read ${exposedNames(exposed)}, but the destination would not; ${outcome}`,
+      `the source requires a token to read ${exposedNames(exposed)}, but the destination would not require a token; ${outcome}`,
       { hint: `in the destination, ${protectionAdvice}; or pass -allow-unprotected` },
     )
   }

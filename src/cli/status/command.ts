@@ -30,7 +30,7 @@ export const command: CliCommand = {
     const response = await (await ApiClient.connect(flags, io)).request('GET', '/v1/status/fleet')
     if (response.status === 404 || isUnknownToOlderServer(response))
       throw new MusterError('CLI_ANSWER', 'the agent or its server cannot show the status of the fleet', {
-        hint: 'it requires muster 0.5.0 or later on both',
+        hint: 'this command requires muster 0.5.0 or later on both the agent and its server',
       })
     if (response.status !== 200) throw unexpected(response)
     const status = JSON.parse(response.body) as FleetStatus
@@ -38,7 +38,7 @@ export const command: CliCommand = {
     else io.out(statusLines(status, io.width))
     if (status.Filtered || status.Agents.Unknown.some(({ Code }) => Code === 'denied'))
       io.err(
-        'ACLs may hide a part. To see all, pass a token with agent:read, node:read and service:read on all names.\n',
+        'ACLs may hide a part of the status. To see all of it, pass a token with agent:read, node:read and service:read on all names.\n',
       )
     return exitCodes[status.State]
   },

@@ -31,7 +31,7 @@ t.test("acl bootstrap creates and sets the agent's tokens, and prints the comman
   const shown = out.slice(out.indexOf('Tokens that'))
   t.equal(
     shown,
-    `Tokens that the agent n1 now uses itself, after a restart too:
+    `Tokens that the agent n1 now uses itself, and retains across restarts:
    agent                             a1  registers the node n1, sees services
    config_file_service_registration  a1  registers the services in its files, by the policy config-file-services
    dns                               not set, token deleted: Unexpected response code: 404 (Token "dns" is unknown)

@@ -66,7 +66,7 @@ void t.test('import writes nothing to a destination that would serve protected d
     [allowing, { ...allowing, open: ['acl'] }, 'token secrets'],
   ] as const) {
     const { writes, error } = await run(source, destination)
-    t.match(error, `to read ${exposed}, but the destination would not; nothing was written`)
+    t.match(error, `to read ${exposed}, but the destination would not require a token; nothing was written`)
     t.strictSame(writes, [])
   }
   t.strictSame(await run({}, {}), imported)
