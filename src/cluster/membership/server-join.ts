@@ -55,7 +55,7 @@ function joinMembers(
 /** The join error of a single server, whose catalog cannot be merged with another. */
 const singleServerJoinError = (): MusterError =>
   new MusterError('CLUSTER_JOIN_FAILED', 'it has its own catalog or belongs to another cluster', {
-    hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory, and run `muster join` on an unconfigured agent itself',
+    hint: 'only one server may be started with -bootstrap; start the others with -server -retry-join on an empty data directory. To add an unconfigured agent, run `muster join` on that agent',
   })
 
 /** The join error of servers on an external etcd, where sharing that etcd defines the cluster. */

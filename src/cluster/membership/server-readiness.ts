@@ -96,7 +96,7 @@ function explainFormation(state: Exclude<FormationState, { readonly phase: 'memb
   }
   if (state.voters !== undefined)
     return {
-      reason: `the cluster has not formed: ${state.voters.count} of the ${state.voters.needed} servers that are a majority of bootstrap_expect have joined Raft`,
+      reason: `the cluster has not formed: ${state.voters.count} of the ${state.voters.needed} required servers (a majority of bootstrap_expect) have joined Raft`,
       hint: 'check the problems of the other servers; to continue without them, restart this one with a lower bootstrap_expect',
     }
   // `forming` is bootstrapping or recovering a cluster, and `entering` is joining one.

@@ -128,7 +128,7 @@ class HttpRpcServer implements RpcServer {
     return this.#memory.rejected().map(subject => ({
       code: 'watch-limit',
       subject,
-      cause: "they exceed their share of this agent's memory, so further ones are rejected",
+      cause: "these requests exceed their share of this agent's memory, so further requests are rejected",
       remedy: 'use fewer watches on that machine, or give this agent more memory',
     }))
   }

@@ -56,7 +56,7 @@ export class UntrustedServerLog {
     this.#log.log('warn', 'ignoring an untrusted server from another datacenter', wanName(info), {
       server: wanName(info),
       address: wanAddress(info),
-      hint: 'its replication or agent token needs acl = "write" here; or join it from here: muster join -wan',
+      hint: 'the replication or agent token of that server needs acl = "write" in this datacenter; or join that server from here: muster join -wan',
     })
   }
 }
