@@ -20,7 +20,7 @@ const advice = {
 
 export const secretValue = {
   cause: "its value contains a secret of the agent's settings and is never published",
-  remedy: 'remove the secret from the value, or give the agent another one',
+  remedy: 'remove the secret from the value, or give the agent another secret',
 } as const
 
 /** A value in a config file can come from any file, through `${file:PATH}`. */

@@ -35,7 +35,7 @@ export function validateCheck(
     problems.error(
       [],
       'two-kinds',
-      `a check tests one thing, this one has ${found}`,
+      `a check can have only one type, but this check has ${found}`,
       'make it several checks, one for each',
     )
   } else {
@@ -56,7 +56,7 @@ function reportMissingKind(written: WrittenCheck, problems: ProblemCollector): v
     'the check does not say what to test',
     isNonEmpty(written.interval)
       ? `set one of ${keys.join(', ')}`
-      : `set "ttl" to "30s" where the application reports itself, or one of ${keys.join(', ')} with an interval`,
+      : `set "ttl" to "30s" if the application reports its own status, or set one of ${keys.join(', ')} with an interval`,
   )
 }
 

@@ -28,7 +28,7 @@ export function validateService(written: WrittenService, problems: ProblemCollec
     problems.error(
       ['socket_path'],
       'conflict',
-      `a service is either at a socket or at an address, this one has socket_path and ${other}`,
+      `a service is either at a socket or at an address, but this service has socket_path and ${other}`,
       `remove socket_path or ${other}`,
     )
   }

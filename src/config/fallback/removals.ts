@@ -121,7 +121,7 @@ export function heldRemovalWarnings(removals: readonly Removal[]): readonly Diag
       code: 'removal-held',
       at: { file, line: 1, column: 1 },
       message: `the removal of ${describe(held)} from ${from} is held, because ${file} became invalid with the same change`,
-      hint: 'fix or remove that file; what the files then no longer declare is removed',
+      hint: 'fix or remove that file; after that, the entries that no file declares are removed',
     }
   })
 }
