@@ -63,7 +63,7 @@ export class ReconcilerLog {
   }
 
   held(count: number, servers: readonly string[]): void {
-    this.#repeats.log('warn', 'objects that were removed do not return while other servers have other files', '', {
+    this.#repeats.log('warn', 'not restoring removed objects while the files of the servers differ', '', {
       section: this.#kind.section,
       count,
       servers: servers.join(', '),

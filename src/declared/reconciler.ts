@@ -294,7 +294,7 @@ const heldFailure = ({ kind, name, location }: Change, servers: readonly string[
   kind,
   name,
   location,
-  cause: `it may restore what was removed, so it waits for the same files on ${servers.join(', ')}`,
+  cause: `writing it may restore something that was removed, so the write waits for the same files on ${servers.join(', ')}`,
   remedy: 'give all servers the same files',
 })
 

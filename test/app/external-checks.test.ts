@@ -181,7 +181,7 @@ t.test('servers that differ in run_catalog_checks report it', async t => {
   const [s1, s2] = [await dc.start(optIn()), await dc.start()]
   await dc.run(4000)
   t.strictSame(s1.problems(), [
-    'declared-conflict external_nodes: "external_nodes" is not declared on s2, so the checks from the catalog run only under some leaders',
+    'declared-conflict external_nodes: "external_nodes" is not declared on s2, so the checks from the catalog run only while the leader is a server that enables them',
   ])
   s2.write(optIn())
   await dc.run()

@@ -136,7 +136,7 @@ export class DeclaredAcls implements DeclaredKind {
         location: fileAndLine(origin),
         cause: 'it is not in the catalog',
         remedy:
-          "the leader applies only its own files: give all servers the same ACL files; the leader's problems say if it rejects the object",
+          'the leader applies only its own files: give all servers the same ACL files. If the leader rejects the object, the reason is in its list of problems',
       }))
   }
 

@@ -8,7 +8,7 @@ export class CatalogChecksSetting implements DeclaredKind {
   readonly section = 'external_nodes'
   readonly noun = 'a check'
   readonly resource = 'node'
-  readonly effectOfConflict = 'the checks from the catalog run only under some leaders'
+  readonly effectOfConflict = 'the checks from the catalog run only while the leader is a server that enables them'
   readonly #onChange: () => void
   #digest = ''
 

@@ -125,7 +125,7 @@ export class DeclaredKeys implements DeclaredKind {
           kind: name === '' ? kind : 'key',
           name: prefix + name,
           location,
-          cause: `${reason}, so what is in the KV store stays`,
+          cause: `${reason}, so the stored keys stay unchanged`,
           remedy: 'correct the file or directory, or remove the entry to delete its keys',
         }))
       },
