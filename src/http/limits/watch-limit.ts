@@ -24,7 +24,7 @@ export class WatchLimit {
     this.#quota = new FairQuota(clock, max)
     this.#log = new DeduplicatingLog(log, clock)
     this.#lastError = this.#overLimit = new MusterError('HTTP_WATCH_LIMIT', 'too many blocking queries', {
-      hint: `watch a prefix instead of many single keys, or use more agents; an agent forwards ${max} blocking queries, of which one caller gets at most half, two get a third each, and so on`,
+      hint: `watch a prefix instead of many single keys, or use more agents; an agent forwards ${max} blocking queries. A single caller gets at most half of them, two callers get a third each, and so on`,
     })
   }
 

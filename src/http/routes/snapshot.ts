@@ -194,7 +194,7 @@ class Restores {
 const unenforcedNote = 'the snapshot has ACL tokens, but ACLs are disabled here: anyone can read and change its data'
 
 const otherClusterNote =
-  'the snapshot is from another cluster, and this one retains its own ID because it has other members: agents of that cluster join it only through retry_join or "muster join"'
+  'the snapshot is from another cluster, and this cluster retains its own ID because it has other members. Agents of the other cluster join this cluster only through retry_join or "muster join"'
 
 /** Agents may still use tokens that were created after the snapshot. */
 function lostTokensNote(lost: readonly Token[]): string {

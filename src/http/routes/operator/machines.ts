@@ -73,7 +73,7 @@ function assertWillStayAway({ info, state, absence }: MemberRecord, hasTokens: b
     throw running('is the server that received this request', 'send it to another server')
   if (settings.acl.enabled && (info.server ? settings.engine === 'etcd' : hasTokens)) return
   throw running(
-    'is running, and has no credentials of its own whose deletion would stop it from returning',
+    'is running, and would rejoin by itself, because it has no credentials of its own that could be deleted',
     'run "muster leave" on it, or shut it down and wait until "muster members" shows it as failed',
   )
 }
