@@ -103,7 +103,7 @@ export class AutoEncryptIdentity implements KeyIdentity {
       if (this.#options.cert !== undefined) return
       throw new MusterError('PEER_NO_CERTIFICATE', `it did not issue a certificate: ${errorMessage(error)}`, {
         cause: error,
-        hint: 'it has to be a server with "auto_encrypt.allow_tls", and the agent\'s token needs node:write',
+        hint: 'the peer must be a server with "auto_encrypt.allow_tls", and this agent\'s token needs node:write',
       })
     }
   }

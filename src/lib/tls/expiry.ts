@@ -50,7 +50,7 @@ export function expiriesOf(
         subject,
         cause: `${name} in ${subject} ${now >= until ? 'expired' : 'expires'} at ${new Date(until).toISOString()}`,
         remedy: isCa
-          ? 'add a new CA on all agents, replace the certificates that the old one signed, and then remove it'
+          ? 'add a new CA on all agents, replace the certificates that the old CA signed, and then remove the old CA'
           : 'replace the file with a renewed certificate',
       }))
 }

@@ -100,7 +100,7 @@ export class CertificateFileIdentity implements AgentIdentity {
     if (trusted === 'agents') return { kind: 'client', key: '', proven: true }
     throw peerError(
       'CLIENT',
-      `its certificate is not for ${this.#serverName(trusted)}, as that of a server has to be: ${namesOf(certificate)}`,
+      `its certificate is not for ${this.#serverName(trusted)}, the name that a server must have: ${namesOf(certificate)}`,
       'specify a server instead, or configure it with a certificate from "muster tls cert create -server"',
     )
   }
