@@ -24,8 +24,8 @@ const sources: Readonly<Record<string, string>> = {
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
   'Services without instances that a server remembers for those metrics': 'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
-  'Changes of automatic reloads that `reload` shows': 'agent/sources/files/recent-reloads maxRetainedChanges',
-  'Overridden entries that are a problem each': 'app/problems/config-problems maxOverrides',
+  'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
+  'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',
@@ -47,7 +47,7 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of a text in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
-  'Searches of the change log at once; one caller gets half': 'changes/search-turns maxSearches',
+  'Searches of the change log that run at once; one caller may run half of them': 'changes/search-turns maxSearches',
   'Characters of a filter': 'lib/filter/parse maxExpressionLength',
   'Nesting of a filter': 'lib/filter/parse maxDepth',
   'Characters of all regular expressions in a filter': 'lib/filter/compile maxRegexesLength',
@@ -76,7 +76,8 @@ const sources: Readonly<Record<string, string>> = {
   'Source of a template': 'lib/go-template/template maxSourceBytes',
   'Nesting of blocks and parentheses': 'lib/go-template/pipeline-parser maxNesting',
   'Nesting of template calls and values': 'lib/go-template/budget maxDepth',
-  'Steps of one render; a function call takes a few, and one more for every 8 bytes': 'lib/go-template/budget maxSteps',
+  'Steps of one render; a function call costs a few steps, plus one step for every 8 bytes of data':
+    'lib/go-template/budget maxSteps',
   'Steps of one action, which is enough to parse 130 KB of YAML or 1 MB of JSON':
     'lib/go-template/budget maxActionSteps',
   'Output of a template, and any string in it': 'lib/go-template/budget maxStringBytes',
@@ -97,7 +98,8 @@ const sources: Readonly<Record<string, string>> = {
   "ID or name of an agent's service": 'model/catalog/name-limits maxServiceIdBytes',
   'Tags of a service': 'model/catalog/entry-limits maxTags',
   'All tags of a service': 'model/catalog/entry-limits maxTagBytes',
-  "Tags times checks of an agent's service": 'model/catalog/entry-limits maxCopiedTagBytes',
+  "Size of the tags of an agent's service, multiplied by the number of its checks":
+    'model/catalog/entry-limits maxCopiedTagBytes',
   'Data stored by one catalog registration': 'catalog/commands/register maxStoredBytes',
   'Metadata pairs': 'model/catalog/meta-limits pairLimit',
   'Characters of a metadata key': 'model/catalog/meta-limits keyLimit',
@@ -144,11 +146,11 @@ const sources: Readonly<Record<string, string>> = {
     'agent/sources/docker/declare maxLabels',
   'Their total size': 'agent/sources/docker/declare maxLabelBytes',
   'Services of a container': 'agent/sources/docker/declare maxServices',
-  'Their definitions as JSON, in which a shared label counts for each':
+  "Size of a container's services as JSON; a label that they share counts once for each service":
     'agent/sources/docker/declare maxDefinitionBytes',
   'Regular expressions in the `expect` of its checks': 'agent/sources/docker/declare maxExpressions',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',
-  'Checks of a container that run at once, and as many of its `tags_from_checks`':
+  'Checks of a container that run at once; the checks in `tags_from_checks` are counted separately':
     'checks/container-limits containerConcurrency',
   "Response headers in a container's HTTP check": 'checks/container-limits containerHeaderBytes',
   "Response body in a container's HTTP check": 'checks/kinds/http/compare-response maxBodyBytes',
@@ -165,16 +167,16 @@ const sources: Readonly<Record<string, string>> = {
   'Instances on other nodes whose origin `explain` looks up': 'cli/explain/facts maxRemoteLookups',
   'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
-  'Addresses on which a wildcard serves UDP': 'dns/udp-wildcard maxSockets',
+  'Addresses that are served over UDP when DNS listens on all addresses': 'dns/udp-wildcard maxSockets',
   "Part of Linux's routing table that is searched for addresses of idle interfaces":
     'config/resolve/machine-interfaces maxTableBytes',
   'TCP connections': 'dns/tcp defaultLimits.connections',
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',
   'Queries in flight to recursors': 'dns/recursors maxInFlight',
-  'Questions with critical answers that the list of problems tracks': 'dns/critical-answers maxTracked.entries',
+  'DNS questions that are tracked for the problem `dns-serving-critical`': 'dns/critical-answers maxTracked.entries',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
-  'Time that failures are held while the servers reach no client agent': 'cluster/timings maxIsolationHoldMs',
+  'Time that silent nodes count as alive while the servers reach no client agent': 'cluster/timings maxIsolationHoldMs',
   'Members that a client agent persists': 'cluster/client/known-addresses maxAddresses',
   'Services and checks that a node reports in response to a probe': 'model/catalog/status-report maxReportedEntries',
   'File with the DNS cache of a client agent': 'cluster/client/views/views-file maxViewsFileBytes',
@@ -192,9 +194,9 @@ const sources: Readonly<Record<string, string>> = {
     'cluster/rpc/server requestHeapPercent',
   'Services and nodes that a client agent caches for HTTP': 'cluster/client/views/views maxExact.views',
   'Size of those services and nodes': 'cluster/client/views/views maxExact.bytes',
-  'Services and nodes that it caches at their first HTTP read, plus one every four seconds':
+  'Burst of services and nodes that are cached at their first HTTP read; after it, one every four seconds':
     'cluster/client/views/first-reads firstReads.burst',
-  'Names that it caches for DNS, for each datacenter': 'cluster/client/views/views maxReduced.views',
+  'Names that a client agent caches for DNS, for each datacenter': 'cluster/client/views/views maxReduced.views',
   'Prepared queries in flight from a client agent': 'cluster/client/remote-queries maxInFlight',
   'Size of their data': 'cluster/client/views/views maxReduced.bytes',
   'Size of those results': 'cluster/client/remote-queries maxCached.bytes',
@@ -212,8 +214,9 @@ const sources: Readonly<Record<string, string>> = {
     'cluster/enrollment/handler unknownTokenLimit.rate',
   'Enrollments that wait at one server': 'cluster/enrollment/handler maxWaitingEnrollments',
   'Enrolled and removed machines': 'acl/store/commands/enroll maxEnrollments',
-  'Open challenges of a client agent': 'cluster/decisions/verifier maxChallenges',
-  'Services in the decision on one request': 'cluster/decisions/decide maxServices',
+  "Requests with `?node=` for which a client agent awaits a server's ACL decision":
+    'cluster/decisions/verifier maxChallenges',
+  "Services in a server's ACL decision on one request with `?node=`": 'cluster/decisions/decide maxServices',
   'Removed machines that the servers remember': 'acl/store/commands/remove-machine maxRemovedMachines',
   'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
   'Characters of the error of a lookup': 'auto-join/auto-join maxFailureLength',
