@@ -7,7 +7,7 @@ import type { RoleDeps } from '../roles/role.js'
 import { readEnrollment, updateEnrollment } from './enrollment-file.js'
 
 /*
- * /* An enrolled machine with a new host name was either renamed or cloned. With `join_token_file`, it first tries to
+ * An enrolled machine with a new host name was either renamed or cloned. With `join_token_file`, it first tries to
  * enroll under the new name. If that fails, it runs with its previous enrollment and continues to try. It gives up the
  * previous enrollment if the servers report that the original machine is running.
  */
