@@ -1,5 +1,6 @@
+import { parseAddress, type AgentAddress } from './address.js'
 import { AgentError } from './agent-error.js'
-import { checkedBundle, fetchWithCa } from './fetch-with-ca.js'
+import { checkedBundle, fetchWith, type Transport } from './fetch-with.js'
 
 /** Timeout for non-blocking requests, in seconds. */
 const timeoutSeconds = 10
@@ -24,16 +25,20 @@ export interface AgentReply<Body> {
 
 /** The HTTP API of one agent. */
 export class Agent {
-  readonly #address: URL
+  readonly #address: AgentAddress
   readonly #headers: Headers
-  readonly #ca: string | undefined
+  readonly #transport: Transport | undefined
 
   /** @throws TypeError if the address is invalid or the token is not a valid header value */
   constructor(address: string, token: string | undefined, ca?: string) {
-    this.#address = new URL(address)
-    if (ca !== undefined && this.#address.protocol !== 'https:')
-      throw new TypeError('"ca" requires an https:// address')
-    this.#ca = ca === undefined ? undefined : checkedBundle(ca)
+    this.#address = parseAddress(address)
+    const { url, socketPath } = this.#address
+    if (ca !== undefined && url.protocol !== 'https:') throw new TypeError('"ca" requires an https:// address')
+    // The global `fetch` rejects such a URL, and quotes the password in its error.
+    if (ca === undefined && url.username + url.password !== '')
+      throw new TypeError('the agent address must not contain a user name or password')
+    if (ca !== undefined) this.#transport = { ca: checkedBundle(ca) }
+    else if (socketPath !== undefined) this.#transport = { socketPath }
     this.#headers = headersWith(token)
   }
 
@@ -44,20 +49,20 @@ export class Agent {
    */
   async request<Body>(path: string, options: AgentRequestOptions = {}): Promise<AgentReply<Body>> {
     const { method = 'GET', query = {}, body, wait, signal } = options
-    const url = new URL(`/v1/${path}`, this.#address)
+    const url = new URL(`/v1/${path}`, this.#address.url)
     for (const [name, value] of Object.entries(query))
       if (value !== undefined) url.searchParams.set(name, String(value))
     if (wait !== undefined) url.searchParams.set('wait', `${Math.round(wait * 1000)}ms`)
-    const label = `${method} ${this.#address.origin}/v1/${path}`
+    const label = `${method} ${this.#address.label}/v1/${path}`
     // Agents add up to 1/16 of the wait time as jitter.
     const limit = new TimeLimit(wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1, signal)
     try {
       // Following a redirect would leak the token. With 'error', Node.js 20 ignores the signal while it reads the body,
       // once a garbage collection has run.
       const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'manual' } as const
-      const response = await (this.#ca === undefined
+      const response = await (this.#transport === undefined
         ? fetch(url, body === undefined ? init : { ...init, body })
-        : fetchWithCa(url, { ...init, body }, this.#ca))
+        : fetchWith(url, { ...init, body }, this.#transport))
       const text = await response.text()
       const index = Number(response.headers.get('X-Consul-Index') ?? 0)
       // Any web server can return 404. Only one with an index means that the resource does not exist.

@@ -1,10 +1,13 @@
+import { defaultAddress } from './address.js'
 import { Agent } from './agent.js'
+import { fromEnvironment } from './environment.js'
 import { KeyValues } from './key-values.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import { ServiceWatch, type ServiceOptions } from './service-watch.js'
 
+/** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
 export interface ClientOptions {
-  /** Address of the agent's HTTP API. Defaults to `http://127.0.0.1:8500`. */
+  /** The agent's HTTP API: `host:port`, `http(s)://host:port` or `unix:///path`. Defaults to `127.0.0.1:8500`. */
   readonly address?: string | undefined
   /** ACL token, sent with every request. */
   readonly token?: string | undefined
@@ -17,8 +20,12 @@ export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
 
-  constructor({ address = 'http://127.0.0.1:8500', token, ca }: ClientOptions = {}) {
-    this.#agent = new Agent(address, token, ca)
+  /** @throws TypeError if an option or a variable is invalid */
+  constructor(options: ClientOptions = {}) {
+    // Both come from one source, so that a token never goes to an address that was meant for another token.
+    const { address = defaultAddress, token } =
+      options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
+    this.#agent = new Agent(address, token, options.ca)
     this.kv = new KeyValues(this.#agent)
   }
 

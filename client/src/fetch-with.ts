@@ -1,7 +1,10 @@
 import { X509Certificate } from 'node:crypto'
-import type { IncomingMessage } from 'node:http'
-import { request } from 'node:https'
+import http, { type IncomingMessage } from 'node:http'
+import https from 'node:https'
 import { text } from 'node:stream/consumers'
+
+/** Connection options that the global `fetch` lacks. */
+export type Transport = { readonly ca: string } | { readonly socketPath: string }
 
 interface Init {
   readonly method: string
@@ -27,10 +30,15 @@ export function checkedBundle(pem: string): string {
   return certificates.join('')
 }
 
-/** `fetch` with other trusted CAs, for which the global one has no option. Does not follow redirects. */
-export async function fetchWithCa(url: URL, { method, headers, signal, body }: Init, ca: string): Promise<Response> {
+/** `fetch` with other trusted CAs, or over a Unix socket. Does not follow redirects. */
+export async function fetchWith(
+  url: URL,
+  { method, headers, signal, body }: Init,
+  transport: Transport,
+): Promise<Response> {
+  const { request } = url.protocol === 'https:' ? https : http
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    const options = { method, headers: Object.fromEntries(headers), signal, ca, allowPartialTrustChain: true }
+    const options = { method, headers: Object.fromEntries(headers), signal, ...transport, allowPartialTrustChain: true }
     request(url, options, resolve).on('error', reject).end(body)
   })
   return new Response((await text(response)) || null, {
