@@ -18,3 +18,9 @@ export class AgentError extends Error {
     return this.status !== undefined && this.status >= 400 && this.status < 500 && this.status !== 429
   }
 }
+
+/** Prefixes an error with what it means for the application. */
+export function withContext(context: string, cause: AgentError): AgentError {
+  const { message, status } = cause
+  return new AgentError(`${context}: ${message}`, status === undefined ? { cause } : { cause, status })
+}

@@ -140,5 +140,7 @@ class TimeLimit {
 /** Node.js reports only "fetch failed" and puts the reason in `cause`. */
 function reasonOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
+  // A host with several addresses, such as localhost, fails once for each.
+  if (error instanceof AggregateError) return error.errors.map(reasonOf).join(', ')
   return error.cause instanceof Error ? reasonOf(error.cause) : error.message || error.name
 }

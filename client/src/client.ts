@@ -3,6 +3,7 @@ import { Agent } from './agent.js'
 import { fromEnvironment } from './environment.js'
 import { KeyValues } from './key-values.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
+import type { Warn } from './retries.js'
 import { ServiceWatch, type ServiceOptions } from './service-watch.js'
 
 /** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
@@ -13,12 +14,19 @@ export interface ClientOptions {
   readonly token?: string | undefined
   /** PEM certificates of the CAs to trust for an `https://` address, root or intermediate. Default: those of Node.js. */
   readonly ca?: string | undefined
+  /** Receives the failures that the client retries or cannot throw. Must not throw. Default: a process warning. */
+  readonly onWarning?: Warn | undefined
+}
+
+const emitWarning: Warn = ({ message }) => {
+  process.emitWarning(message, 'MusterWarning')
 }
 
 /** Client for a muster or Consul agent. It holds no connections of its own, so there is nothing to close. */
 export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
+  readonly #warn: Warn
 
   /** @throws TypeError if an option or a variable is invalid */
   constructor(options: ClientOptions = {}) {
@@ -26,12 +34,13 @@ export class Client {
     const { address = defaultAddress, token } =
       options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
     this.#agent = new Agent(address, token, options.ca)
+    this.#warn = options.onWarning ?? emitWarning
     this.kv = new KeyValues(this.#agent)
   }
 
   /** Watches the instances of a service. Iterate over the result with `for await`. */
   service(name: string, options: ServiceOptions = {}): ServiceWatch {
-    return new ServiceWatch(this.#agent, name, options)
+    return new ServiceWatch(this.#agent, name, options, this.#warn)
   }
 
   /**
@@ -39,6 +48,6 @@ export class Client {
    * @throws AgentError if the agent rejects a request; the signal's reason if it is aborted before the lock is acquired
    */
   lock(key: string, options: LockOptions = {}): Promise<Lock> {
-    return acquireLock(this.#agent, key, options)
+    return acquireLock(this.#agent, key, options, this.#warn)
   }
 }

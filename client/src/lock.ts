@@ -1,9 +1,10 @@
 import { setMaxListeners } from 'node:events'
-import { AgentError } from './agent-error.js'
+import { AgentError, withContext } from './agent-error.js'
 import type { Agent } from './agent.js'
 import { BlockingQuery } from './blocking-query.js'
 import { keyPath, type StoredEntry } from './key-values.js'
 import { backOff, pause } from './pause.js'
+import { Retries, type Warn } from './retries.js'
 
 export interface LockOptions {
   /** Session TTL in seconds: how long the lock outlives a dead holder. Defaults to 15. Agents require at least 10. */
@@ -149,15 +150,20 @@ export class Lock implements AsyncDisposable {
 }
 
 /** Waits until the key is unlocked and acquires it. Retries on failure, but not when the agent rejects the request. */
-export async function acquireLock(agent: Agent, key: string, options: LockOptions): Promise<Lock> {
+export async function acquireLock(agent: Agent, key: string, options: LockOptions, warn: Warn): Promise<Lock> {
   const { signal } = options
+  const retries = new Retries(error => {
+    warn(withContext(`the lock on ${key} is waiting for the agent`, error))
+  })
   for (let failures = 0; ; failures++) {
     try {
       if (await untilFree(agent, key, signal)) failures = 0
       const lock = await tryAcquire(agent, key, options)
       if (lock !== undefined) return lock
+      retries.succeeded()
     } catch (error) {
       if (!(error instanceof AgentError) || error.refused) throw error
+      retries.failed(error)
     }
     // Also back off if another client won the race or the key is still in its lock delay.
     await pause(backOff(failures), signal)

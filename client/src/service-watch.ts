@@ -1,12 +1,9 @@
 import { EventEmitter } from 'node:events'
-import { AgentError } from './agent-error.js'
 import { pathPart, type Agent } from './agent.js'
 import { BlockingQuery } from './blocking-query.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
-import { backOff, pause } from './pause.js'
-
-/** Blocking query wait time, in seconds. A hung agent is detected about a second after that. */
-const wait = 3
+import type { Warn } from './retries.js'
+import { wait, WatchLoop, type WatchEvents } from './watch-loop.js'
 
 export interface ServiceOptions {
   /** Only instances with this tag. */
@@ -21,28 +18,28 @@ export interface ServiceOptions {
  * Watches the instances of a service while it is being iterated. Emits `stale` with the error when the agent stops
  * responding, and `fresh` when it responds again.
  */
-export class ServiceWatch extends EventEmitter<{ stale: [error: AgentError]; fresh: [] }> {
+export class ServiceWatch extends EventEmitter<WatchEvents> {
   readonly #agent: Agent
   readonly #name: string
   readonly #options: ServiceOptions
-  #instances: readonly Instance[] | undefined
-  #stale = false
+  readonly #loop: WatchLoop<Instance>
 
-  constructor(agent: Agent, name: string, options: ServiceOptions) {
+  constructor(agent: Agent, name: string, options: ServiceOptions, warn: Warn) {
     super()
     this.#agent = agent
     this.#name = name
     this.#options = options
+    this.#loop = new WatchLoop(this, warn)
   }
 
   /** The last known instances. Empty before the first response. */
   get instances(): readonly Instance[] {
-    return this.#instances ?? []
+    return this.#loop.items
   }
 
   /** Whether the agent has stopped responding, so `instances` may be out of date. */
   get stale(): boolean {
-    return this.#stale
+    return this.#loop.stale
   }
 
   /**
@@ -54,34 +51,6 @@ export class ServiceWatch extends EventEmitter<{ stale: [error: AgentError]; fre
     const { tag, datacenter, signal } = this.#options
     const path = `health/service/${pathPart(this.#name)}`
     const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, { wait, query: { tag, dc: datacenter } })
-    let lastYielded: string | undefined
-    for (let failures = 0; ;) {
-      try {
-        this.#update(usable((await query.next(signal)) ?? []))
-        failures = 0
-      } catch (error) {
-        if (signal?.aborted === true) return
-        if (!(error instanceof AgentError) || (error.refused && this.#instances === undefined)) throw error
-        this.#markStale(error)
-        await pause(backOff(failures++), signal)
-        continue
-      }
-      const text = JSON.stringify(this.#instances)
-      if (text !== lastYielded) yield this.instances
-      lastYielded = text
-    }
-  }
-
-  #update(instances: readonly Instance[]): void {
-    this.#instances = instances
-    if (!this.#stale) return
-    this.#stale = false
-    this.emit('fresh')
-  }
-
-  #markStale(error: AgentError): void {
-    if (this.#stale) return
-    this.#stale = true
-    this.emit('stale', error)
+    yield* this.#loop.run(async () => usable((await query.next(signal)) ?? []), signal)
   }
 }

@@ -1,0 +1,74 @@
+import type { EventEmitter } from 'node:events'
+import { AgentError, withContext } from './agent-error.js'
+import { pause } from './pause.js'
+import { Retries, type Warn } from './retries.js'
+
+/** Blocking query wait time of a watch, in seconds. A hung agent is detected about a second after that. */
+export const wait = 3
+
+export interface WatchEvents {
+  stale: [error: AgentError]
+  fresh: []
+}
+
+/** The state and the retries of a watch. A failure becomes a `stale` event, or a warning if nothing listens. */
+export class WatchLoop<Item> {
+  readonly #events: EventEmitter<WatchEvents>
+  readonly #warn: Warn
+  #items: readonly Item[] | undefined
+  #stale = false
+
+  constructor(events: EventEmitter<WatchEvents>, warn: Warn) {
+    this.#events = events
+    this.#warn = warn
+  }
+
+  get items(): readonly Item[] {
+    return this.#items ?? []
+  }
+
+  get stale(): boolean {
+    return this.#stale
+  }
+
+  /**
+   * Yields each result of `next` that differs from the previous result, until the signal aborts.
+   * @throws AgentError if the agent rejects the query before the first result
+   */
+  async *run(
+    next: () => Promise<readonly Item[]>,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<readonly Item[], void, undefined> {
+    const retries = new Retries(this.#markStale)
+    let lastYielded: string | undefined
+    for (;;) {
+      try {
+        this.#update(await next())
+        retries.succeeded()
+      } catch (error) {
+        if (signal?.aborted === true) return
+        if (!(error instanceof AgentError) || (error.refused && this.#items === undefined)) throw error
+        await pause(retries.failed(error), signal)
+        continue
+      }
+      const text = JSON.stringify(this.#items)
+      if (text !== lastYielded) yield this.items
+      lastYielded = text
+    }
+  }
+
+  #update(items: readonly Item[]): void {
+    this.#items = items
+    if (!this.#stale) return
+    this.#stale = false
+    this.#events.emit('fresh')
+  }
+
+  /** `stale` and `fresh` alternate, so a second reason during one outage is a warning. */
+  readonly #markStale = (error: AgentError): void => {
+    const wasStale = this.#stale
+    this.#stale = true
+    if (wasStale || !this.#events.emit('stale', error))
+      this.#warn(withContext('a watch is waiting for the agent', error))
+  }
+}
