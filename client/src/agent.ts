@@ -66,11 +66,13 @@ export class Agent {
       const text = await response.text()
       const index = Number(response.headers.get('X-Consul-Index') ?? 0)
       // Any web server can return 404. Only one with an index means that the resource does not exist.
-      if (response.status === 404 && index > 0) return { body: undefined, index }
-      if (!response.ok)
+      const isMissing = response.status === 404 && index > 0
+      if (!response.ok && !isMissing)
         throw new AgentError(`${label}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
-      const parsed = JSON.parse(text) as Body
-      const hidden = Array.isArray(parsed) && parsed.length === 0 ? whyHidden(response.headers) : undefined
+      const parsed = isMissing ? undefined : (JSON.parse(text) as Body)
+      // An empty list of keys has the status 404.
+      const isEmptyList = isMissing ? 'recurse' in query : Array.isArray(parsed) && parsed.length === 0
+      const hidden = isEmptyList ? whyHidden(response.headers) : undefined
       if (hidden !== undefined) throw new AgentError(`${label}: ${hidden}`, { status: 403 })
       return { body: parsed, index }
     } catch (error) {

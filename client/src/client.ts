@@ -1,6 +1,7 @@
 import { defaultAddress } from './address.js'
-import { Agent } from './agent.js'
+import { Agent, pathPart } from './agent.js'
 import { fromEnvironment } from './environment.js'
+import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import type { Warn } from './retries.js'
@@ -35,7 +36,17 @@ export class Client {
       options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
     this.#agent = new Agent(address, token, options.ca)
     this.#warn = options.onWarning ?? emitWarning
-    this.kv = new KeyValues(this.#agent)
+    this.kv = new KeyValues(this.#agent, this.#warn)
+  }
+
+  /**
+   * Returns the instances of a service that have no critical check. Does not retry.
+   * @throws AgentError if the agent rejects the request or does not respond; the signal's reason if it is aborted
+   */
+  async lookup(name: string, { tag, datacenter, signal }: ServiceOptions = {}): Promise<Instance[]> {
+    const options = { query: { tag, dc: datacenter }, signal }
+    const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, options)
+    return usable(body)
   }
 
   /** Watches the instances of a service. Iterate over the result with `for await`. */

@@ -1,41 +1,38 @@
-import { pathPart, type Agent } from './agent.js'
-
-export interface KeyValueEntry {
-  readonly key: string
-  readonly value: Buffer
-  /** The modify index, which `cas` compares. Changes with each write. */
-  readonly index: number
-}
+import type { Agent } from './agent.js'
+import { keyPath, prefixPath, toEntry, type KeyValueEntry, type StoredEntry } from './key-entry.js'
+import { KeyWatch, type KeyWatchOptions } from './key-watch.js'
+import type { Warn } from './retries.js'
 
 export interface WriteOptions {
   /** Write only if the entry still has this index. With 0, write only if the key does not exist. */
   readonly cas?: number
 }
 
-/** The fields used from an entry of `GET /v1/kv/KEY`. */
-export interface StoredEntry {
-  readonly Key: string
-  /** Base64-encoded. */
-  readonly Value: string | null
-  readonly ModifyIndex: number
-  /** The session that holds the lock. */
-  readonly Session?: string
-}
-
 /** The KV store of a datacenter. All methods throw AgentError if the agent rejects the request or does not respond. */
 export class KeyValues {
   readonly #agent: Agent
+  readonly #warn: Warn
 
-  constructor(agent: Agent) {
+  constructor(agent: Agent, warn: Warn) {
     this.#agent = agent
+    this.#warn = warn
   }
 
   /** Returns the entry, or undefined if the key does not exist. */
   async get(key: string): Promise<KeyValueEntry | undefined> {
     const { body } = await this.#agent.request<[StoredEntry]>(keyPath(key))
-    if (body === undefined) return undefined
-    const [{ Key, Value, ModifyIndex }] = body
-    return { key: Key, value: Buffer.from(Value ?? '', 'base64'), index: ModifyIndex }
+    return body === undefined ? undefined : toEntry(body[0])
+  }
+
+  /** Returns the entries whose keys start with the prefix, sorted by key. */
+  async list(prefix: string): Promise<KeyValueEntry[]> {
+    const { body = [] } = await this.#agent.request<StoredEntry[]>(prefixPath(prefix), { query: { recurse: '' } })
+    return body.map(toEntry)
+  }
+
+  /** Watches the entries whose keys start with the prefix. Iterate over the result with `for await`. */
+  watch(prefix: string, options: KeyWatchOptions = {}): KeyWatch {
+    return new KeyWatch(this.#agent, prefix, options, this.#warn)
   }
 
   /** Writes a value. Returns false if the `cas` check failed. */
@@ -47,8 +44,13 @@ export class KeyValues {
   async delete(key: string, { cas }: WriteOptions = {}): Promise<boolean> {
     return (await this.#agent.request(keyPath(key), { method: 'DELETE', query: { cas } })).body === true
   }
-}
 
-export function keyPath(key: string): string {
-  return `kv/${pathPart(key)}`
+  /**
+   * Deletes all keys that start with the prefix.
+   * @throws TypeError if the prefix is empty, which usually comes from an unset variable
+   */
+  async deletePrefix(prefix: string): Promise<void> {
+    if (/^\/*$/.test(prefix)) throw new TypeError('an empty prefix would delete all keys')
+    await this.#agent.request(keyPath(prefix), { method: 'DELETE', query: { recurse: '' } })
+  }
 }

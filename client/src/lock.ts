@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events'
 import { AgentError, withContext } from './agent-error.js'
 import type { Agent } from './agent.js'
 import { BlockingQuery } from './blocking-query.js'
-import { keyPath, type StoredEntry } from './key-values.js'
+import { keyPath, type StoredEntry } from './key-entry.js'
 import { backOff, pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
 

@@ -10,7 +10,7 @@ export interface ServiceOptions {
   readonly tag?: string
   /** Defaults to the agent's datacenter. */
   readonly datacenter?: string
-  /** Stops the iteration. */
+  /** Stops the iteration of a watch, or cancels a lookup. */
   readonly signal?: AbortSignal
 }
 
