@@ -17,7 +17,7 @@ export interface AgentRequestOptions {
 }
 
 export interface AgentReply<Body> {
-  /** The parsed body, as described in the HTTP API reference. Undefined if the resource does not exist. */
+  /** The parsed body. Undefined if the resource does not exist or has no body. */
   readonly body: Body | undefined
   /** The `X-Consul-Index` header, or 0 if it is missing. */
   readonly index: number
@@ -69,7 +69,8 @@ export class Agent {
       const isMissing = response.status === 404 && index > 0
       if (!response.ok && !isMissing)
         throw new AgentError(`${label}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
-      const parsed = isMissing ? undefined : (JSON.parse(text) as Body)
+      const hasNoBody = isMissing || (text === '' && method === 'PUT' && path.startsWith('agent/'))
+      const parsed = hasNoBody ? undefined : (JSON.parse(text) as Body)
       // An empty list of keys has the status 404.
       const isEmptyList = isMissing ? 'recurse' in query : Array.isArray(parsed) && parsed.length === 0
       const hidden = isEmptyList ? whyHidden(response.headers) : undefined

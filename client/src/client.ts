@@ -3,8 +3,11 @@ import { Agent, pathPart } from './agent.js'
 import { fromEnvironment } from './environment.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
+import { LocalService } from './local-service.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
+import { register, type RegisterOptions, type Registration } from './registration.js'
 import type { Warn } from './retries.js'
+import type { ServiceDefinition } from './service-definition.js'
 import { ServiceWatch, type ServiceOptions } from './service-watch.js'
 
 /** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
@@ -37,6 +40,15 @@ export class Client {
     this.#agent = new Agent(address, token, options.ca)
     this.#warn = options.onWarning ?? emitWarning
     this.kv = new KeyValues(this.#agent, this.#warn)
+  }
+
+  /**
+   * Waits for the agent, and registers a service until the result is disposed of or deregistered.
+   * @throws AgentError if the agent rejects the service; TypeError if the definition is invalid; the signal's reason if
+   * it is aborted first
+   */
+  async register(service: ServiceDefinition, options: RegisterOptions = {}): Promise<Registration> {
+    return register(new LocalService(this.#agent, service), options, this.#warn)
   }
 
   /**

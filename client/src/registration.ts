@@ -1,0 +1,83 @@
+import { AgentError, withContext } from './agent-error.js'
+import type { LocalService } from './local-service.js'
+import { pause } from './pause.js'
+import { Retries, type Warn } from './retries.js'
+
+export interface RegisterOptions {
+  /** Cancels the wait for the agent. A request in flight finishes first, and is then undone. */
+  readonly signal?: AbortSignal
+}
+
+/** The longest interval between renewals, and so the longest time until a lost service is noticed, in seconds. */
+const renewalSeconds = 5
+
+/** A service that stays registered, and keeps the process running, until it is deregistered. */
+export class Registration implements AsyncDisposable {
+  readonly #stopped = new AbortController()
+  readonly #deregistered: Promise<void>
+
+  constructor(service: LocalService, warn: Warn) {
+    this.#deregistered = renewUntil(this.#stopped.signal, service, warn).then(() => tryDeregister(service, warn))
+  }
+
+  /** Deregisters the service. A failure is a warning, so that it never hides the error that ended the scope. */
+  deregister(): Promise<void> {
+    this.#stopped.abort()
+    return this.#deregistered
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.deregister()
+  }
+}
+
+/** Registers the service. Retries on failure, but not when the agent rejects the request. */
+export async function register(service: LocalService, { signal }: RegisterOptions, warn: Warn): Promise<Registration> {
+  signal?.throwIfAborted()
+  const retries = new Retries(error => {
+    warn(withContext(`the registration of ${service.id} is waiting for the agent`, error))
+  })
+  for (;;) {
+    try {
+      await service.register()
+      if (signal?.aborted !== true) return new Registration(service, warn)
+    } catch (error) {
+      if (!(error instanceof AgentError) || error.refused) throw error
+      await pause(retries.failed(error), signal)
+    }
+    if (signal?.aborted === true) {
+      // Even a failed attempt may have registered the service, if only its response was lost.
+      await tryDeregister(service, warn)
+      signal.throwIfAborted()
+    }
+  }
+}
+
+/** Also retries after a denial, because an operator can restore the permission. */
+async function renewUntil(stopped: AbortSignal, service: LocalService, warn: Warn): Promise<void> {
+  const intervalMs = Math.min(renewalSeconds, (service.ttl ?? Infinity) / 3) * 1000
+  const retries = new Retries(error => {
+    warn(withContext(`cannot renew the registration of ${service.id}; retrying`, error))
+  })
+  for (;;) {
+    await pause(intervalMs, stopped)
+    try {
+      stopped.throwIfAborted()
+      await service.renew(stopped)
+      retries.succeeded()
+    } catch (error) {
+      if (stopped.aborted) return
+      if (!(error instanceof AgentError)) throw error
+      retries.failed(error)
+    }
+  }
+}
+
+async function tryDeregister(service: LocalService, warn: Warn): Promise<void> {
+  try {
+    await service.deregister()
+  } catch (error) {
+    if (!(error instanceof AgentError)) throw error
+    warn(withContext(`cannot deregister ${service.id}`, error))
+  }
+}
