@@ -1,5 +1,5 @@
 // @requires npm
-import { spawn } from 'node:child_process'
+import { spawn, type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
@@ -10,9 +10,8 @@ import { temporaryDirectory } from '../support/temporary-directory.js'
 import { until } from '../support/until.js'
 import { startWebServer } from '../support/web-server.js'
 
-const [setup = '', ...examples] = fencedBlocks(fs.readFileSync('client/README.md', 'utf8'), 'ts').map(
-  ({ text }) => text,
-)
+const readme = fs.readFileSync('client/README.md', 'utf8')
+const [setup = '', ...examples] = fencedBlocks(readme, 'ts').map(({ text }) => text)
 
 /** Runs a program, and throws unless it exits with 0. */
 async function succeed(directory: string, command: string, ...args: string[]): Promise<void> {
@@ -20,21 +19,18 @@ async function succeed(directory: string, command: string, ...args: string[]): P
   if (code !== 0) throw new Error(`${command} ${args.join(' ')}: ${out}${err}`)
 }
 
-/** A project that has the package as npm would install it, and the examples, compiled with its types. */
-async function install(t: Test, agent: AgentProcess): Promise<string> {
-  const directory = temporaryDirectory(t)
-  await succeed('client', 'npm', 'pack', '--silent', `--pack-destination=${directory}`)
-  const [archive = ''] = fs.readdirSync(directory)
-  const installed = path.join(directory, 'node_modules/muster-sd-client')
-  fs.mkdirSync(installed, { recursive: true })
-  await succeed(directory, 'tar', '-xzf', archive, '-C', installed, '--strip-components=1')
-  t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
+/** A project that has the package from the README's install command, and the examples, compiled with its types. */
+async function install(t: Test): Promise<string> {
+  const directory = path.join(temporaryDirectory(t), 'app')
+  fs.mkdirSync(directory)
+  fs.symlinkSync(process.cwd(), path.join(directory, '../muster'))
   fs.writeFileSync(path.join(directory, 'package.json'), '{"type":"module"}')
+  const [command = 'false'] = /^npm install .*/m.exec(readme) ?? []
+  await succeed(directory, 'sh', '-c', `${command} --offline --no-audit`)
+  const installed = path.join(directory, 'node_modules/muster-sd-client')
+  t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
   for (const [i, example] of examples.entries())
-    fs.writeFileSync(
-      path.join(directory, `${i}.ts`),
-      `${setup}\n${example}`.replace('http://127.0.0.1:8500', `http://127.0.0.1:${agent.http}`),
-    )
+    fs.writeFileSync(path.join(directory, `${i}.ts`), `${setup}\n${example}`)
   const types = ['--types', 'node', '--typeRoots', path.resolve('node_modules/@types')]
   const options = ['--strict', '--target', 'es2023', '--module', 'nodenext', ...types]
   const compiler = path.resolve('node_modules/typescript-7/bin/tsc')
@@ -43,8 +39,14 @@ async function install(t: Test, agent: AgentProcess): Promise<string> {
 }
 
 /** Starts an example, which is killed at teardown. */
-function start(t: Test, directory: string, example: number): { out: () => string; ended: Promise<number | null> } {
-  const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory })
+function start(
+  t: Test,
+  directory: string,
+  example: number,
+  agent: AgentProcess,
+): { child: ChildProcess; out: () => string; ended: Promise<number | null> } {
+  const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}` }
+  const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory, env })
   let out = ''
   for (const stream of [child.stdout, child.stderr])
     stream.on('data', (chunk: Buffer) => {
@@ -52,6 +54,7 @@ function start(t: Test, directory: string, example: number): { out: () => string
     })
   t.teardown(() => child.kill('SIGKILL'))
   return {
+    child,
     out: () => out,
     ended: new Promise(resolve => {
       child.once('close', resolve)
@@ -60,18 +63,30 @@ function start(t: Test, directory: string, example: number): { out: () => string
 }
 
 t.test("the examples in the client library's README compile and run against a real agent", async t => {
-  t.equal(examples.length, 4)
+  t.equal(examples.length, 6)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
-  const agent = await startAgent(t, { conf: { 'web.json': { service } } })
-  const directory = await install(t, agent)
+  let agent = await startAgent(t, { conf: { 'web.json': { service } } })
+  const directory = await install(t)
+
+  await t.test("the README's registration example waits for its agent, and deregisters on SIGTERM", async t => {
+    await agent.stop()
+    const { child, out, ended } = start(t, directory, 0, agent)
+    await until('the wait is reported', () => /api is waiting for the agent: .*ECONNREFUSED/.test(out()))
+    agent = await agent.restart()
+    await until('the service is registered', () => out().includes('registered\n'))
+    t.equal((await agent.api('/v1/agent/service/api')).status, 200)
+    child.kill('SIGTERM')
+    t.equal(await ended, 0, out())
+    t.equal((await agent.api('/v1/agent/service/api')).status, 404)
+  })
 
   await t.test("the README's service watch example survives a crash and restart of its agent", async t => {
-    const { out } = start(t, directory, 0)
+    const { out } = start(t, directory, 1, agent)
     await until('the instance is shown', () => out().includes(`[ '127.0.0.1:${web.port}' ]`))
     await agent.stop('SIGKILL')
     await until('the disconnect is reported', () => out().includes('using the last known instances: GET '))
-    await agent.restart()
+    agent = await agent.restart()
     await until('the reconnect is reported', () => out().includes('reconnected to the agent'))
     writeConf(path.join(agent.conf, 'more.json'), { service: { id: 'web2', name: 'web', port: 8081 } })
     await until('the change is shown', () => out().includes('127.0.0.1:8081'))
@@ -84,21 +99,27 @@ t.test("the examples in the client library's README compile and run against a re
   })
 
   await t.test("the README's HTTP request example reaches a service instance", async t => {
-    const { out, ended } = start(t, directory, 1)
+    const { out, ended } = start(t, directory, 2, agent)
     t.equal(await ended, 0, out())
     t.equal(out(), 'ok\n')
   })
 
   await t.test("the README's KV example increments its counter on each run", async t => {
     for (const done of [1, 2]) {
-      const { out, ended } = start(t, directory, 2)
+      const { out, ended } = start(t, directory, 3, agent)
       t.equal(await ended, 0, out())
       t.equal(out(), `${done} done\n`)
     }
   })
 
+  await t.test("the README's prefix example lists, watches and deletes its key", async t => {
+    const { out, ended } = start(t, directory, 4, agent)
+    t.equal(await ended, 0, out())
+    t.equal(out(), "[ 'app/color' ]\n[ 'app/color=blue' ]\n[]\n")
+  })
+
   await t.test("the README's lock example exits when its lock is lost", async t => {
-    const { out, ended } = start(t, directory, 3)
+    const { out, ended } = start(t, directory, 5, agent)
     await until('the lock is held', () => out().includes('working'))
     const [entry] = (await (await agent.api('/v1/kv/jobs/nightly')).json()) as [{ Session: string; Value: string }]
     t.equal(Buffer.from(entry.Value, 'base64').toString(), 'worker 1')
