@@ -24,7 +24,7 @@ export interface HealthEntry {
     readonly ID: string
     readonly Service: string
     readonly Address: string
-    readonly Port: number
+    readonly Port?: number
     readonly Ports?: readonly { readonly Name: string; readonly Port: number }[] | null
     readonly Priority?: number
     readonly Tags: readonly string[] | null
@@ -47,7 +47,7 @@ function toInstance({ Node, Service, Checks }: HealthEntry): Instance {
     service: Service.Service,
     node: Node.Node,
     address: Service.Address === '' ? Node.Address : Service.Address,
-    port: Service.Port,
+    port: Service.Port ?? 0,
     ...(Service.Ports && { ports: Object.fromEntries(Service.Ports.map(({ Name, Port }) => [Name, Port])) }),
     ...(Service.Priority !== undefined && { priority: Service.Priority }),
     tags: Service.Tags ?? [],

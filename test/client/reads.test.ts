@@ -64,3 +64,9 @@ t.test('the client library throws if ACLs hide all keys with a prefix', async t 
   await t.rejects(kv.watch('app/')[Symbol.asyncIterator]().next(), { name: 'AgentError', status: 403 })
   await t.rejects(kv.deletePrefix('app/'), { name: 'AgentError', status: 403 })
 })
+
+t.test('the client library returns port 0 for an instance whose port Consul omits', async t => {
+  const body = [{ Node: {}, Service: { ID: 'web' }, Checks: [] }]
+  const stub = await startApiStub(t, { 'GET /v1/health/service/web': { body } })
+  t.equal((await recordingClient(stub.port).client.lookup('web'))[0]?.port, 0)
+})
