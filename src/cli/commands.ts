@@ -62,6 +62,11 @@ const services: readonly CommandEntry[] = [
     load: () => import('./services/deregister.js'),
   },
   {
+    name: 'lookup',
+    summary: 'Print the addresses that DNS gives for a service',
+    load: () => import('./lookup/command.js'),
+  },
+  {
     name: 'checks',
     summary: 'List checks with their status, age and output, worst first',
     load: () => import('./services/checks.js'),

@@ -1,5 +1,5 @@
 import type { Instance, Node } from '../catalog/index.js'
-import type { AnswerObserver } from './cache/answer-sets.js'
+import type { AnswerObserver, InstanceEndpoint } from './cache/answer-sets.js'
 import type { DnsLookupContext } from './lookup-context.js'
 import type { Proximity } from './records/nearby.js'
 import type { Responder } from './responder.js'
@@ -12,6 +12,8 @@ interface TracedInstance {
   readonly types: string[]
   /** Where the instances are that `dns_config.prefer` returns instead of this one. */
   nearer?: Proximity
+  /** From the A answer, or else from the AAAA answer. */
+  endpoint?: InstanceEndpoint | undefined
 }
 
 /** What DNS answers for a name, and from which entries. It is filtered by the DNS token only. */
@@ -43,7 +45,7 @@ class Recorder implements AnswerObserver {
   node: Node | undefined
   selected: readonly Instance[] = []
   isLastResort = false
-  readonly answered = new Set<Instance>()
+  readonly answered = new Map<Instance, InstanceEndpoint | undefined>()
   readonly farther = new Map<Instance, Proximity>()
 
   /** Called for each attempt; the last one yields the answer. */
@@ -69,8 +71,8 @@ class Recorder implements AnswerObserver {
     for (const instance of instances) this.farther.set(instance, preferred)
   }
 
-  onRecord(instance: Instance): void {
-    this.answered.add(instance)
+  onRecord(instance: Instance, endpoint: InstanceEndpoint | undefined): void {
+    this.answered.set(instance, endpoint)
   }
 }
 
@@ -96,7 +98,10 @@ export async function traceName(deps: TraceDeps, typed: string): Promise<NameTra
     for (const instance of recorder.selected) {
       const key = `${instance.node.node}\0${instance.service.id}`
       const entry = instances.get(key) ?? { instance, types: [] }
-      if (hasRecords && recorder.answered.has(instance)) entry.types.push(type)
+      if (hasRecords && recorder.answered.has(instance)) {
+        entry.types.push(type)
+        entry.endpoint ??= recorder.answered.get(instance)
+      }
       const nearer = recorder.farther.get(instance)
       if (nearer !== undefined) entry.nearer ??= nearer
       instances.set(key, entry)

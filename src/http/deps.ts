@@ -74,6 +74,7 @@ export interface DnsTrace extends Readonly<
     readonly instance: Instance
     readonly types: readonly string[]
     readonly nearer?: string
+    readonly endpoint?: { readonly address: string; readonly port: number; readonly weight: number } | undefined
   }[]
   readonly isLastResort: boolean
   readonly node: Node | undefined

@@ -111,6 +111,7 @@ export const ownCommands = [
   'template',
   'template status',
   'explain',
+  'lookup',
   'completion',
   'man',
 ]

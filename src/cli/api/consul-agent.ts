@@ -17,6 +17,19 @@ export async function consulVersion(client: ApiClient): Promise<string | undefin
   }
 }
 
+/** Returns the error for an agent that lacks what a command needs, because it is Consul or an earlier release. */
+export async function unsupportedCommand(client: ApiClient, command: string): Promise<MusterError> {
+  const version = await consulVersion(client)
+  const found = version === undefined ? 'an earlier release of muster, or Consul' : `Consul ${version}`
+  return new MusterError(
+    'CLI_UNSUPPORTED',
+    `the agent at ${client.endpoint} does not support "muster ${command}": it is ${found}`,
+    {
+      hint: 'run muster 0.5.0 or later there, or set -http-addr to the address of such an agent',
+    },
+  )
+}
+
 /**
  * GETs JSON from a muster-only endpoint.
  * @throws MusterError CLI_CONSUL if the agent is Consul; otherwise as {@link ApiClient.get}

@@ -127,7 +127,7 @@ function instanceVerdict(
   if (Reasons.length > 0) return { InDNS: false, Reasons }
   // The caller may be unable to read the node of an instance that only this agent shows.
   if (InDNS === null || (InDNS && !instance.isInCatalog)) return { InDNS: null, Reasons }
-  if (Cause !== '') return { InDNS: false, Reasons: [causes[Cause]] }
+  if (Cause !== '') return { InDNS: false, Reasons: [verdictCauses[Cause]] }
   const possible = [
     ...(Kind === 'query' ? ['the prepared query does not select it'] : []),
     ...(facts.dns === undefined ? ['the DNS token may not read it'] : []),
@@ -141,7 +141,7 @@ function instanceVerdict(
   }
 }
 
-const causes = {
+export const verdictCauses = {
   'permission': 'your token may not read everything that the name stands for',
   'disabled': 'DNS is disabled on this agent',
   'token': 'the DNS token was deleted or has expired',
@@ -176,7 +176,7 @@ export function summary(facts: Facts): string {
     instances,
   } = facts
   const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
-  if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${causes[Cause]}`
+  if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}`
   if (instances.length > 0 && instances.some(isInDns) === InDNS)
     return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${instances.some(one => InDNS && one.selected?.LastResort) ? ', as a last resort' : ''}`
   if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head
@@ -184,7 +184,7 @@ export function summary(facts: Facts): string {
 }
 
 /** Data of a lower age gets no note, since that is normal between two heartbeats. */
-const minNotedAgeSeconds = 5
+export const minNotedAgeSeconds = 5
 
 function verdictNotes({ verdict: { AgeSeconds, InDNS, Instances }, isComplete }: Facts): readonly string[] {
   const types = [...new Set(Instances.flatMap(({ Types }) => Types))]
@@ -253,7 +253,7 @@ function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: F
       : []
   })
   return [
-    ...(verdict.Cause === 'disabled' ? [causes.disabled] : []),
+    ...(verdict.Cause === 'disabled' ? [verdictCauses.disabled] : []),
     ...selectionReasons(service, verdict),
     ...(isInCatalog || (!isComplete && instance.denial === undefined) ? [] : ['it is not in the catalog']),
     ...aclReasons(instance, dns),
@@ -264,7 +264,7 @@ function reasonsAgainst(instance: InstanceFacts, { dns, verdict, isComplete }: F
 function aclReasons({ service, node }: InstanceFacts, dns: DnsFacts | undefined): readonly string[] {
   if (dns?.Token === undefined) return []
   const { Valid, DeniedServices, DeniedNodes } = dns.Token
-  if (!Valid) return [causes.token]
+  if (!Valid) return [verdictCauses.token]
   return [
     ...(DeniedServices.includes(service.Service) ? [`the DNS token lacks service:read on "${service.Service}"`] : []),
     ...(DeniedNodes.some(one => sameName(one, node)) ? [`the DNS token lacks node:read on "${node}"`] : []),

@@ -1,3 +1,9 @@
+export interface EndpointRow {
+  readonly Address: string
+  readonly Port: number
+  readonly Weight: number
+}
+
 /** An instance that a name selects. */
 export interface SelectedInstance {
   readonly Node: string
@@ -7,6 +13,8 @@ export interface SelectedInstance {
   readonly Port: number
   /** The query types that get a record for it. */
   readonly Types: readonly string[]
+  /** Null if it is in no A or AAAA answer. Agents up to 0.4.0 omit the field. */
+  readonly Endpoint?: EndpointRow | null
   /** Set if it is unhealthy, and selected because of `dns_config.serve_critical`. */
   readonly LastResort?: true
   /** Set if `dns_config.prefer` leaves it out of address answers: `node`, `zone` or `region`. */

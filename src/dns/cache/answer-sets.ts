@@ -4,6 +4,13 @@ import type { Proximity } from '../records/nearby.js'
 import { rcode } from '../wire/protocol.js'
 import { unitsOf, type AnswerSet, type DnsRecord } from '../records/records.js'
 
+/** Where a client connects to an instance: its address in an A or AAAA answer, and its SRV port and weight. */
+export interface InstanceEndpoint {
+  readonly address: string
+  readonly port: number
+  readonly weight: number
+}
+
 /** Is notified of the entries that an answer is built from. */
 export interface AnswerObserver {
   onNode(node: Node): void
@@ -11,7 +18,8 @@ export interface AnswerObserver {
   onSelected(instances: readonly Instance[], datacenter: string, isLastResort: boolean): void
   /** The instances that `dns_config.prefer` leaves out, and where the preferred ones are. */
   onFarther(instances: readonly Instance[], preferred: Proximity): void
-  onRecord(instance: Instance): void
+  /** `endpoint` is undefined for an SRV record. */
+  onRecord(instance: Instance, endpoint: InstanceEndpoint | undefined): void
 }
 
 /**

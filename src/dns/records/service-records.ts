@@ -1,7 +1,7 @@
 import { sameName } from '../../lib/text/same-name.js'
 import { isOutOfService, lastResort, type Instance, type ResolvedQuery } from '../../catalog/index.js'
 import { addressRecord, addressToHex, isLoopback } from './addresses.js'
-import { answerSet, noData, noSuchName, type ZoneQuestion } from '../cache/answer-sets.js'
+import { answerSet, noData, noSuchName, type InstanceEndpoint, type ZoneQuestion } from '../cache/answer-sets.js'
 import type { DnsLookupContext } from '../lookup-context.js'
 import { bestPriority, hasTag, isHealthy, priorityOf, weightOf } from './health.js'
 import { resolveHost, classifyTarget } from './host-names.js'
@@ -110,7 +110,7 @@ function answerInstances(
   const unitsOf = (unitOf: (instance: Instance) => RecordUnit | undefined): readonly RecordUnit[] =>
     sampleUnits(context, instances, shuffle, instance => {
       const unit = unitOf(instance)
-      if (unit !== undefined) question.observer?.onRecord(instance)
+      if (unit !== undefined) question.observer?.onRecord(instance, endpointOf(shared, instance))
       return unit
     })
   const fields = { shuffled: shuffle, isCounted: true }
@@ -130,6 +130,14 @@ function answerInstances(
   return aliases.length === 0
     ? noData(context, question)
     : answerSet(context, { ...fields, units: aliases, oneOf: true })
+}
+
+function endpointOf(shared: AnswerContext, instance: Instance): InstanceEndpoint | undefined {
+  const { question, wan, port } = shared
+  const target = answersAddress(question.type) ? instanceAddress(shared, instance, question.type) : undefined
+  if (target === undefined) return undefined
+  const address = 'host' in target ? target.host : target.text
+  return { address, port: servicePort(instance, wan, port), weight: weightOf(instance) }
 }
 
 /** Applies `dns_config.prefer`. */

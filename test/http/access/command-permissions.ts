@@ -26,6 +26,8 @@ export const free = [
   'join-token generate',
   'keygen',
   'login',
+  // Shows what the token may read. test/cli/lookup.test.ts covers that.
+  'lookup',
   'man',
   // Its writes go to Consul. test/backup/consul/export.test.ts covers them.
   'mirror remove-copies',

@@ -9,6 +9,7 @@ import { fieldsOf, objectsOf } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import { unresolvedHostName } from '../../../model/catalog/host-names.js'
 import type { RouteDeps, DnsTrace } from '../../deps.js'
+import { aclFilterHeaders } from '../../reads/acl-filter-headers.js'
 import { required } from '../../reads/selection.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { ApiRequest } from '../../route.js'
@@ -27,7 +28,7 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
   const isEnabled = deps.lookupDns !== undefined
   const { InDNS, Cause } = isEnabled ? verdictOf(caller, trace, typed, isVisible) : { InDNS: false, Cause: 'disabled' }
   const Warnings = InDNS === true ? hostNameWarnings(deps, trace, instances) : []
-  return json({
+  const verdict = {
     Name: trace.name,
     Domain: deps.settings().domain,
     Kind: trace.kind,
@@ -39,18 +40,22 @@ export async function dnsVerdict(deps: RouteDeps, { query, caller: sender }: Api
     InDNS,
     Cause,
     AgeSeconds: InDNS === null ? 0 : Number.isFinite(trace.age) ? Math.floor(trace.age / 1000) : -1,
-    Instances: (isEnabled ? instances : []).map(({ instance: { node, service }, types, nearer }) => ({
+    Instances: (isEnabled ? instances : []).map(({ instance: { node, service }, types, nearer, endpoint }) => ({
       Node: node.node,
       ID: service.id,
       Service: service.name,
       Address: service.address || node.address,
       Port: service.port,
       Types: types,
+      Endpoint: endpoint ? { Address: endpoint.address, Port: endpoint.port, Weight: endpoint.weight } : null,
       ...(trace.isLastResort && { LastResort: true }),
       ...(nearer !== undefined && types.every(type => type === 'SRV') && { Nearer: nearer }),
     })),
     ...(Warnings.length > 0 && { Warnings }),
-  })
+  }
+  // A caller that sees no instance must not learn that the name has any.
+  const leftOut = instances.length > 0 && instances.length < trace.instances.length
+  return json(verdict, 200, aclFilterHeaders({ leftOut, isEmpty: false }, caller, ['node', 'service']))
 }
 
 /** Maximum host names that are warned about. */

@@ -1,0 +1,92 @@
+// Reads the endpoints of a name from the verdict of the agent's own DNS server, so that the two cannot disagree.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { withTimeout } from '../../lib/async/with-timeout.js'
+import { MusterError } from '../../lib/errors.js'
+import { unexpected, type ApiClient } from '../api/client.js'
+import { unsupportedCommand } from '../api/consul-agent.js'
+import { whyHidden } from '../api/hidden-results.js'
+import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
+import type { DnsVerdict, EndpointRow } from '../explain/verdict.js'
+
+const pollMs = 250
+const requestTimeoutMs = 15_000
+
+interface FoundEndpoints {
+  /** Never empty. */
+  readonly endpoints: readonly EndpointRow[]
+  /** Why the endpoints may be incomplete, outdated or unhealthy. */
+  readonly notes: readonly string[]
+}
+
+/** @throws MusterError the last failure after `waitMs`, or at once a failure that waiting cannot fix */
+export async function waitForEndpoints(client: ApiClient, name: string, waitMs: number): Promise<FoundEndpoints> {
+  const deadline = performance.now() + waitMs
+  for (;;) {
+    try {
+      return await readEndpoints(client, name)
+    } catch (error) {
+      if (!isTemporary(error) || performance.now() >= deadline) throw error
+    }
+    await sleep(pollMs)
+  }
+}
+
+function isTemporary(error: unknown): boolean {
+  if (!(error instanceof MusterError)) return false
+  const { code, status = 0 } = error
+  if (code === 'CLI_ANSWER') return status === 429 || status >= 500
+  return code === 'CLI_UNREACHABLE' || code === 'CLI_NO_INSTANCE'
+}
+
+async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndpoints> {
+  const response = await withTimeout(
+    undefined,
+    requestTimeoutMs,
+    signal => client.request('GET', '/v1/agent/dns/verdict', { name }, undefined, signal),
+    cause =>
+      new MusterError(
+        'CLI_UNREACHABLE',
+        `the agent at ${client.endpoint} did not respond within ${requestTimeoutMs / 1000}s`,
+        { cause, hint: 'run "muster doctor" on its machine' },
+      ),
+  )
+  if (response.status === 404) throw await unsupportedCommand(client, 'lookup')
+  if (response.status !== 200) throw unexpected(response)
+  const verdict = JSON.parse(response.body) as DnsVerdict
+  if (verdict.Instances.some(({ Endpoint }) => Endpoint === undefined)) throw await unsupportedCommand(client, 'lookup')
+  const endpoints = verdict.Instances.flatMap(({ Endpoint }) => Endpoint ?? [])
+  const hidden = whyHidden(response)
+  if (endpoints.length === 0) throw absenceError(verdict, hidden)
+  return { endpoints, notes: notesOf(verdict, hidden) }
+}
+
+function absenceError({ Name, Kind, Cause }: DnsVerdict, hidden: string | undefined): MusterError {
+  if (Kind !== 'service' && Kind !== 'query')
+    return new MusterError('USAGE', `"${Name}" is not the DNS name of a service or a prepared query`, {
+      hint: 'e.g. muster lookup web',
+    })
+  if (Cause === 'disabled')
+    return new MusterError('CLI_DNS_OFF', `cannot look up ${Name}: ${verdictCauses.disabled}`, {
+      hint: 'set ports.dns, or set -http-addr to the address of another agent',
+    })
+  const reason = Cause === '' ? hidden : verdictCauses[Cause]
+  return new MusterError(
+    'CLI_NO_INSTANCE',
+    `found no instance of ${Name}${reason === undefined ? '' : `: ${reason}`}`,
+    {
+      hint:
+        Cause === 'permission'
+          ? "use a token with service:read on the service and node:read on its nodes, or run this command as root on the agent's machine"
+          : `"muster explain ${Name}" shows why`,
+    },
+  )
+}
+
+function notesOf({ AgeSeconds, Instances }: DnsVerdict, hidden: string | undefined): readonly string[] {
+  const notes = hidden === undefined ? [] : [hidden]
+  if (AgeSeconds < 0) notes.push('no server has confirmed these instances since the agent started')
+  if (AgeSeconds >= minNotedAgeSeconds) notes.push(`no server has confirmed these instances for ${AgeSeconds}s`)
+  if (Instances.some(({ LastResort }) => LastResort))
+    notes.push('no instance is healthy, and dns_config.serve_critical is set')
+  return notes
+}
