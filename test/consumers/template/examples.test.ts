@@ -36,3 +36,21 @@ t.test('a service name, ID or address cannot inject lines or words into the docu
     t.notMatch(output.replace(/"(?:[^"\\\n]|\\.)*"/g, ''), /\sadded/, file)
   }
 })
+
+t.test('the Prometheus template uses metrics_port, then the port named metrics, then the default port', async t => {
+  const rig = new Rig(t)
+  const service = { Tags: ['metrics'], Port: 80 }
+  const Ports = [
+    { Name: 'Metrics', Port: 90 },
+    { Name: 'http', Port: 80, Default: true },
+  ]
+  rig.api.set('/v1/catalog/services', { web: service.Tags })
+  rig.api.set('/v1/health/service/web', [
+    instance('a', 'a', { ...service, Ports, Meta: { metrics_port: '70' } }),
+    instance('a', 'b', { ...service, Ports }),
+    instance('a', 'c', service),
+  ])
+  rig.declare({ targets: { contents: readText('conf.example/templates/prometheus.ctmpl') } })
+  await rig.status('targets', ({ state }) => state === 'ok')
+  t.strictSame(rig.read('targets')?.match(/:\d+/g), [':70', ':90', ':80'])
+})
