@@ -120,7 +120,7 @@ const emptyAt = (file: string, text: string): Diagnostic => ({
   code: 'empty-file',
   at: { file, line: 1, column: 1 },
   message: `the file ${text === '' ? 'is empty' : 'contains only whitespace and comments'}: it declares nothing, and what it declared before stays`,
-  hint: 'to remove its declarations, delete the file, or write {} if it is JSON',
+  hint: 'to remove its declarations, delete the file, add .disabled to its name, or write {} if it is JSON',
 })
 
 type Locator = Pick<ConfigContent, 'locate' | 'name'>

@@ -200,8 +200,8 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
 /** Returns the warning for a skipped directory entry, or undefined if it needs none. */
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
   const found = fs.lstatSync(file, { throwIfNoEntry: false })
-  // The sources of templates may be kept next to their declarations.
-  if (found === undefined || /\.(ctmpl|tmpl|tpl)$/.test(file)) return undefined
+  // The sources of templates may be kept next to their declarations, and a disabled file is skipped on purpose.
+  if (found === undefined || /\.(ctmpl|tmpl|tpl|disabled)$/.test(file)) return undefined
   const finding = (reason: string, hint: string): Diagnostic => ({
     severity: 'warning',
     code: 'skipped-file',
@@ -218,7 +218,7 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
   if ((found.isFile() || found.isSymbolicLink()) && formatOf(file, forced) === undefined) {
     return finding(
       'its name does not end in .json, .json5 or .hcl',
-      'rename it, or pass -config-format to read every file',
+      'rename it, or pass -config-format to read every file; to turn it off without this warning, end its name in .disabled',
     )
   }
   if (!found.isSymbolicLink()) return finding(`it is ${kindOf(found)}`, 'remove it, or replace it with a file')
