@@ -1,6 +1,7 @@
 export * from './api.js'
 export { Agent } from './agent.js'
 export { localInstances, localNode, statusReport, withLocalChecks } from './local-instances.js'
+export { exportServices } from './export-services.js'
 export { summarizeOutput } from './checks/status-log.js'
 export { checkTimes } from './sync/catalog-data.js'
 export { isReadinessLevel, readinessLevels, readyAt } from './readiness-level.js'

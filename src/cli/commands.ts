@@ -62,6 +62,11 @@ const services: readonly CommandEntry[] = [
     load: () => import('./services/deregister.js'),
   },
   {
+    name: 'services export',
+    summary: 'Print the services of the API as a configuration file',
+    load: () => import('./services/export.js'),
+  },
+  {
     name: 'lookup',
     summary: 'Print the addresses that DNS gives for a service',
     load: () => import('./lookup/command.js'),

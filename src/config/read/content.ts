@@ -1,7 +1,7 @@
 import type { WrittenConfig } from '../../generated/types.js'
 import { isBlankText } from './blank-text.js'
 import { applyDisplayLimit, omittedSummary } from './diagnostic-limit.js'
-import { expand, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
+import { expand, missingFlagFindings, withFlagHint, type ExpandedConfig, type Expansion } from './expand.js'
 import { formDiagnostics } from './form-diagnostics.js'
 import type { KeyDiagnostic } from './key-diagnostic.js'
 import { keyNotes } from './key-notes.js'
@@ -82,7 +82,14 @@ export function readContent(file: string, text: string, format: ConfigFormat, ex
     .filter(({ path }) => !unresolved.some(one => dotted(one.path) === dotted(path)))
     .map(finding => (expansion ? finding : withFlagHint(finding, value)))
   const suspicious = formDiagnostics(value, expansion && normalized)
-  const { shown: findings, hidden } = applyDisplayLimit([...invalid, ...spelling, ...notes.findings, ...suspicious])
+  const missingFlag = expansion ? nothing : missingFlagFindings(text)
+  const { shown: findings, hidden } = applyDisplayLimit([
+    ...missingFlag,
+    ...invalid,
+    ...spelling,
+    ...notes.findings,
+    ...suspicious,
+  ])
   const invalidParts = new Set([
     ...schema.invalidParts,
     ...[...spelling, ...suspicious].filter(({ severity }) => severity === 'error').map(({ path }) => partOf(path)),

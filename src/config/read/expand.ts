@@ -20,6 +20,18 @@ export const expandEnvFlag = {
   help: 'Replace ${NAME}, ${NAME:-default} and ${file:PATH} in the string values of config files',
 } as const satisfies FlagSpec
 
+/** A file with this line is invalid without the flag, so that its references are never taken for ordinary text. */
+export const requiresExpansionLine = `// muster: requires -${expandEnvFlag.name}`
+const requiresExpansion = new RegExp(`^${requiresExpansionLine}$`, 'm')
+
+/** Returns the error for a file that is read without the flag although it has {@link requiresExpansionLine}. */
+export function missingFlagFindings(text: string): readonly KeyDiagnostic[] {
+  if (!requiresExpansion.test(text)) return []
+  const message = `a comment in the file requires -${expandEnvFlag.name}, but that flag is not set`
+  const hint = `set the variables that the file refers to, and pass -${expandEnvFlag.name}; an agent needs a restart for both`
+  return [{ path: [], pointsAt: 'value', severity: 'error', code: 'bad-reference', message, hint }]
+}
+
 export type EnvVariables = Readonly<Record<string, string | undefined>>
 
 export interface Expansion {

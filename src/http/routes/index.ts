@@ -10,6 +10,7 @@ import { agentHealthRoutes } from './agent/health.js'
 import { agentInitRoutes } from './agent/init.js'
 import { agentMetricsRoutes } from './agent/metrics.js'
 import { agentMonitorRoutes } from './agent/monitor.js'
+import { agentExportRoutes } from './agent/export.js'
 import { agentOverrideRoutes } from './agent/overrides.js'
 import { agentProblemRoutes } from './agent/problems.js'
 import { agentSelfRoutes } from './agent/self.js'
@@ -54,6 +55,7 @@ const areas: readonly ((deps: RouteDeps) => readonly Route[])[] = [
   agentProblemRoutes,
   agentSyncRoutes,
   agentOverrideRoutes,
+  agentExportRoutes,
   agentSourcesRoutes,
   agentDnsRoutes,
   agentHealthRoutes,

@@ -59,6 +59,7 @@ const ofAgents: Readonly<Record<string, Expected>> = {
   'remove': [['gone'], ['operator:write', 'acl:write'], /there is no machine/],
   'maint': [['-enable'], [agentRead, 'node:write n1']],
   'services list': [[], ['service:read api'], /api-1/],
+  'services export': [[], ['agent:write n1', 'service:read *'], /api-1|no service to export/],
   'services register': [['-name=new'], ['service:write new']],
   'services deregister': [['-id=api-1'], ['service:write api']],
   'checks': [[], ['node:read box', 'service:read web'], /up/],

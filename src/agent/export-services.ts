@@ -1,0 +1,109 @@
+// Selects the API registrations that a config file can take over.
+import fs from 'node:fs/promises'
+import { exportedFile, whyNotExportable, type ServiceDefinition } from '../config/index.js'
+import { MusterError } from '../lib/errors.js'
+import type { AgentApi } from './api.js'
+import { apiKind } from './sources/api/kind.js'
+import { fileEntriesOf } from './sources/files/file-entries.js'
+
+type ExportSource = Pick<AgentApi, 'services' | 'checks' | 'checksOfService' | 'declared' | 'settings' | 'expansion'>
+
+/** The tokens that sync a service without a token of its own, from a file and from the API. */
+interface FallbackTokens {
+  readonly enforced: boolean
+  readonly configFileToken: string
+  readonly defaultToken: string
+}
+
+interface ServiceExport {
+  /** '' if there is no service to export. */
+  readonly text: string
+  readonly variables: readonly string[]
+  readonly skipped: readonly string[]
+  readonly warnings: readonly string[]
+}
+
+/** @throws MusterError AGENT_FILE_EMPTIED (409) */
+export async function exportServices(agent: ExportSource, tokens: FallbackTokens): Promise<ServiceExport> {
+  await assertNoEmptiedFile(agent)
+  const services: ServiceDefinition[] = []
+  const skipped: string[] = []
+  for (const service of apiServices(agent)) {
+    const reason = whyDuplicate(agent, service) ?? whyNotExportable(service, agent.settings)
+    if (reason === undefined) services.push(service)
+    else skipped.push(`service "${service.id}" is not exported: ${reason}`)
+  }
+  const { text, variables } = exportedFile(
+    services.map(service => withNeededTokens(service, tokens)),
+    agent.expansion,
+  )
+  const warnings = [...services.flatMap(service => takeoverWarnings(service, tokens)), ...otherCheckWarnings(agent)]
+  return { text: services.length === 0 ? '' : text, variables, skipped, warnings }
+}
+
+/** A shell empties the target of `>` first. A new export there would deregister the services of the last one. */
+async function assertNoEmptiedFile({ declared }: ExportSource): Promise<void> {
+  for (const file of new Set(Array.from(declared.services.values(), ({ origin }) => origin.file))) {
+    const found = await fs.stat(file).catch(() => undefined)
+    if (found?.size === 0)
+      throw new MusterError(
+        'AGENT_FILE_EMPTIED',
+        `${file} is now empty, and an export to it would remove its services`,
+        {
+          status: 409,
+          hint: 'its services are still running; restore the file, and export to a file with a new name',
+        },
+      )
+  }
+}
+
+/** Each has its current checks: clients may have added and removed some since they registered the service. */
+const apiServices = (agent: ExportSource): readonly ServiceDefinition[] =>
+  [...agent.services().values()]
+    .filter(({ origin }) => origin.source === apiKind)
+    .map(({ definition }) => ({
+      ...definition,
+      checks: agent
+        .checksOfService(definition.id)
+        .filter(({ origin }) => origin.source === apiKind)
+        .flatMap(check => check.definition ?? []),
+    }))
+    .sort((a, b) => (a.id < b.id ? -1 : 1))
+
+function whyDuplicate({ declared }: ExportSource, { id, checks }: ServiceDefinition): string | undefined {
+  const files = fileEntriesOf(declared)
+  if (!files.services.has(id) && !checks.some(check => files.checks.has(check.id))) return undefined
+  return 'a file already declares the service or one of its checks; edit that file, and run "muster reload"'
+}
+
+/** A file needs no token without ACLs, or where the agent would use the same token anyway. */
+function withNeededTokens(
+  service: ServiceDefinition,
+  { enforced, configFileToken }: FallbackTokens,
+): ServiceDefinition {
+  const needed = (token: string, implied: string): string => (enforced && token !== implied ? token : '')
+  return {
+    ...service,
+    token: needed(service.token, configFileToken),
+    checks: service.checks.map(check => ({ ...check, token: needed(check.token, service.token) })),
+  }
+}
+
+function takeoverWarnings({ id, name, token, checks }: ServiceDefinition, tokens: FallbackTokens): readonly string[] {
+  const warnings: string[] = []
+  if (token === '' && tokens.configFileToken !== tokens.defaultToken)
+    warnings.push(
+      `service "${id}" was registered without a token; in a file it uses acl.tokens.config_file_service_registration, which needs service:write on "${name}"`,
+    )
+  if (checks.some(check => check.deregisterCriticalServiceAfter !== undefined))
+    warnings.push(
+      `service "${id}" has deregister_critical_service_after; remove that key from the file, or after a long failure the service stays out of DNS until a reload`,
+    )
+  return warnings
+}
+
+const otherCheckWarnings = (agent: ExportSource): readonly string[] =>
+  [...agent.checks().values()]
+    .filter(({ origin, definition }) => origin.source === apiKind && definition !== undefined)
+    .filter(({ serviceId }) => agent.services().get(serviceId)?.origin.source !== apiKind)
+    .map(({ id }) => `check "${id}" stays registered through the API, because it belongs to no exported service`)

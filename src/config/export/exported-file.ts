@@ -1,0 +1,37 @@
+import JSON5 from 'json5'
+import { sameData } from '../../lib/data/plain-data.js'
+import type { SecretMask } from '../../lib/text/secret-values.js'
+import type { DefinitionLimits } from '../complete/problem.js'
+import { defineService } from '../foreign-service.js'
+import { requiresExpansionLine } from '../read/expand.js'
+import type { ServiceDefinition } from '../types.js'
+import { SecretReferences } from './secret-references.js'
+import { writtenService } from './written-service.js'
+
+/** The API accepts more than a file does. The reason quotes no value, since the value may be a secret. */
+export function whyNotExportable(service: ServiceDefinition, limits: DefinitionLimits): string | undefined {
+  if (service.mesh !== undefined) return 'a file would lose its Proxy and Connect fields; register it without them'
+  const {
+    definition,
+    diagnostics: [first],
+  } = defineService(writtenService(service), written => written, limits, 1)
+  if (definition !== undefined) return undefined
+  return `${first?.key ?? 'it'} is not valid in a file (${first?.code ?? 'bad-value'}); register it with a valid value`
+}
+
+/**
+ * Returns a JSON5 file that declares the services, and the variables that it refers to.
+ * @param expansion of the agent that will read the file
+ */
+export function exportedFile(
+  services: readonly ServiceDefinition[],
+  expansion: { readonly expandsEnv: boolean; readonly secrets: SecretMask },
+): { readonly text: string; readonly variables: readonly string[] } {
+  const references = new SecretReferences(expansion.secrets)
+  const plain = services.map(writtenService)
+  const rewritten = plain.map(service => references.rewrite(service))
+  const { variables } = references
+  const needsExpansion = variables.length > 0 || (expansion.expandsEnv && !sameData(plain, rewritten))
+  const body = JSON5.stringify({ services: needsExpansion ? rewritten : plain }, { space: 2, quote: '"' })
+  return { text: needsExpansion ? `${requiresExpansionLine}\n${body}\n` : `${body}\n`, variables }
+}
