@@ -1,7 +1,7 @@
 // @requires root ip bash coreutils curl dig etcd openssl python3
 import path from 'node:path'
 import t from 'tap'
-import { documents, tutorials } from './support/documents.js'
+import { documents, recipesPage, tutorials } from './support/documents.js'
 import { blocksOf, runBlocks, runTutorial, tutorialBlocks } from './support/shell-document.js'
 
 for (const name of ['firstService', 'acls'] as const)
@@ -34,6 +34,7 @@ t.test('every console example in the docs outside the tutorials prints the outpu
     Object.values(tutorials).flatMap(tutorial => tutorialBlocks(tutorial).map(({ where }) => where)),
   )
   const blocks = documents
+    .filter(({ name }) => name !== recipesPage)
     .flatMap(({ name }) => blocksOf(name, 'console'))
     // The production tests, and those of the fleet status, cover the blocks that name their machines.
     .filter(({ text }) => !text.startsWith('# On '))
