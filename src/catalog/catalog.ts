@@ -17,12 +17,13 @@ import {
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
 import { removeNode } from './commands/remove-node.js'
 import { CommitOrder } from './commit-order.js'
-import { planRestore } from './restore-plan.js'
+import { outdatedSessions, planRestore } from './restore-plan.js'
 import { savedPart, type SavedAt, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
 import type { UnreadableHandler } from './table-set.js'
 import type { Session, SessionListener } from './sessions/types.js'
+import { destroySession } from './commands/session.js'
 
 export interface CatalogDeps {
   readonly store: Store
@@ -213,6 +214,10 @@ export class Catalog extends CatalogState implements CatalogWrites {
     for (const { node, id } of dead)
       if (this.members.named(node).every(({ state }) => state === 'left'))
         await this.execute(removeNode(node, id), cause)
+    for (const { id } of outdatedSessions(this))
+      await this.execute(destroySession(id), {
+        reason: 'it is in the restored snapshot, but its check no longer passes',
+      })
     return this.revision
   }
 

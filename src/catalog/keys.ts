@@ -15,6 +15,12 @@ export const serviceKey = (node: string, id: string): string =>
 export const checkKey = (node: string, id: string): string =>
   ['check', escape(node.toLowerCase()), escape(id)].join('/')
 
+/** For the key of a node, service or check, returns the key of its node. */
+export function owningNodeKey(key: string): string | undefined {
+  const [, node] = /^(?:node|service|check)\/([^/]*)/.exec(key) ?? []
+  return node === undefined ? undefined : `node/${node}`
+}
+
 export const coordinateKey = (node: string): string => ['coordinate', escape(node.toLowerCase())].join('/')
 
 export const eventKey = (id: string): string => `event/${escape(id.toLowerCase())}`

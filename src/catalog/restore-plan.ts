@@ -1,11 +1,12 @@
 import { maxAbsenceMs, serfHealthCheckId } from '../model/catalog/health.js'
 import { revision, type Revision, type StoreEntry, type Transaction } from '../store/index.js'
 import type { CatalogReads } from './api.js'
-import { decodeNode, decodeService } from './entry-codec.js'
-import { awaitedNodeKey, checkKey, serviceKey, tableOf } from './keys.js'
+import { decodeNode, decodeService, encodeService } from './entry-codec.js'
+import { awaitedNodeKey, checkKey, nodeKey, owningNodeKey, serviceKey, tableOf } from './keys.js'
 import { decodeAwaitedNode, encodeAwaitedNode } from './members/awaited-node.js'
 import { clusterIdOf, forMembers, readEntry, restoreSteps, type SavedAt, type SavedEntry } from './saved-state.js'
 import type { Node } from './types.js'
+import { checksOf, type Session } from './sessions/types.js'
 
 /*
  * A snapshot has nodes, but no members. After a total loss, their agents are probably running and get time to return.
@@ -53,15 +54,43 @@ export function planRestore(
   const isOfDeadNode = (entry: SavedEntry): boolean =>
     dead.length > 0 && deadNames.has(readEntry(entry, 'service', decodeService)?.node.toLowerCase() ?? '')
 
-  // Whether a member is alive now does not depend on the snapshot.
-  const livenessKeys = new Set(members.all().map(({ info }) => checkKey(info.name, serfHealthCheckId)))
-  for (const entry of present) if (livenessKeys.has(entry.key) && saved.has(entry.key)) saved.set(entry.key, entry)
+  retainEntriesOfMembers(saved, present, node => memberId(node) !== undefined)
 
   const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
   const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
   const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
   return { steps: restoreSteps(present, entries, isAlone), skipTo, dead }
 }
+
+/**
+ * Replaces the saved nodes, services and checks of the members with the present ones. Their agents own these entries,
+ * and until the next full sync, DNS would otherwise serve instances that have failed or gone since the snapshot.
+ */
+function retainEntriesOfMembers(
+  saved: Map<string, SavedEntry>,
+  present: readonly StoreEntry[],
+  isMember: (node: string) => boolean,
+): void {
+  const nodes = present.flatMap(entry => readEntry(entry, 'node', decodeNode)?.node ?? [])
+  const nodeKeys = new Set(nodes.filter(isMember).map(nodeKey))
+  const isOfMember = ({ key }: SavedEntry): boolean => nodeKeys.has(owningNodeKey(key) ?? '')
+  const retained = present.filter(isOfMember).map(entry => withSavedTags(entry, saved.get(entry.key)))
+  for (const entry of saved.values()) if (isOfMember(entry)) saved.delete(entry.key)
+  for (const entry of retained) saved.set(entry.key, entry)
+}
+
+/** With `enable_tag_override`, the catalog owns the tags of a service, so they are restored. */
+function withSavedTags(present: SavedEntry, saved: SavedEntry | undefined): SavedEntry {
+  const service = readEntry(present, 'service', decodeService)
+  const tags = service?.enableTagOverride === true && saved && readEntry(saved, 'service', decodeService)?.tags
+  return tags ? { key: present.key, value: encodeService({ ...service, tags }) } : present
+}
+
+/** The restored sessions that depend on a check which has failed or was removed since the snapshot. */
+export const outdatedSessions = ({ sessions, checks }: Pick<CatalogReads, 'sessions' | 'checks'>): readonly Session[] =>
+  sessions
+    .all()
+    .filter(one => [...checksOf(one)].some(id => (checks.get(one.node, id)?.status ?? 'critical') === 'critical'))
 
 function revisionAbove(savedAt: SavedAt, now: number): Revision | undefined {
   if (!Number.isInteger(savedAt.revision) || savedAt.revision > maxSavedAt) return undefined

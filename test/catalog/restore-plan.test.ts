@@ -1,6 +1,7 @@
 import t, { type Test } from 'tap'
 import {
   awaitedNodesOf,
+  createSession,
   initializeClusterId,
   kvPut,
   memberAlive,
@@ -90,6 +91,42 @@ void t.test('a restore into a live cluster never shows a machine that has left o
     catalog.close()
     t.strictSame(await seen, [], 'nor for a moment')
   }
+})
+
+void t.test('a restore leaves the services and checks of members as their agents have synced them', async t => {
+  const catalog = await clusterWith(t, 'a', [c1, c2])
+  const put = (node: string, more: Partial<Parameters<typeof register>[0]>) =>
+    catalog.execute(register({ node, address: '192.0.2.1', skipNodeUpdate: true, ...more }))
+  await put('c1', { checks: [{ id: 'disk', name: 'disk', status: 'passing' }] })
+  await put('c2', { service: { name: 'tagged', tags: ['saved'], enableTagOverride: true } })
+  await put('external', { service: { name: 'web', port: 1 } })
+  const session = {
+    name: '',
+    ttl: '',
+    behavior: '',
+    lockDelay: hours(0),
+    nodeChecks: [],
+    serviceChecks: [],
+    checks: [],
+  }
+  await catalog.execute(createSession({ ...session, id: uuid('3'), node: 'c1', nodeChecks: ['disk'] }, hours(0)))
+  await catalog.execute(createSession({ ...session, id: uuid('4'), node: 'c2' }, hours(0)))
+  const snapshot = await catalog.save()
+  await put('c1', { checks: [{ id: 'disk', name: 'disk', status: 'critical' }] })
+  await put('c2', { service: { name: 'tagged', tags: ['later'], enableTagOverride: true } })
+  for (const node of ['c2', 'external']) await put(node, { service: { name: 'web', port: 2 } })
+  await restore(catalog, snapshot)
+  t.strictSame(passing(catalog), ['c2'])
+  t.strictSame(
+    catalog.health.instances('web').map(({ node, service }) => `${node.node}:${service.port}`),
+    ['c2:2', 'external:1'],
+  )
+  t.strictSame(catalog.health.instances('tagged')[0]?.service.tags, ['saved'])
+  t.strictSame(
+    catalog.sessions.all().map(({ node }) => node),
+    ['c2'],
+    'the session of the failed check has ended',
+  )
 })
 
 void t.test('indexes continue far above those of a snapshot from another store, and only then', async t => {

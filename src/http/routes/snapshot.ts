@@ -146,7 +146,6 @@ class Restores {
     })
     if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies, cause)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
-    // Other agents notice the restore on their next full sync, within about a minute.
     agent.serversChanged()
     log.warn('the catalog was restored from a snapshot', {
       snapshot: saved.meta.ID,
