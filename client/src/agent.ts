@@ -21,6 +21,8 @@ export interface AgentReply<Body> {
   readonly body: Body | undefined
   /** The `X-Consul-Index` header, or 0 if it is missing. */
   readonly index: number
+  /** Set if the body is old data, which the agent serves while it cannot reach a leader. */
+  readonly staleReason: AgentError | undefined
 }
 
 /** The HTTP API of one agent. */
@@ -75,7 +77,7 @@ export class Agent {
       const isEmptyList = isMissing ? 'recurse' in query : Array.isArray(parsed) && parsed.length === 0
       const hidden = isEmptyList ? whyHidden(response.headers) : undefined
       if (hidden !== undefined) throw new AgentError(`${label}: ${hidden}`, { status: 403 })
-      return { body: parsed, index }
+      return { body: parsed, index, staleReason: whyStale(label, response) }
     } catch (error) {
       signal?.throwIfAborted()
       throw error instanceof AgentError ? error : new AgentError(`${label}: ${reasonOf(error)}`, { cause: error })
@@ -92,6 +94,17 @@ function headersWith(token: string | undefined): Headers {
     // The original error message contains the token.
     throw new TypeError('the token contains characters that are not valid in an HTTP header')
   }
+}
+
+/**
+ * Neither header is enough: a blocking health query never reports a known leader, and a healthy Consul follower reports
+ * an age.
+ */
+function whyStale(label: string, { headers, status }: Response): AgentError | undefined {
+  const isStale = headers.get('X-Consul-KnownLeader') === 'false' && Number(headers.get('X-Consul-LastContact')) > 0
+  return isStale
+    ? new AgentError(`${label}: the agent cannot reach a leader, and serves old data`, { status })
+    : undefined
 }
 
 /** Returns the reason if ACLs filtered an empty list, or undefined if it is really empty. */

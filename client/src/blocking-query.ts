@@ -1,4 +1,4 @@
-import type { Agent } from './agent.js'
+import type { Agent, AgentReply } from './agent.js'
 import { pause } from './pause.js'
 
 /** Minimum interval between requests, in milliseconds. Some agents respond even though nothing has changed. */
@@ -28,20 +28,20 @@ export class BlockingQuery<Body> {
    * Returns the next result. The first call, and the first after an error, does not block.
    * @throws AgentError
    */
-  async next(signal?: AbortSignal): Promise<Body | undefined> {
+  async next(signal?: AbortSignal): Promise<AgentReply<Body>> {
     await pause(this.#notBefore - performance.now(), signal)
     this.#notBefore = performance.now() + minIntervalMs
     const waitIndex = this.#index
     this.#index = 0
     const { query, wait } = this.#options
-    const { body, index } = await this.#agent.request<Body>(this.#path, {
+    const reply = await this.#agent.request<Body>(this.#path, {
       query: { ...query, index: waitIndex },
       wait,
       signal,
     })
     // The index can go backward after a restore or if a different agent responds. Reset it, since the old one may never
     // be reached.
-    this.#index = index < waitIndex ? 0 : index
-    return body
+    this.#index = reply.index < waitIndex ? 0 : reply.index
+    return reply
   }
 }

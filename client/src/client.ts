@@ -8,7 +8,7 @@ import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import { register, type RegisterOptions, type Registration } from './registration.js'
 import type { Warn } from './retries.js'
 import type { ServiceDefinition } from './service-definition.js'
-import { ServiceWatch, type ServiceOptions } from './service-watch.js'
+import { healthQuery, ServiceWatch, type ServiceOptions } from './service-watch.js'
 
 /** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
 export interface ClientOptions {
@@ -52,12 +52,13 @@ export class Client {
   }
 
   /**
-   * Returns the instances of a service that have no critical check. Does not retry.
+   * Returns the instances of a service that have no critical check, from old data if the servers are down. Does not
+   * retry.
    * @throws AgentError if the agent rejects the request or does not respond; the signal's reason if it is aborted
    */
-  async lookup(name: string, { tag, datacenter, signal }: ServiceOptions = {}): Promise<Instance[]> {
-    const options = { query: { tag, dc: datacenter }, signal }
-    const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, options)
+  async lookup(name: string, options: ServiceOptions = {}): Promise<Instance[]> {
+    const request = { query: healthQuery(options), signal: options.signal }
+    const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, request)
     return usable(body)
   }
 

@@ -31,6 +31,6 @@ export class KeyWatch extends EventEmitter<WatchEvents> {
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly KeyValueEntry[], void, undefined> {
     const query = new BlockingQuery<StoredEntry[]>(this.#agent, this.#path, { wait, query: { recurse: '' } })
-    yield* this.#loop.run(async () => ((await query.next(this.#signal)) ?? []).map(toEntry), this.#signal)
+    yield* this.#loop.run(query, entries => entries.map(toEntry), this.#signal)
   }
 }

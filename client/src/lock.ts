@@ -113,7 +113,7 @@ export class Lock implements AsyncDisposable {
     const entry = new BlockingQuery<[StoredEntry]>(agent, keyPath(key), { wait: ttl / 3 })
     for (let failures = 0; !signal.aborted;) {
       try {
-        const holder = (await entry.next(signal))?.[0].Session
+        const holder = (await entry.next(signal)).body?.[0].Session
         failures = 0
         if (holder !== session) this.#lose('the session no longer holds the key')
       } catch {
@@ -174,7 +174,7 @@ export async function acquireLock(agent: Agent, key: string, options: LockOption
 /** Waits until the key is unlocked. Returns whether it was locked. */
 async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefined): Promise<boolean> {
   const entry = new BlockingQuery<[StoredEntry]>(agent, keyPath(key), { wait: 10 })
-  for (let held = false; ; held = true) if ((await entry.next(signal))?.[0].Session === undefined) return held
+  for (let held = false; ; held = true) if ((await entry.next(signal)).body?.[0].Session === undefined) return held
 }
 
 /** Makes one attempt with a new session. */

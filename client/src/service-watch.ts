@@ -15,8 +15,18 @@ export interface ServiceOptions {
 }
 
 /**
+ * Lookups and watches allow stale reads, as DNS does. Doing so only after a failure would be too late: a client agent
+ * caches a service only for reads that may use the cache.
+ */
+export const healthQuery = ({ tag, datacenter }: ServiceOptions): Record<string, string | undefined> => ({
+  tag,
+  dc: datacenter,
+  stale: '',
+})
+
+/**
  * Watches the instances of a service while it is being iterated. Emits `stale` with the error when the agent stops
- * responding, and `fresh` when it responds again.
+ * responding or serves old data, and `fresh` when the data is current again.
  */
 export class ServiceWatch extends EventEmitter<WatchEvents> {
   readonly #agent: Agent
@@ -37,7 +47,7 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
     return this.#loop.items
   }
 
-  /** Whether the agent has stopped responding, so `instances` may be out of date. */
+  /** Whether the agent has stopped responding or serves old data, so `instances` may be out of date. */
   get stale(): boolean {
     return this.#loop.stale
   }
@@ -48,9 +58,8 @@ export class ServiceWatch extends EventEmitter<WatchEvents> {
    * or cannot read the service
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<readonly Instance[], void, undefined> {
-    const { tag, datacenter, signal } = this.#options
     const path = `health/service/${pathPart(this.#name)}`
-    const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, { wait, query: { tag, dc: datacenter } })
-    yield* this.#loop.run(async () => usable((await query.next(signal)) ?? []), signal)
+    const query = new BlockingQuery<HealthEntry[]>(this.#agent, path, { wait, query: healthQuery(this.#options) })
+    yield* this.#loop.run(query, usable, this.#options.signal)
   }
 }

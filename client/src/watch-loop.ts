@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events'
 import { AgentError, withContext } from './agent-error.js'
+import type { BlockingQuery } from './blocking-query.js'
 import { pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
 
@@ -32,19 +33,27 @@ export class WatchLoop<Item> {
   }
 
   /**
-   * Yields each result of `next` that differs from the previous result, until the signal aborts.
+   * Yields each result of the query that differs from the previous result, until the signal aborts.
    * @throws AgentError if the agent rejects the query before the first result
    */
-  async *run(
-    next: () => Promise<readonly Item[]>,
+  async *run<Entry>(
+    query: BlockingQuery<Entry[]>,
+    toItems: (entries: readonly Entry[]) => readonly Item[],
     signal: AbortSignal | undefined,
   ): AsyncGenerator<readonly Item[], void, undefined> {
     const retries = new Retries(this.#markStale)
     let lastYielded: string | undefined
     for (;;) {
       try {
-        this.#update(await next())
-        retries.succeeded()
+        const { body = [], staleReason } = await query.next(signal)
+        this.#items = toItems(body)
+        if (staleReason === undefined) {
+          this.#markFresh()
+          retries.succeeded()
+        } else {
+          // No pause is needed, because the next query blocks.
+          retries.failed(staleReason)
+        }
       } catch (error) {
         if (signal?.aborted === true) return
         if (!(error instanceof AgentError) || (error.refused && this.#items === undefined)) throw error
@@ -57,8 +66,7 @@ export class WatchLoop<Item> {
     }
   }
 
-  #update(items: readonly Item[]): void {
-    this.#items = items
+  #markFresh(): void {
     if (!this.#stale) return
     this.#stale = false
     this.#events.emit('fresh')

@@ -87,7 +87,7 @@ t.test("the examples in the client library's README compile and run against a re
     await agent.stop('SIGKILL')
     await until('the disconnect is reported', () => out().includes('using the last known instances: GET '))
     agent = await agent.restart()
-    await until('the reconnect is reported', () => out().includes('reconnected to the agent'))
+    await until('the reconnect is reported', () => out().includes('the instances are current again'))
     writeConf(path.join(agent.conf, 'more.json'), { service: { id: 'web2', name: 'web', port: 8081 } })
     await until('the change is shown', () => out().includes('127.0.0.1:8081'))
     t.notMatch(out(), '[]', 'the instance list is never empty')
