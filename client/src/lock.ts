@@ -162,7 +162,7 @@ export async function acquireLock(agent: Agent, key: string, options: LockOption
       if (lock !== undefined) return lock
       retries.succeeded()
     } catch (error) {
-      if (!(error instanceof AgentError) || error.refused) throw error
+      if (!(error instanceof AgentError) || error.refused || isInvalidTtl(error)) throw error
       retries.failed(error)
     }
     // Also back off if another client won the race or the key is still in its lock delay.
@@ -170,6 +170,9 @@ export async function acquireLock(agent: Agent, key: string, options: LockOption
     signal?.throwIfAborted()
   }
 }
+
+/** The minimum is a setting of the servers, and they reject a TTL with the same status as they report an outage. */
+const isInvalidTtl = ({ status, message }: AgentError): boolean => status === 500 && message.includes("Session TTL '")
 
 /** Waits until the key is unlocked. Returns whether it was locked. */
 async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefined): Promise<boolean> {
