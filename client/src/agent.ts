@@ -69,8 +69,7 @@ export class Agent {
       const index = Number(response.headers.get('X-Consul-Index') ?? 0)
       // Any web server can return 404. Only one with an index means that the resource does not exist.
       const isMissing = response.status === 404 && index > 0
-      if (!response.ok && !isMissing)
-        throw new AgentError(`${label}: ${response.status} ${text.slice(0, 200).trim()}`, { status: response.status })
+      if (!response.ok && !isMissing) throw rejection(label, response, text)
       const hasNoBody = isMissing || (text === '' && method === 'PUT' && path.startsWith('agent/'))
       const parsed = hasNoBody ? undefined : (JSON.parse(text) as Body)
       // An empty list of keys has the status 404.
@@ -80,12 +79,25 @@ export class Agent {
       return { body: parsed, index, staleReason: whyStale(label, response) }
     } catch (error) {
       signal?.throwIfAborted()
-      throw error instanceof AgentError ? error : new AgentError(`${label}: ${reasonOf(error)}`, { cause: error })
+      if (error instanceof AgentError) throw error
+      throw new AgentError(`${label}: ${reasonOf(error)}${portHint(this.#address)}`, { cause: error })
     } finally {
       limit.clear()
     }
   }
 }
+
+function rejection(label: string, { status, headers }: Response, text: string): AgentError {
+  const hint = headers.get('X-Muster-Hint')
+  return new AgentError(`${label}: ${status} ${text.slice(0, 200).trim()}${hint === null ? '' : ` (${hint})`}`, {
+    status,
+  })
+}
+
+const portHint = ({ url, socketPath }: AgentAddress): string =>
+  url.port === '' && socketPath === undefined
+    ? ' (the default port is 80, or 443 with https://; agents listen on 8500 by default)'
+    : ''
 
 function headersWith(token: string | undefined): Headers {
   try {
