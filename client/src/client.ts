@@ -1,5 +1,6 @@
 import { defaultAddress } from './address.js'
 import { Agent, pathPart } from './agent.js'
+import { optionsProblem, serviceProblem, warningOnce, type WarnOnce } from './arguments.js'
 import { fromEnvironment } from './environment.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
@@ -31,6 +32,7 @@ export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
   readonly #warn: Warn
+  readonly #warnOnce: WarnOnce
 
   /** @throws TypeError if an option or a variable is invalid */
   constructor(options: ClientOptions = {}) {
@@ -39,6 +41,8 @@ export class Client {
       options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
     this.#agent = new Agent(address, token, options.ca)
     this.#warn = options.onWarning ?? emitWarning
+    this.#warnOnce = warningOnce(this.#warn)
+    this.#warnOnce(optionsProblem('new Client', options, ['address', 'token', 'ca', 'onWarning']))
     this.kv = new KeyValues(this.#agent, this.#warn)
   }
 
@@ -54,9 +58,12 @@ export class Client {
   /**
    * Returns the instances of a service that have no critical check, from old data if the servers are down. Does not
    * retry.
-   * @throws AgentError if the agent rejects the request or does not respond; the signal's reason if it is aborted
+   * @throws AgentError if the agent rejects the request or does not respond; TypeError if an argument is invalid; the
+   * signal's reason if it is aborted
    */
   async lookup(name: string, options: ServiceOptions = {}): Promise<Instance[]> {
+    const problem = serviceProblem('lookup', name, options)
+    if (problem !== undefined) throw new TypeError(problem)
     const request = { query: healthQuery(options), signal: options.signal }
     const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, request)
     return usable(body)
@@ -64,6 +71,7 @@ export class Client {
 
   /** Watches the instances of a service. Iterate over the result with `for await`. */
   service(name: string, options: ServiceOptions = {}): ServiceWatch {
+    this.#warnOnce(serviceProblem('service', name, options))
     return new ServiceWatch(this.#agent, name, options, this.#warn)
   }
 

@@ -1,4 +1,5 @@
 import type { Agent } from './agent.js'
+import { valueProblem, warningOnce, type WarnOnce } from './arguments.js'
 import { keyPath, prefixPath, toEntry, type KeyValueEntry, type StoredEntry } from './key-entry.js'
 import { KeyWatch, type KeyWatchOptions } from './key-watch.js'
 import type { Warn } from './retries.js'
@@ -12,10 +13,12 @@ export interface WriteOptions {
 export class KeyValues {
   readonly #agent: Agent
   readonly #warn: Warn
+  readonly #warnOnce: WarnOnce
 
   constructor(agent: Agent, warn: Warn) {
     this.#agent = agent
     this.#warn = warn
+    this.#warnOnce = warningOnce(warn)
   }
 
   /** Returns the entry, or undefined if the key does not exist. */
@@ -35,8 +38,12 @@ export class KeyValues {
     return new KeyWatch(this.#agent, prefix, options, this.#warn)
   }
 
-  /** Writes a value. Returns false if the `cas` check failed. */
+  /**
+   * Writes a value. Returns false if the `cas` check failed.
+   * @throws TypeError if the value is an object without a string form
+   */
   async put(key: string, value: string | Uint8Array<ArrayBuffer>, { cas }: WriteOptions = {}): Promise<boolean> {
+    this.#warnOnce(valueProblem(value))
     return (await this.#agent.request(keyPath(key), { method: 'PUT', query: { cas }, body: value })).body === true
   }
 

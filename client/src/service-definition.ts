@@ -26,10 +26,13 @@ export interface CheckDefinition {
 
 /**
  * Returns the body of `PUT /v1/agent/service/register`.
- * @throws TypeError for an unknown key or an invalid TTL
+ * @throws TypeError for an unknown key, or an invalid port or TTL
  */
 export function serviceBody({ name, id, address, port, tags, meta, check, ...unknown }: ServiceDefinition): string {
   rejectKeys('service', unknown)
+  // JSON has null for NaN, and the agent reads that as no port.
+  if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535))
+    throw new TypeError('"port" must be an integer from 0 to 65535')
   return JSON.stringify({
     Name: name,
     ID: id,
