@@ -7,6 +7,8 @@ export interface ServiceDefinition {
   readonly port?: number
   readonly tags?: readonly string[]
   readonly meta?: Readonly<Record<string, string>>
+  /** The relative share of traffic while the checks pass, and while one has a warning. Each defaults to 1. */
+  readonly weights?: { readonly passing?: number; readonly warning?: number }
   readonly check?: CheckDefinition
 }
 
@@ -26,9 +28,19 @@ export interface CheckDefinition {
 
 /**
  * Returns the body of `PUT /v1/agent/service/register`.
- * @throws TypeError for an unknown key, or an invalid port or TTL
+ * @throws TypeError for an unknown key, or an invalid port, weight or TTL
  */
-export function serviceBody({ name, id, address, port, tags, meta, check, ...unknown }: ServiceDefinition): string {
+export function serviceBody({
+  name,
+  id,
+  address,
+  port,
+  tags,
+  meta,
+  weights,
+  check,
+  ...unknown
+}: ServiceDefinition): string {
   rejectKeys('service', unknown)
   // JSON has null for NaN, and the agent reads that as no port.
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535))
@@ -40,8 +52,18 @@ export function serviceBody({ name, id, address, port, tags, meta, check, ...unk
     Port: port,
     Tags: tags,
     Meta: meta,
+    Weights: weights && weightsJson(weights),
     Check: check && checkJson(check),
   })
+}
+
+/** Applies the defaults of a config file. To the API, an omitted weight is 0. */
+function weightsJson(weights: NonNullable<ServiceDefinition['weights']>): object {
+  const { passing = 1, warning = 1, ...unknown } = weights
+  rejectKeys("service's weights", unknown)
+  if (typeof weights !== 'object' || !Number.isInteger(passing) || !Number.isInteger(warning))
+    throw new TypeError('"weights" must be { passing, warning } with integers')
+  return { Passing: passing, Warning: warning }
 }
 
 function checkJson({ ttl, http, tcp, interval, deregisterAfter, ...unknown }: CheckDefinition): object {

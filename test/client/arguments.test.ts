@@ -46,3 +46,12 @@ t.test('the client library does not register a service with an invalid port', as
   const { client } = recordingClient((await startApiStub(t, {})).port)
   for (const port of [Number.NaN, -1, 65_536]) await t.rejects(client.register({ name: 'web', port }), /"port" must/)
 })
+
+t.test('the client library registers weights with the defaults of a config file', async t => {
+  const stub = await startApiStub(t, { 'PUT /v1/agent/service/register': {} })
+  const { client } = recordingClient(stub.port)
+  await (await client.register({ name: 'web', weights: { passing: 5 } })).deregister()
+  t.match(stub.requests[0], '"Weights":{"Passing":5,"Warning":1}')
+  for (const weights of [5, { Passing: 5 }, { warning: Number.NaN }])
+    await t.rejects(client.register({ name: 'web', weights: untyped(weights) }), TypeError)
+})
