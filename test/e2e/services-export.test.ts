@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { Client } from '../../client/src/index.js'
 import { startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
 import { startApiStub } from '../support/api-stub.js'
 import { commandLine } from '../support/command-line.js'
@@ -111,4 +112,11 @@ void t.test('the export names what it leaves out', async t => {
 void t.test('the export prints nothing for an agent without the route', async t => {
   const { port } = await startApiStub(t, {})
   t.match(await commandLine(['services', 'export'], { port }), { code: 1, out: /^$/, err: /does not support/ })
+})
+
+void t.test('the export skips a service of the Node.js client', async t => {
+  const agent = await startAgent(t)
+  const registration = await new Client({ address: `127.0.0.1:${agent.http}` }).register({ name: 'api' })
+  t.match(await runExport(agent), { code: 1, out: /^$/, err: /"api" is not exported: .*Node\.js client/ })
+  await registration.deregister()
 })

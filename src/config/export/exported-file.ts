@@ -8,8 +8,16 @@ import type { ServiceDefinition } from '../types.js'
 import { SecretReferences } from './secret-references.js'
 import { writtenService } from './written-service.js'
 
+/**
+ * The Node.js client marks its services with this metadata key. With the key in a file, the application would deregister
+ * the file's service. Without the key, it would stop its heartbeats, and override the file at its next start.
+ */
+const clientOwnerKey = 'muster-registration'
+
 /** The API accepts more than a file does. The reason quotes no value, since the value may be a secret. */
 export function whyNotExportable(service: ServiceDefinition, limits: DefinitionLimits): string | undefined {
+  if (clientOwnerKey in service.meta)
+    return 'an application registers and deregisters it with the Node.js client; to use a file instead, remove the call of register() and write the definition yourself'
   if (service.mesh !== undefined) return 'a file would lose its Proxy and Connect fields; register it without them'
   const {
     definition,
