@@ -79,7 +79,8 @@ function passwordArguments(text: string, preceding: readonly string[]): readonly
     .filter(([start]) => start >= head.length)
     .map(([start, end]): SecretSpan => [start - head.length, end - head.length])
   if (/^[-/](?:\w*c|command)$/i.test(preceding.at(-1) ?? '')) return afterFlags
-  const assigned = spansOf(text, patterns).filter(([start]) => /^[\w-]+=$/.test(text.slice(0, start)))
+  const valueStart = /^[\w-]+=/.exec(text)?.[0].length
+  const assigned = valueStart === undefined ? [] : spansOf(text, patterns).filter(([start]) => start === valueStart)
   return [...afterFlags, ...assigned].map(([start]) => [start, text.length])
 }
 

@@ -9,6 +9,7 @@ import {
   whyNotExportable,
   type ServiceDefinition,
 } from '../../../src/config/index.js'
+import { findSecrets } from '../../../src/config/export/find-secrets.js'
 import { readContent } from '../../../src/config/read/content.js'
 import { noSecrets, SecretValues } from '../../../src/lib/text/secret-values.js'
 import { definitionFields } from '../../../src/model/catalog/service-fields.js'
@@ -130,4 +131,15 @@ void t.test('literal dollar signs survive with and without expansion', async t =
       }),
     )
   })
+})
+
+void t.test('the search for secrets does not read the start of an argument again for each secret', async t => {
+  // Compares the CPU time for two texts of one length, so the machine's speed and load do not matter.
+  const costOf = (text: string): number => {
+    const before = process.cpuUsage()
+    findSecrets(text, { path: ['checks', 0, 'args', 0], preceding: [], serviceId: 'web' })
+    return process.cpuUsage(before).user
+  }
+  const [word, secrets] = ['a'.repeat(500_000), ' key=a '.repeat(5000)]
+  t.ok(costOf(word + secrets) < 15 * costOf(secrets + word))
 })
