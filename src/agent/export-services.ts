@@ -1,6 +1,7 @@
 // Selects the API registrations that a config file can take over.
 import fs from 'node:fs/promises'
 import { exportedFile, whyNotExportable, type ServiceDefinition } from '../config/index.js'
+import { mapInSlices } from '../lib/async/in-slices.js'
 import { MusterError } from '../lib/errors.js'
 import type { AgentApi } from './api.js'
 import { apiKind } from './sources/api/kind.js'
@@ -26,15 +27,16 @@ interface ServiceExport {
 /** @throws MusterError AGENT_FILE_EMPTIED (409) */
 export async function exportServices(agent: ExportSource, tokens: FallbackTokens): Promise<ServiceExport> {
   await assertNoEmptiedFile(agent)
-  const services: ServiceDefinition[] = []
-  const skipped: string[] = []
-  for (const service of apiServices(agent)) {
-    const reason = whyDuplicate(agent, service) ?? whyNotExportable(service, agent.settings)
-    if (reason === undefined) services.push(service)
-    else skipped.push(`service "${service.id}" is not exported: ${reason}`)
-  }
-  const { text, variables } = exportedFile(
-    services.map(service => withNeededTokens(service, tokens)),
+  const candidates = await mapInSlices(apiServices(agent), service => ({
+    service,
+    reason: whyDuplicate(agent, service) ?? whyNotExportable(service, agent.settings),
+  }))
+  const services = candidates.filter(({ reason }) => reason === undefined).map(({ service }) => service)
+  const skipped = candidates.flatMap(({ service, reason }) =>
+    reason === undefined ? [] : [`service "${service.id}" is not exported: ${reason}`],
+  )
+  const { text, variables } = await exportedFile(
+    await mapInSlices(services, service => withNeededTokens(service, tokens)),
     agent.expansion,
   )
   const warnings = [...services.flatMap(service => takeoverWarnings(service, tokens)), ...otherCheckWarnings(agent)]

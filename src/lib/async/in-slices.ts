@@ -12,3 +12,19 @@ export async function forEachInSlices<Item>(items: Iterable<Item>, visit: (item:
     if (++count % sliceSize === 0) await nextTurn()
   }
 }
+
+const sliceMs = 5
+
+/** Maps items whose cost is high or varies, and yields to the event loop every few milliseconds. */
+export async function mapInSlices<Item, Result>(items: Iterable<Item>, map: (item: Item) => Result): Promise<Result[]> {
+  const results: Result[] = []
+  let sliceEnd = -Infinity
+  for (const item of items) {
+    if (performance.now() >= sliceEnd) {
+      await nextTurn()
+      sliceEnd = performance.now() + sliceMs
+    }
+    results.push(map(item))
+  }
+  return results
+}

@@ -28,7 +28,7 @@ function load(text: string, env?: Readonly<Record<string, string>>): readonly Se
 void t.test('every check kind survives an export', async t => {
   const services = load(JSON.stringify({ services: checkKinds.map(({ name, example }) => ({ name, check: example })) }))
   t.equal(services.length, checkKinds.length)
-  t.strictSame(load(exported(services).text), services)
+  t.strictSame(load((await exported(services)).text), services)
 })
 
 void t.test('every field of a service survives an export', async t => {
@@ -59,7 +59,7 @@ void t.test('every field of a service survives an export', async t => {
     fromApi({ ID: 'web-2', SocketPath: '/run/web.sock', EnableTagOverride: true }),
     fromApi({ Port: 80 }),
   ]
-  const { text } = exported(services)
+  const { text } = await exported(services)
   t.strictSame(load(text), services)
   const keys = JSON5.parse<{ services: object[] }>(text).services.flatMap(one => Object.keys(one))
   t.strictSame(
@@ -77,7 +77,7 @@ void t.test('what only the API accepts is normalized, or else reported without i
     ],
   })
   t.strictSame(
-    load(exported([lenient]).text)[0]?.checks.map(({ kind }) => kind),
+    load((await exported([lenient])).text)[0]?.checks.map(({ kind }) => kind),
     lenient.checks.map(({ kind }) => kind),
   )
   const reason = whyNotExportable(fromApi({ Check: { HTTP: 'hunter2', Interval: '1s' } }), limits)
@@ -104,7 +104,7 @@ void t.test('a secret becomes a reference that expands to the original', async t
   ]
   for (const [check, secret = 'hunter2'] of cases) {
     const service = fromApi({ Meta: { db_password: secret }, Check: { ...check, Interval: '1s' } }, secret)
-    const { text, variables } = exported([service])
+    const { text, variables } = await exported([service])
     t.notOk(text.includes(secret), JSON.stringify(check))
     t.strictSame(load(text, Object.fromEntries(variables.map(name => [name, secret]))), [service])
   }
@@ -112,25 +112,25 @@ void t.test('a secret becomes a reference that expands to the original', async t
 
 void t.test('services share a variable only if they share a token', async t => {
   const services = [fromApi({ ID: 'a-1' }, 'x'), fromApi({ ID: 'a.1' }, 'y'), fromApi({ ID: 'b' }, 'x')]
-  t.strictSame(exported(services).variables, ['SECRET_A_1_TOKEN', 'SECRET_A_1_TOKEN_2'])
+  t.strictSame((await exported(services)).variables, ['SECRET_A_1_TOKEN', 'SECRET_A_1_TOKEN_2'])
 })
 
 void t.test('a file with references is invalid without -config-expand-env', async t => {
-  const { text } = exported([fromApi({}, 'x')])
+  const { text } = await exported([fromApi({}, 'x')])
   for (const one of [text, text.replaceAll('\n', '\r\n')])
     t.match(validateText('a', one, 'json').diagnostics, [{ severity: 'error', message: /requires -config-expand-env/ }])
 })
 
 void t.test('literal dollar signs survive with and without expansion', async t => {
   const texts = fc.array(fc.constantFrom('$', '{', '}', 'a', '"', '\\', '\n')).map(chars => chars.join(''))
-  t.doesNotThrow(() => {
+  await t.resolves(
     fc.assert(
-      fc.property(texts, fc.boolean(), (note, expands) => {
-        const { text } = exported([fromApi({ Meta: { note } })], expands)
+      fc.asyncProperty(texts, fc.boolean(), async (note, expands) => {
+        const { text } = await exported([fromApi({ Meta: { note } })], expands)
         return load(text, expands ? {} : undefined)[0]?.meta.note === note
       }),
-    )
-  })
+    ),
+  )
 })
 
 void t.test('the search for secrets does not read the start of an argument again for each secret', async t => {
@@ -142,4 +142,23 @@ void t.test('the search for secrets does not read the start of an argument again
   }
   const [word, secrets] = ['a'.repeat(500_000), ' key=a '.repeat(5000)]
   t.ok(costOf(word + secrets) < 15 * costOf(secrets + word))
+})
+
+void t.test('an export of many services yields to the event loop between services', async t => {
+  const services = Array.from({ length: 2000 }, (_, i) => fromApi({ ID: `web-${i}` }))
+  const secrets = new SecretValues()
+  const events: string[] = []
+  secrets.mask = text => {
+    if (text === 'web-0') setImmediate(() => events.push('other work'))
+    if (text === 'web-1999') events.push('last service')
+    return text
+  }
+  const { text } = await exportedFile(services, { expandsEnv: false, secrets })
+  t.strictSame(events, ['other work', 'last service'])
+  t.equal(text, `${JSON5.stringify(JSON5.parse(text), { space: 2, quote: '"' })}\n`)
+})
+
+void t.test('a service that would block the event loop by itself is not exported', async t => {
+  const Check = { HTTP: 'http://a/', Interval: '1s', Body: 'a'.repeat(40_000) }
+  t.match(whyNotExportable(fromApi({ Check }), limits), 'larger than 32 KiB')
 })
