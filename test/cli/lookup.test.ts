@@ -38,6 +38,7 @@ void t.test('lookup prints the instances of the A and AAAA records', async t => 
     t.strictSame(await lookup(line), { code: 0, out, err: '' }, line)
   for (const [line, err] of Object.entries({
     'absent -wait=10ms': /found no instance of absent\.service\.consul[^]*muster explain/,
+    'web.service.dc9.consul': /knows no datacenter "dc9", only dc1/,
     'web -port=admin': /found no instance/,
     'n1.node.consul -wait=1h': /not the DNS name of a service/,
     'v2.web -tag=v1': /plain service name/,

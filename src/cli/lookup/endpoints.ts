@@ -2,7 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { withTimeout } from '../../lib/async/with-timeout.js'
 import { MusterError } from '../../lib/errors.js'
-import { unexpected, type ApiClient } from '../api/client.js'
+import { sameName } from '../../lib/text/same-name.js'
+import { unexpected, type AgentResponse, type ApiClient, type ApiQuery } from '../api/client.js'
 import { unsupportedCommand } from '../api/consul-agent.js'
 import { whyHidden } from '../api/hidden-results.js'
 import { minNotedAgeSeconds, verdictCauses } from '../explain/explanation.js'
@@ -38,11 +39,11 @@ function isTemporary(error: unknown): boolean {
   return code === 'CLI_UNREACHABLE' || code === 'CLI_NO_INSTANCE'
 }
 
-async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndpoints> {
-  const response = await withTimeout(
+const get = (client: ApiClient, path: string, query: ApiQuery = {}): Promise<AgentResponse> =>
+  withTimeout(
     undefined,
     requestTimeoutMs,
-    signal => client.request('GET', '/v1/agent/dns/verdict', { name }, undefined, signal),
+    signal => client.request('GET', path, query, undefined, signal),
     cause =>
       new MusterError(
         'CLI_UNREACHABLE',
@@ -50,17 +51,33 @@ async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndp
         { cause, hint: 'run "muster doctor" on its machine' },
       ),
   )
+
+async function readEndpoints(client: ApiClient, name: string): Promise<FoundEndpoints> {
+  const response = await get(client, '/v1/agent/dns/verdict', { name })
   if (response.status === 404) throw await unsupportedCommand(client, 'lookup')
   if (response.status !== 200) throw unexpected(response)
   const verdict = JSON.parse(response.body) as DnsVerdict
   if (verdict.Instances.some(({ Endpoint }) => Endpoint === undefined)) throw await unsupportedCommand(client, 'lookup')
   const endpoints = verdict.Instances.flatMap(({ Endpoint }) => Endpoint ?? [])
   const hidden = whyHidden(response)
-  if (endpoints.length === 0) throw absenceError(verdict, hidden)
+  if (endpoints.length === 0) throw absenceError(verdict, hidden, await whyNoDatacenter(client, verdict))
   return { endpoints, notes: notesOf(verdict, hidden) }
 }
 
-function absenceError({ Name, Kind, Cause }: DnsVerdict, hidden: string | undefined): MusterError {
+async function whyNoDatacenter(client: ApiClient, { Datacenter }: DnsVerdict): Promise<string | undefined> {
+  if (Datacenter === '') return undefined
+  const response = await get(client, '/v1/catalog/datacenters')
+  if (response.status !== 200) return undefined
+  const known = JSON.parse(response.body) as readonly string[]
+  if (known.some(name => sameName(name, Datacenter))) return undefined
+  return `the agent knows no datacenter "${Datacenter}", only ${known.join(', ')}`
+}
+
+function absenceError(
+  { Name, Kind, Cause }: DnsVerdict,
+  hidden: string | undefined,
+  noDatacenter: string | undefined,
+): MusterError {
   if (Kind !== 'service' && Kind !== 'query')
     return new MusterError('USAGE', `"${Name}" is not the DNS name of a service or a prepared query`, {
       hint: 'e.g. muster lookup web',
@@ -69,7 +86,7 @@ function absenceError({ Name, Kind, Cause }: DnsVerdict, hidden: string | undefi
     return new MusterError('CLI_DNS_OFF', `cannot look up ${Name}: ${verdictCauses.disabled}`, {
       hint: 'set ports.dns, or set -http-addr to the address of another agent',
     })
-  const reason = Cause === '' ? hidden : verdictCauses[Cause]
+  const reason = noDatacenter ?? (Cause === '' ? hidden : verdictCauses[Cause])
   return new MusterError(
     'CLI_NO_INSTANCE',
     `found no instance of ${Name}${reason === undefined ? '' : `: ${reason}`}`,
