@@ -9,6 +9,10 @@ for (const name of ['firstService', 'acls'] as const)
     runTutorial(t, tutorials[name]),
   )
 
+t.test('an agent on free ports starts next to an agent on the default ports', t =>
+  runTutorial(t, tutorials.testAgent, 'mkdir conf'),
+)
+
 /** Stands in for a clone in which npm has installed and built muster. */
 const clone = `ln -s ${path.resolve('bin')} ${path.resolve('dist')} .; npm() { :; }`
 

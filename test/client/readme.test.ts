@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import t, { type Test } from 'tap'
 import { withoutNodeOptions, startAgent, writeConf, type AgentProcess } from '../support/agent-process.js'
+import { startApiStub } from '../support/api-stub.js'
 import { run } from '../support/run.js'
 import { fencedBlocks } from '../support/shell-document.js'
 import { temporaryDirectory } from '../support/temporary-directory.js'
@@ -63,7 +64,7 @@ function start(
 }
 
 t.test("the examples in the client library's README compile and run against a real agent", async t => {
-  t.equal(examples.length, 6)
+  t.equal(examples.length, 7)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
   let agent = await startAgent(t, { conf: { 'web.json': { service } } })
@@ -104,22 +105,37 @@ t.test("the examples in the client library's README compile and run against a re
     t.equal(out(), 'ok\n')
   })
 
+  await t.test("the README's retry example tries another instance after a failure", async t => {
+    const broken = await startApiStub(t, { 'GET /': { status: 503 } })
+    // With the best priority, these are tried first. `fetch` throws for port 1 without connecting.
+    const services = [broken.port, 1].map(port => ({ id: `broken-${port}`, name: 'web', port, priority: 0 }))
+    writeConf(path.join(agent.conf, 'broken.json'), { services })
+    await until(
+      'web has three instances',
+      async () => ((await (await agent.api('/v1/health/service/web')).json()) as unknown[]).length === 3,
+    )
+    const { out, ended } = start(t, directory, 3, agent)
+    t.equal(await ended, 0, out())
+    t.equal(out(), 'ok\n')
+    t.strictSame(broken.requests, ['GET /'])
+  })
+
   await t.test("the README's KV example increments its counter on each run", async t => {
     for (const done of [1, 2]) {
-      const { out, ended } = start(t, directory, 3, agent)
+      const { out, ended } = start(t, directory, 4, agent)
       t.equal(await ended, 0, out())
       t.equal(out(), `${done} done\n`)
     }
   })
 
   await t.test("the README's prefix example lists, watches and deletes its key", async t => {
-    const { out, ended } = start(t, directory, 4, agent)
+    const { out, ended } = start(t, directory, 5, agent)
     t.equal(await ended, 0, out())
     t.equal(out(), "[ 'app/color' ]\n[ 'app/color=blue' ]\n[]\n")
   })
 
   await t.test("the README's lock example exits when its lock is lost", async t => {
-    const { out, ended } = start(t, directory, 5, agent)
+    const { out, ended } = start(t, directory, 6, agent)
     await until('the lock is held', () => out().includes('working'))
     const [entry] = (await (await agent.api('/v1/kv/jobs/nightly')).json()) as [{ Session: string; Value: string }]
     t.equal(Buffer.from(entry.Value, 'base64').toString(), 'worker 1')

@@ -25,5 +25,6 @@ export const tutorials = {
   election: ['docs/locks.md', 'Elect a leader'],
   queries: ['docs/prepared-queries.md', 'Create and run a query'],
   acls: ['docs/acls.md', 'Tokens and policies'],
+  testAgent: ['docs/operations.md', 'Start an agent for a test or a CI job'],
   migration: ['docs/coming-from-consul.md', 'Migrate a cluster'],
 } as const
