@@ -24,6 +24,7 @@ const sources: Readonly<Record<string, string>> = {
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
   'Services without instances that a server remembers for those metrics': 'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
+  'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
   'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
   'Overridden services and checks that are listed as separate problems': 'app/problems/config-problems maxOverrides',
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
