@@ -10,6 +10,8 @@ export interface RpcTokenResolver {
    * @throws MusterError ACL_NOT_FOUND (403) for an unknown token; STORE_NO_LEADER while it cannot be resolved
    */
   of(secret: string): Caller | Promise<Caller>
+  /** Fetches a cached token again. Absent on a server, which has no such cache. */
+  refresh?(secret: string): Promise<void>
 }
 
 export interface RpcAccessDeps {

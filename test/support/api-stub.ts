@@ -8,6 +8,8 @@ export interface StubResponse {
   readonly status?: number
   readonly body?: unknown
   readonly headers?: Readonly<Record<string, string>>
+  /** Closes the connection instead of responding. */
+  readonly hangsUp?: boolean
 }
 
 /** Records each request, as `PUT /v1/agent/join/a?wan=1 BODY`, and its headers. */
@@ -44,7 +46,9 @@ export async function startApiStub(
         status = 200,
         body = '',
         headers = {},
+        hangsUp = false,
       } = found === undefined ? { status: 404 } : typeof found === 'function' ? found() : found
+      if (hangsUp) response.destroy()
       // The CLI recognizes an agent by any X-Consul header.
       response.writeHead(status, { 'X-Consul-Effective-Consistency': 'leader', ...headers })
       response.end(typeof body === 'string' ? body : JSON.stringify(body))

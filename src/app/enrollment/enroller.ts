@@ -93,6 +93,8 @@ export class Enroller {
       // it may also still be joining with them.
       const isCutOffServer = isEnrolled && settings.server && !this.#role.catalog.loaded
       const isRenamed = newName(settings) !== undefined
+      // The machine may have been removed a moment ago, while its token is still cached.
+      if (isEnrolled) await this.#role.callers?.refresh?.(this.#deps.tokens.agent)
       if (isEnrolled && !isCutOffServer && !isRenamed && !(await this.#areTokensUnknown())) return false
       const secrets = isCutOffServer ? readEnrollment(settings.dataDir)?.secrets : undefined
       await this.#enroll(token, addresses.length > 0 ? { addresses } : this.#configured, secrets)
@@ -127,7 +129,9 @@ export class Enroller {
     const { settings } = this.#deps
     const { enrollment: state, joinTokenFile, dataDir, nodeName } = settings
     const isOwn = state === 'done' && newName(settings) === undefined
-    if (this.#hasEnrolled || (isOwn && !(await this.#areTokensUnknown()))) return
+    // A client agent knows a leader only if a server has accepted its last heartbeat.
+    const isAccepted = !settings.server && this.#role.membership.leader() !== ''
+    if (this.#hasEnrolled || (isOwn && (isAccepted || !(await this.#areTokensUnknown())))) return
     const enrollment = readEnrollment(dataDir)
     if (joinTokenFile === '') {
       const reason =
@@ -209,14 +213,11 @@ export class Enroller {
     return this.#deps.identities.agent.keyring?.keys.some(key => key.servers.publicKey === ca) === true
   }
 
-  /**
-   * True only if the servers definitely do not know the agent token. A client agent that knows a leader skips the
-   * lookup, because a server has accepted its last heartbeat.
-   */
+  /** True only if the servers definitely do not know the agent token. */
   async #areTokensUnknown(): Promise<boolean> {
     const { settings, tokens } = this.#deps
-    const { catalog, membership, callers } = this.#role
-    if (settings.server ? !catalog.loaded : membership.leader() !== '') return false
+    const { catalog, callers } = this.#role
+    if (settings.server && !catalog.loaded) return false
     try {
       await callers?.of(tokens.agent)
       return false

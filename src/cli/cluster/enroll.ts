@@ -1,7 +1,7 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { fieldsOf, tryParseJson } from '../../lib/data/plain-data.js'
-import { MusterError } from '../../lib/errors.js'
+import { MusterError, errorCode } from '../../lib/errors.js'
 import { printable } from '../../lib/text/printable.js'
 import { parseJoinString } from '../../model/acl/join-string.js'
 import { waitUntilReady } from '../agent/ready.js'
@@ -9,6 +9,8 @@ import { unexpected, type AgentResponse, type ApiClient } from '../api/client.js
 import type { Io } from '../output/io.js'
 
 const retryMs = 2000
+/** How long the agent may be unreachable. A clone restarts within its process just after it has started. */
+const restartMs = 10_000
 
 export interface EnrollOptions {
   readonly token: string
@@ -22,28 +24,40 @@ export async function enroll(client: ApiClient, options: EnrollOptions, io: Io):
   const role = parseJoinString(options.token).server ? 'a server' : 'a client agent'
   const response = await requestUntilDecided(client, options, io)
   if (response.status !== 200) throw failureOf(response)
-  const state = await waitUntilReady(client, 'writable', options.waitMs, io)
+  const isNew = restarts(response)
+  const state = await waitUntilReady(client, 'writable', isNew ? options.waitMs : retryMs, io)
   if (state !== 'ready')
     throw new MusterError('CLI_NOT_READY', `the agent has enrolled as ${role}, but is not ready: ${state}`, {
       hint: 'it keeps trying; "muster doctor" shows its problems',
     })
-  const isNew = fieldsOf(tryParseJson(response.body)).Restarts === true
   io.out(isNew ? `Joined the cluster as ${role}.\n` : `This agent is ${role} in that cluster already.\n`)
 }
 
-/** The servers may be electing a leader, or the first one may be restarting for a second. */
+const restarts = ({ body }: AgentResponse): boolean => fieldsOf(tryParseJson(body)).Restarts === true
+
+/**
+ * The servers may be electing a leader, or the first one may be restarting for a second. An agent that reports an
+ * earlier enrollment but is not ready may still find out that it is a clone, or that it was removed.
+ */
 async function requestUntilDecided(
   client: ApiClient,
   { token, addresses, waitMs }: EnrollOptions,
   io: Io,
 ): Promise<AgentResponse> {
   const body = JSON.stringify({ Token: token, Addresses: addresses })
-  const deadline = performance.now() + waitMs
-  for (let attempt = 1; ; attempt++) {
-    const response = await client.request('PUT', '/v1/agent/enroll', {}, body, io.interrupted)
-    if (response.status !== 503 || performance.now() + retryMs > deadline) return response
-    if (attempt === 1) io.err(`Waiting for a server: ${printable(response.body.trim())}\n`)
-    await pause(commandClock, retryMs, io.interrupted)
+  const start = performance.now()
+  const hasTime = (ms: number): boolean => performance.now() + retryMs <= start + ms && !io.interrupted.aborted
+  for (let hasReported = false; ; await pause(commandClock, retryMs, io.interrupted)) {
+    const response = await client.request('PUT', '/v1/agent/enroll', {}, body, io.interrupted).catch((error: unknown) => {
+      if (errorCode(error) !== 'CLI_UNREACHABLE' || !hasTime(Math.min(waitMs, restartMs))) throw error
+    })
+    if (response === undefined) continue
+    const isUnconfirmed =
+      response.status === 200 && !restarts(response) && (await waitUntilReady(client, 'writable', 0, io)) !== 'ready'
+    if (!(response.status === 503 || isUnconfirmed) || !hasTime(waitMs)) return response
+    if (isUnconfirmed || hasReported) continue
+    io.err(`Waiting for a server: ${printable(response.body.trim())}\n`)
+    hasReported = true
   }
 }
 

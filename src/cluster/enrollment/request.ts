@@ -24,9 +24,13 @@ const headStartMs = 300
 /** Further addresses start together, since auto-join may find many that are no servers. */
 const maxHeadStarts = 5
 
+/** Whether every other server would respond with the same error. */
+const isDecision = ({ status, code }: MusterError): boolean =>
+  (status < 500 && status !== 429) || code === 'ENROLL_NAME_IN_USE'
+
 /**
- * Enrolls at the first server that decides on the request. Rejects with that server's error, whose status is below
- * 500, or else with ENROLL_FAILED (503), which lists the failure of each address.
+ * Enrolls at the first server that decides on the request. Rejects with that server's error, or else
+ * with ENROLL_FAILED (503), which lists the failure of each address.
  */
 export function requestEnrollment(
   request: EnrollmentRequest,
@@ -48,7 +52,7 @@ export function requestEnrollment(
       const { result, localAddress } = await callEnrollment(address, { ca, body: request, signal, clock })
       outcome.resolve({ ...readEnrollmentGrant(new MessageReader(result, address)), address: localAddress })
     } catch (error) {
-      if (error instanceof MusterError && error.status < 500 && error.status !== 429) outcome.reject(error)
+      if (error instanceof MusterError && isDecision(error)) outcome.reject(error)
       if (error instanceof MusterError) hint ??= error.hint
       throw error
     }

@@ -76,10 +76,12 @@ async function open(
     log: new RecordingLog(),
     restart: () => undefined,
   }
+  let isCached = leader !== ''
+  const refresh = async () => (isCached = false)
   const of = async (): Promise<void> => {
-    if (tokenError !== undefined) throw new MusterError(tokenError, '')
+    if (tokenError !== undefined && !isCached) throw new MusterError(tokenError, '')
   }
-  const role = { catalog: { loaded: false }, membership: { leader: () => leader }, callers: { of } }
+  const role = { catalog: { loaded: false }, membership: { leader: () => leader }, callers: { of, refresh } }
   const enroller = new Enroller(deps as unknown as EnrollerDeps, role as never)
   return {
     enroller,
@@ -90,11 +92,16 @@ async function open(
 }
 
 void t.test('an enrolled agent spends no join token unless the servers report its tokens as unknown', async t => {
-  for (const machine of [{}, { tokenError: 'STORE_NO_LEADER' }, { tokenError: 'ACL_NOT_FOUND', leader: 's1' }]) {
+  for (const machine of [{}, { tokenError: 'STORE_NO_LEADER' }]) {
     const { enroller, join, requests } = await open(t, machine)
     enroller.start()
     t.strictSame([await join(), requests], [false, []], JSON.stringify(machine))
   }
+})
+
+void t.test('an agent that has not noticed its removal yet enrolls when the operator requests it', async t => {
+  const { join, requests } = await open(t, { tokenError: 'ACL_NOT_FOUND', leader: 's1' })
+  t.strictSame([await join(), requests.length], [true, 1])
 })
 
 void t.test('a removed agent enrolls once, and persists its new secrets', async t => {

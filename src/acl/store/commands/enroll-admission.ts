@@ -54,7 +54,7 @@ export function assertUsable(token: JoinToken, now: number): void {
     )
 }
 
-/** @throws MusterError with status 403, which names the cause and the remedy */
+/** @throws MusterError with the cause and the remedy. Its status is 403, or 503 if the request may soon succeed. */
 export function assertAdmitted(state: CatalogReads, token: JoinToken, machine: EnrollingMachine, now: number): void {
   const { node, nodeId } = machine
   const byName = state.enrollments.get(node)
@@ -105,7 +105,12 @@ function assertNameIsFree(
   const others = members.filter(member => !isSameMachine(member, machine))
   const isServer = enrollment?.server === true || members.some(({ info }) => info.server)
   if (isServer && !token.server) throw inUse("is a server's", `run "muster remove ${node}" first`)
-  if (others.some(other => other.state === 'alive')) throw inUse('belongs to a running node', 'stop that one first')
+  if (others.some(other => other.state === 'alive')) 
+    throw new MusterError('ENROLL_NAME_IN_USE', `the node name ${node} belongs to a node that counts as running`, {
+      // A token for this name is meant to replace that machine, whose lease may not have expired yet.
+      status: token.node === '' ? 403 : 503,
+      hint: 'set another node_name, or stop the other machine and wait until "muster members" no longer lists it as alive',
+    })
   if (token.node !== '') return
   const isOwn = members.length > 0 && others.length === 0
   const exists = members.length > 0 || nodeNamed(state, node) !== undefined
