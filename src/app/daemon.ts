@@ -152,7 +152,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     }),
     load: config.initial.load,
     previousStore:
-      singleServerStore === undefined ? await PreviousStore.inspect({ settings, nodeId, clock, log }) : undefined,
+      singleServerStore === undefined
+        ? await PreviousStore.inspect({ settings, declared: config.initial.load.declared, nodeId, clock, log })
+        : undefined,
   }
 
   // The role: a server or a client agent.

@@ -11,6 +11,8 @@ export interface CatalogOwner {
   readonly id: string
   readonly name: string
   readonly initialToken: string
+  /** Whether its files declare this value as the initial value of a key. The catalog does not mark such keys. */
+  readonly isInitialValue?: (key: string, value: Uint8Array) => boolean
 }
 
 /**
@@ -19,9 +21,15 @@ export interface CatalogOwner {
  */
 export function countWrittenData(catalog: CatalogReads, owner: CatalogOwner): Readonly<Record<string, number>> {
   const { origins } = catalog
-  const nodes = [...catalog.nodes.all()].filter(({ node }) => origins.get('node', node.toLowerCase()) === undefined)
+  // A clone has another name and ID than the server that wrote the catalog. Only a server has the service `consul`.
+  const nodes = [...catalog.nodes.all()].filter(
+    ({ node }) => origins.get('node', node.toLowerCase()) === undefined && !catalog.services.get(node, 'consul'),
+  )
+  const isDeclared = (key: string): boolean =>
+    origins.get('key', key) !== undefined
+    || owner.isInitialValue?.(key, catalog.kv.get(key)?.value ?? new Uint8Array()) === true
   const counts = {
-    'keys': [...catalog.kv.keysBelow('')].filter(key => origins.get('key', key) === undefined).length,
+    'keys': [...catalog.kv.keysBelow('')].filter(key => !isDeclared(key)).length,
     'other nodes': nodes.filter(({ id, node }) => !sameName(id, owner.id) && !sameName(node, owner.name)).length,
     'sessions': catalog.sessions.all().length,
     'prepared queries': catalog.queries.all().filter(({ id }) => origins.get('query', id) === undefined).length,

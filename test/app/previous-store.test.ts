@@ -18,7 +18,13 @@ async function writeStore(dataDir: string, keys: readonly string[]): Promise<voi
 }
 
 const inspect = (dataDir: string, log = new RecordingLog()) =>
-  PreviousStore.inspect({ settings: { ...settingsWith(), dataDir }, nodeId: 'id', clock, log })
+  PreviousStore.inspect({
+    settings: { ...settingsWith(), dataDir },
+    declared: { objects: new Map() },
+    nodeId: 'id',
+    clock,
+    log,
+  })
 
 void t.test('a cluster server warns of data left in its old single-server store, until it is deleted', async t => {
   const dataDir = temporaryDirectory(t)

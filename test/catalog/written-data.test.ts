@@ -19,6 +19,11 @@ const declared: CatalogCommand<true> = () => ({
 const cases: readonly (readonly [string, readonly CatalogCommand<unknown>[], Readonly<Record<string, number>>])[] = [
   ['its own node', [register({ node: 'OWN', address: '192.0.2.1' })], {}],
   ['its own node under an earlier name', [register({ node: 'before', id: owner.id, address: '192.0.2.1' })], {}],
+  [
+    'the node of the server that it was cloned from',
+    [register({ node: 'original', address: '192.0.2.1', service: { name: 'consul' } })],
+    {},
+  ],
   ['the configured token', [initializeAcls({ now: 1, initial: { accessor: uuid('d'), secret: uuid('b') } })], {}],
   ['a policy from a config file', [builtIn, policy, declared], {}],
   ['a replicated policy', [builtIn, policy, updateReplicationState('dc1', {})], {}],

@@ -44,7 +44,8 @@ export async function preflight(token: JoinString, deps: PreflightDeps): Promise
   const isServerAgain = token.server && isOwnCluster
   if (readHistory(settings.dataDir).etcd && !isServerAgain)
     throw unfit('this agent has the data of a server in a cluster', 'stop it, and empty its data directory')
-  if (settings.engine === 'lmdb') assertNoDataLoss(catalog, settings.nodeName)
+  if (settings.engine === 'lmdb')
+    assertNoDataLoss(catalog, settings.nodeName, token.server ? config.preview().declared : undefined)
   const enrollment = provisional(token, deps.node, settings)
   const next = settingsWith(enrollment, config)
   if (next.server !== token.server || next.engine === 'lmdb')

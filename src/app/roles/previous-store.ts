@@ -2,7 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { Catalog, countWrittenData, isSaved } from '../../catalog/index.js'
 import type { CatalogSummary } from '../../cluster/index.js'
-import type { Settings } from '../../config/index.js'
+import type { Declared, Settings } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage } from '../../lib/errors.js'
 import { moveAsideSync, removeFileSync } from '../../lib/fs/durable-files.js'
@@ -10,9 +10,11 @@ import type { Logger } from '../../lib/telemetry/index.js'
 import { openLmdbStore, type Snapshot, type Store } from '../../store/index.js'
 import { storeFolder } from '../lifecycle/data-dir.js'
 import { moveMarker } from '../lifecycle/role-file.js'
+import { initialValuesOf } from './single-server-data.js'
 
 interface PreviousStoreDeps {
   readonly settings: Settings
+  readonly declared: Pick<Declared, 'objects'>
   readonly nodeId: string
   readonly clock: Clock
   readonly log: Logger
@@ -46,7 +48,12 @@ export class PreviousStore {
     const { settings, nodeId, clock } = deps
     const directory = path.resolve(settings.dataDir, storeFolder)
     if (settings.dataDir === '' || !fs.existsSync(directory)) return undefined
-    const owner = { id: nodeId, name: settings.nodeName, initialToken: settings.acl.tokens.initialManagement }
+    const owner = {
+      id: nodeId,
+      name: settings.nodeName,
+      initialToken: settings.acl.tokens.initialManagement,
+      isInitialValue: initialValuesOf(deps.declared),
+    }
     try {
       const catalog = await withStore(directory, async store => {
         const loaded = await Catalog.open({ store, clock })

@@ -48,9 +48,11 @@ async function requestUntilDecided(
   const start = performance.now()
   const hasTime = (ms: number): boolean => performance.now() + retryMs <= start + ms && !io.interrupted.aborted
   for (let hasReported = false; ; await pause(commandClock, retryMs, io.interrupted)) {
-    const response = await client.request('PUT', '/v1/agent/enroll', {}, body, io.interrupted).catch((error: unknown) => {
-      if (errorCode(error) !== 'CLI_UNREACHABLE' || !hasTime(Math.min(waitMs, restartMs))) throw error
-    })
+    const response = await client
+      .request('PUT', '/v1/agent/enroll', {}, body, io.interrupted)
+      .catch((error: unknown) => {
+        if (errorCode(error) !== 'CLI_UNREACHABLE' || !hasTime(Math.min(waitMs, restartMs))) throw error
+      })
     if (response === undefined) continue
     const isUnconfirmed =
       response.status === 200 && !restarts(response) && (await waitUntilReady(client, 'writable', 0, io)) !== 'ready'

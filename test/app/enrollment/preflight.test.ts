@@ -1,6 +1,6 @@
 import t, { type Test } from 'tap'
 import { preflight } from '../../../src/app/enrollment/preflight.js'
-import { createQuery, kvPut, register, type CatalogCommand } from '../../../src/catalog/index.js'
+import { createQuery, kvPut, putDeclaredKey, register, type CatalogCommand } from '../../../src/catalog/index.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { readEncryptionKey } from '../../../src/lib/tls/encryption-key.js'
 import { queryData, queryId } from '../../catalog/queries/samples.js'
@@ -41,6 +41,30 @@ void t.test('a single server does not enroll if that would lose its keys, other 
   t.match(await check(t, { stored: register({ node: 'db', address }) }), 'holds 1 other nodes that')
   t.match(await check(t, { stored: createQuery(queryData({ id: queryId(1), name: 'q' })) }), 'holds 1 prepared')
 })
+
+void t.test(
+  'a new server enrolls with the keys that its files declare, unless they were changed',
+  needs('Linux'),
+  async t => {
+    const directory = t.testdir({ b: 'default' })
+    const kv = [
+      { key: 'a', value: 'default', initial: true },
+      { prefix: 'app/', directory, initial: true },
+    ]
+    // The wrong key ends the check before it needs etcd.
+    const server = { written: { kv, encrypt: testKeys.other }, server: true }
+    const declared = putDeclaredKey(kvData('c'), { location: 'keys.json:1' })
+    for (const stored of [declared, kvPut(kvData('a', 'default')), kvPut(kvData('app/b', 'default'))])
+      t.match(await check(t, { ...server, stored }), /is not the key/)
+    for (const [key, value] of [
+      ['a', 'changed'],
+      ['app/b', 'def'],
+      ['app/c', 'default'],
+    ] as const)
+      t.match(await check(t, { ...server, stored: kvPut(kvData(key, value)) }), 'holds 1 keys')
+    t.match(await check(t, { stored: declared }), 'holds 1 keys', 'a client agent cannot declare them')
+  },
+)
 
 void t.test('a server with etcd data enrolls only as a server of its own cluster', needs('Linux'), async t => {
   const hasData = /has the data of a server/

@@ -105,7 +105,7 @@ function assertNameIsFree(
   const others = members.filter(member => !isSameMachine(member, machine))
   const isServer = enrollment?.server === true || members.some(({ info }) => info.server)
   if (isServer && !token.server) throw inUse("is a server's", `run "muster remove ${node}" first`)
-  if (others.some(other => other.state === 'alive')) 
+  if (others.some(other => other.state === 'alive'))
     throw new MusterError('ENROLL_NAME_IN_USE', `the node name ${node} belongs to a node that counts as running`, {
       // A token for this name is meant to replace that machine, whose lease may not have expired yet.
       status: token.node === '' ? 403 : 503,
