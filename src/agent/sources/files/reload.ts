@@ -231,7 +231,11 @@ export class Reloader {
       paths === undefined || (update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides)
     // The entries of a deleted file remain for a few seconds. They must not replace what a client has registered.
     const waiting = new Set(load.waiting.map(({ path }) => path))
-    const changes = this.#update(load.declared, file => restoresAll || (paths.has(file) && !waiting.has(file)))
+    // An edit can make another file valid, as when a service moves and is declared twice for a moment.
+    const [invalidBefore, invalid] = [invalidPaths(this.#load), invalidPaths(load)]
+    const isRead = (file: string): boolean =>
+      paths?.has(file) === true || (invalidBefore.has(file) && !invalid.has(file))
+    const changes = this.#update(load.declared, file => restoresAll || (isRead(file) && !waiting.has(file)))
     this.#load = load
     this.#schedulePendingRemovals(load)
     if (update.settings !== this.#settings) {
@@ -330,6 +334,9 @@ export class Reloader {
     }
   }
 }
+
+const invalidPaths = ({ diagnostics }: ConfigLoad): ReadonlySet<string> =>
+  new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
 
 const isUnreadable = ({ hash, diagnostics }: LoadedFile): boolean =>
   hash === '' && diagnostics.some(({ code }) => code === 'unreadable')

@@ -183,6 +183,17 @@ t.test('an override outlasts edits of other files, and ends with an edit of its 
   t.notOk(agent.checks().has('alive'), 'the check that the edit removed is gone')
 })
 
+t.test('an override ends when its service moves, even if it is declared twice in between', async t => {
+  const dirs = agentDirs(t, files)
+  const { agent } = await startWatching(t, dirs)
+  await register({ Name: 'web', Port: 81 })(agent)
+  dirs.write('moved.json', files['web.json'])
+  await until('the duplicate is reported', () => agent.lastReload.outcome === 'partly')
+  dirs.write('web.json', undefined)
+  await until('the service has moved', () => agent.declared.services.get('web')?.origin.file.endsWith('moved.json'))
+  t.strictSame(overridden(agent), [])
+})
+
 t.test("a client's registration outlasts the deletion of the file that declared its service", async t => {
   const dirs = agentDirs(t, files)
   const { agent } = await startWatching(t, dirs)
