@@ -75,6 +75,10 @@ export class Agent implements AgentApi {
   get declared(): Declared {
     return this.#components.reloader.load.declared
   }
+  /** The settings in the files, including those that wait for a restart. */
+  get configuredSettings(): Settings | undefined {
+    return this.#components.reloader.load.settings
+  }
   get files(): readonly LoadedFile[] {
     return this.#components.reloader.files
   }

@@ -7,9 +7,12 @@ import type { ProblemSource } from './problem-list.js'
 
 const formatValue = (value: unknown): string => (orNone(value) === value ? JSON.stringify(value) : 'none')
 
-/** The diagnostics of the last reload, and the settings that wait for a restart. */
+/**
+ * The diagnostics of the last reload, and the settings that wait for a restart.
+ * @param usesConfiguredKey whether the agent already uses the key in `encrypt`, as it does after a key rotation
+ */
 export const configProblems =
-  (agent: AgentApi): ProblemSource =>
+  (agent: AgentApi, usesConfiguredKey: () => boolean): ProblemSource =>
   caller => {
     const { lastReload } = agent
     if (lastReload.diagnostics.length + lastReload.needsRestart.length === 0) return []
@@ -35,7 +38,8 @@ export const configProblems =
           }),
         }
       })
-    const waiting = needsRestart.map(({ key, running, written, since }): Problem => ({
+    const pending = needsRestart.filter(({ key }) => key !== 'encrypt' || !usesConfiguredKey())
+    const waiting = pending.map(({ key, running, written, since }): Problem => ({
       code: 'restart-required',
       subject: key,
       cause: `running with ${formatValue(running)}, but the file specifies ${formatValue(written)}`,

@@ -20,7 +20,10 @@ import { deniedSyncProblems, syncLagProblems, unsavedProblems } from './sync-pro
 import { templateProblems } from './template-problems.js'
 import { viewProblems } from './view-problems.js'
 
-interface AgentProblemsDeps extends Pick<RoleDeps, 'settings' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'> {
+interface AgentProblemsDeps extends Pick<
+  RoleDeps,
+  'settings' | 'identities' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'
+> {
   readonly agent: Agent
   readonly config: StartConfig
   readonly certificates: AgentCertificates
@@ -35,8 +38,10 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
   const { agent, settings, clock } = deps
   const addressProblems = (): readonly Problem[] => addressFamilyProblems(settings, deps.rpc.server.ports, hasIpv6)
   for (const { cause, remedy } of addressProblems()) deps.log.child('cluster').error(cause, { remedy })
+  const usesConfiguredKey = (): boolean =>
+    (deps.identities.agent.keyring?.keys[0].text ?? '') === agent.configuredSettings?.encryption.encrypt
   return [
-    configProblems(agent),
+    configProblems(agent, usesConfiguredKey),
     overrideProblems(agent),
     addressProblems,
     certificateProblems(deps.certificates, () => agent.settings.tls, clock),

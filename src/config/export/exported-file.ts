@@ -10,8 +10,8 @@ import { SecretReferences } from './secret-references.js'
 import { writtenService } from './written-service.js'
 
 /**
- * The Node.js client marks its services with this metadata key. With the key in a file, the application would deregister
- * the file's service. Without the key, it would stop its heartbeats, and override the file at its next start.
+ * The Node.js client marks its services with this metadata key. With the key in a file, the application would
+ * deregister the file's service. Without the key, it would stop its heartbeats, and later override the file.
  */
 const clientOwnerKey = 'muster-registration'
 
