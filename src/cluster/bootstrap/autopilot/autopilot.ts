@@ -45,6 +45,8 @@ interface HealthRecord {
   readonly raftStatus: ServerRaftStatus | undefined
   readonly lastContactAt: number | undefined
   readonly responded: boolean
+  /** A server that has just joined Raft again is silent only since then, although it is still listed as failed. */
+  readonly firstCheckAt: number
 }
 
 /**
@@ -196,6 +198,7 @@ export class Autopilot {
       healthChangedAt: hasStarted ? -Infinity : changed ? now : previous.healthChangedAt,
       startingSince: healthy ? -Infinity : startingSince,
       raftStatus: latestStatus,
+      firstCheckAt: previous?.firstCheckAt ?? this.#lastCheckAt,
       lastContactAt,
       responded: raftStatus !== undefined,
     })
@@ -213,8 +216,8 @@ export class Autopilot {
   async #removeDeadServers(): Promise<void> {
     if (!this.#configuration.cleanupDeadServers) return
     const servers = await Promise.all(
-      [...this.#healthById.values()].map(async ({ health, responded, lastContactAt }) => {
-        const silentMs = this.#options.clock.monotonic() - (lastContactAt ?? this.#leadingSince ?? 0)
+      [...this.#healthById.values()].map(async ({ health, responded, lastContactAt, firstCheckAt }) => {
+        const silentMs = this.#options.clock.monotonic() - (lastContactAt ?? firstCheckAt)
         // A restarted server is listed as failed until its next heartbeat.
         const seemsDead =
           health.status === 'left' || (health.status === 'failed' && !responded && silentMs > intervals.failedAfter)

@@ -90,6 +90,7 @@ t.test(
       ['its agent runs without its etcd', { status: 'alive', agent: true, etcd: false, voter: true }, []],
       ['it has left', { status: 'left', agent: false, etcd: true, voter: true }, ['three']],
       ['it rejoins as a learner after it has left', { status: 'left', agent: true, etcd: true, voter: false }, []],
+      ['it rejoins, and is still starting', { status: 'failed', agent: true, etcd: false, voter: false, upAt: 3 }, []],
       ['it died as a learner', { status: 'failed', agent: false, etcd: false, voter: false }, ['three']],
     ]
     for (const [name, third, removed] of cases) t.strictSame((await runForOneMinute(third)).removed, removed, name)
