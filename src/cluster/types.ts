@@ -33,6 +33,8 @@ export interface Machine {
   readonly servicesOf: (id: string) => readonly string[]
   /** Whether the machine had the advertised address and has lost it. */
   isAddressLost(): boolean
+  /** Whether the agent is about to restart at another address. */
+  hasMoved?(): boolean
   /** Returns undefined until the agent has loaded its services and checks. */
   statusReport(): StatusReport | undefined
 }

@@ -19,11 +19,15 @@ interface MachineDeps
 
 /** Starts to watch the machine's addresses, and returns what the agent tells the servers about the machine. */
 export function openMachine({ config, agent, membership, problems, closers, ...deps }: MachineDeps): Machine {
+  let hasMoved = false
   const watch = new AddressWatch({
     ...deps,
     log: deps.log.child('cluster'),
     settings: config.settings,
-    restart: deps.restartAtNewAddress,
+    restart: () => {
+      hasMoved = true
+      deps.restartAtNewAddress()
+    },
     addresses: isComplete => (isComplete ? machineInterfaces() : runningAddresses()),
     sourceAddress: () => addressTowardPeers(membership(), config.settings.nodeName),
     preview: addressChoice => {
@@ -39,6 +43,7 @@ export function openMachine({ config, agent, membership, problems, closers, ...d
   return {
     bootId: platform.bootId(),
     isAddressLost: () => watch.isLost,
+    hasMoved: () => hasMoved,
     statusReport: () => {
       const running = agent()
       return running && statusReport(running)

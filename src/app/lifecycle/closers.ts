@@ -5,6 +5,7 @@ import type { Logger } from '../../lib/telemetry/index.js'
 export class Closers {
   readonly #log: Logger
   readonly #resources: { readonly name: string; readonly close: () => unknown }[] = []
+  readonly #listeners: (() => void)[] = []
   #closing: Promise<void> | undefined
 
   constructor(log: Logger) {
@@ -15,12 +16,18 @@ export class Closers {
     this.#resources.push({ name, close })
   }
 
+  /** The listener is called before any resource is closed. */
+  onClosing(listener: () => void): void {
+    this.#listeners.push(listener)
+  }
+
   close(): Promise<void> {
     this.#closing ??= this.#closeAll()
     return this.#closing
   }
 
   async #closeAll(): Promise<void> {
+    for (const listener of this.#listeners) listener()
     for (const { name, close } of this.#resources.reverse()) {
       try {
         await close()

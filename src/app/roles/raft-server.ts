@@ -14,6 +14,10 @@ import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
 import { openChangeLog } from './server-change-log.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
+
+/** The store waits for its last writes. Without a quorum, they end only when they time out or etcd stops. */
+const storeCloseTimeoutMs = 2000
 
 type RaftMoveDeps = RevertDeps & { readonly restart: () => void }
 
@@ -60,16 +64,21 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
     enrollmentOf: id => catalog.enrollments.named(id),
+    ...(settings.acl.enabled && { enrollmentBarrier: () => catalog.barrier() }),
     memberStatus: id => statusOf(catalog, id),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),
   })
   closers.add('formation', () => formation.close())
-  closers.add('store', async () => {
-    if (formation.state.phase === 'member') await (await formation.store).close()
+  // If autopilot removed this server while the other components close, it would join again with its lost address.
+  closers.onClosing(() => {
+    if (deps.machine.hasMoved?.() === true) formation.close().catch(() => undefined)
   })
+  let openStore: Store | undefined
+  closers.add('store', () => openStore && waitAtMost(clock, storeCloseTimeoutMs, openStore.close()))
   store.resolve(formation.store)
   formation.store.then(
-    () => {
+    opened => {
+      openStore = opened
       move.moveFailures.succeeded()
       // An imported store has been moved aside by now.
       deps.previousStore?.markUnused()

@@ -152,12 +152,13 @@ export class EtcdFormation implements OpenedFormation {
     await joined
   }
 
-  #registerHandlers({ enrollmentOf }: FormationOptions): void {
+  #registerHandlers({ enrollmentOf, enrollmentBarrier }: FormationOptions): void {
     const { serverGroup, context, search, raft, portChecks } = this.#deps
     registerServerHandlers(serverGroup, {
       context,
       admission: new Admission(context),
       enrollmentOf: id => enrollmentOf?.(id),
+      enrollmentBarrier,
       operator: raft,
       portChecks,
       cluster: () => this.#cluster,

@@ -33,6 +33,7 @@ export interface MemberRpcDeps {
   /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
   readonly enrollmentOf: (nodeId: string) => Enrollment | undefined
+  readonly enrollmentBarrier: (() => Promise<void>) | undefined
   readonly operator: RaftOperator
   readonly portChecks: PortChecks
   /** The ID of the cluster in which this server is a voter, if any. */
@@ -103,6 +104,8 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, context.self)
     const attemptId = request.text('token')
+    // A server that has just started does not know of removals yet. A new cluster has none, and no catalog to wait for.
+    if (awaitedVoters(context) === undefined) await deps.enrollmentBarrier?.()
     checkNotRemoved(server, enrollmentOf(server.id))
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
       checkMayJoin(await caller.authorize(), server, enrollmentOf(server.id))

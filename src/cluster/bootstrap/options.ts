@@ -60,6 +60,8 @@ export interface FormationOptions {
   readonly memberStatus?: (id: string) => MemberStatus | undefined
   /** Looks up a joining server in the catalog. */
   readonly enrollmentOf?: (nodeId: string) => Enrollment | undefined
+  /** Resolves once `enrollmentOf` reflects all committed writes. Absent without ACLs. */
+  readonly enrollmentBarrier?: () => Promise<void>
   /** Set if this server has such a catalog. It is imported only if this server bootstraps the cluster. */
   readonly singleServerCatalog?: SingleServerCatalog
   /** Called after each failed attempt to bootstrap, once its etcd has stopped and its data is gone. */

@@ -30,6 +30,10 @@ import { renewAtLeader } from './session-renewals.js'
 import { LeaderTasks } from './leader-tasks.js'
 import type { MembershipOptions } from './types.js'
 import type { Cause } from '../../model/changes.js'
+import { waitAtMost } from '../../lib/async/wait-at-most.js'
+
+/** Without a quorum, as after a change of address, a request to etcd can outlast this server's membership in Raft. */
+const closeTimeoutMs = 2000
 
 /**
  * A server's side of cluster membership. Members are catalog records, alive while heartbeats renew their leases. One
@@ -237,7 +241,8 @@ export class ClusterMembership implements Membership {
     this.#leaderTasks.close()
     this.#heartbeats.close()
     this.#catalog.forwardRenewals(undefined)
-    await Promise.all([this.#localHeartbeat.close(), this.#election.close()])
+    const closed = Promise.all([this.#localHeartbeat.close(), this.#election.close()])
+    await waitAtMost(this.#options.clock, closeTimeoutMs, closed)
   }
 
   #forwardRenewals(): void {

@@ -12,14 +12,18 @@ function join({ datacenter = 'dc1', isServer = false, isKnown = false, isRemoved
   const group = {
     handle: (method: string, _requirements: unknown, handler: RpcHandler) => handlers.set(method, handler),
   }
+  // As on a server that has just started, the removal is known only after a barrier.
+  let isCurrent = false
   const deps = {
     context: {
       self: serverInfo('s1', '1'),
+      record: { data: {} },
       etcdProcess: { clusterVersion: () => Promise.reject(new Error('permitted')) },
     },
     admission: { isKnown: async () => isKnown },
     cluster: () => 'id',
-    enrollmentOf: () => (isRemoved ? { removeTime: 1 } : undefined),
+    enrollmentBarrier: async () => (isCurrent = true),
+    enrollmentOf: () => (isRemoved && isCurrent ? { removeTime: 1 } : undefined),
   }
   registerServerHandlers(group as never, deps as never)
   const caller = { isServer: () => isServer, authorize: () => callerAllowed(...(mayWriteAcls ? ['acl:write'] : [])) }
