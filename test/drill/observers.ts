@@ -1,10 +1,8 @@
 import fs from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
-import { encodeQuestion, exchangeUdp, readReply } from '../dns/support/dns-client.js'
+import { Application, intervalMs } from './application.js'
 import { declaredKeys, declaredNames, declaredPrefix } from './declared.js'
 import { tokens, type Deployment } from './deployment.js'
 import { atOldAddress, clients, remote, servers } from './expectations.js'
-import { closingController } from '../../src/lib/async/closing-controller.js'
 
 /** A counter that is written twice a second, as a key and as an address in each datacenter. */
 export type Counter = 'key' | 'address' | 'remote address'
@@ -30,11 +28,8 @@ export interface Sample {
 
 type Reading = Pick<Sample, 'nodes' | 'age' | 'mismatch'> & { readonly count?: readonly [Counter, number] }
 
-const intervalMs = 500
 /** For what never changes. Shorter than the time for which the drill needs healthy samples of every source. */
 const declaredIntervalMs = 1500
-/** As long as a resolver waits. */
-const timeoutMs = 5000
 
 const addressOf = (count: number): string => `172.16.${count >> 8}.${count & 255}`
 const countOf = (address = '0.0.0.0'): number =>
@@ -49,8 +44,7 @@ export class Observers {
   /** The number of pairs of agent and source. */
   sources = 0
   readonly #deployment: Deployment
-  readonly #stopped = closingController()
-  readonly #loops: Promise<void>[] = []
+  readonly #application = new Application(tokens.app)
   readonly #acknowledged = new Map<Counter, { readonly count: number; readonly at: number }[]>()
 
   constructor(deployment: Deployment) {
@@ -64,9 +58,8 @@ export class Observers {
     if (deployment.hasDeclarations) for (const name of clients) this.#observeDeclared(name)
   }
 
-  async stop(): Promise<void> {
-    this.#stopped.abort()
-    await Promise.all(this.#loops)
+  stop(): Promise<void> {
+    return this.#application.stop()
   }
 
   acknowledgedSince(counter: Counter, since: number): number {
@@ -125,19 +118,12 @@ export class Observers {
     })
   }
 
-  #loop(step: () => Promise<void>, ms = intervalMs): void {
-    const run = async (): Promise<void> => {
-      while (!this.#stopped.signal.aborted) await Promise.all([step(), sleep(ms)])
-    }
-    this.#loops.push(run())
-  }
-
   /** Writes through one server until it fails, and then through the next. */
   #write(counter: Counter, through: readonly string[], request: (count: number) => readonly [string, unknown]): void {
     const acknowledged: { count: number; at: number }[] = []
     this.#acknowledged.set(counter, acknowledged)
     let [count, failures] = [0, 0]
-    this.#loop(async () => {
+    this.#application.loop(async () => {
       const name = through[failures % through.length] ?? ''
       await this.#deployment.request(name, 'PUT', ...request(++count), 1000).then(
         () => acknowledged.push({ count, at: performance.now() }),
@@ -168,7 +154,7 @@ export class Observers {
   #observe(agent: string, source: string, isLocal: boolean, read: () => Promise<Reading>, ms = intervalMs): void {
     const record = this.#recorder(agent, source, isLocal)
     // Not awaited, so that every lookup counts, however long an earlier one takes.
-    this.#loop(() => {
+    this.#application.loop(() => {
       const start = performance.now()
       void read()
         .catch((error: unknown) => error as Error)
@@ -182,58 +168,25 @@ export class Observers {
   /** Records each result of a blocking query, and periodically the latest one, which its application is still using. */
   #watch(agent: string, source: string, target: string, read: (body: unknown) => Reading): void {
     const record = this.#recorder(agent, source, false)
-    let [index, last]: [string, Reading | Error] = ['0', new Error('no result yet')]
-    this.#loop(async () => {
-      try {
-        const { body, headers } = await this.#http(agent, `${target}&index=${index}&wait=5m`, 'GET', 400_000)
-        ;[index, last] = [headers.get('x-consul-index') ?? '0', read(body)]
-        record(performance.now(), last)
-        // Read again at once, so that one rewrite does not fail all later rounds.
-        if (last.mismatch !== undefined) index = '0'
-      } catch {
-        await sleep(intervalMs)
-      }
-    }, 50)
-    this.#loop(() => {
+    let last: Reading | Error = new Error('no result yet')
+    this.#application.watch(this.#deployment.agent(agent), target, body => {
+      last = read(body)
+      record(performance.now(), last)
+      // Read again at once, so that one rewrite does not fail all later rounds.
+      return last.mismatch === undefined
+    })
+    this.#application.loop(() => {
       record(performance.now(), last)
       return Promise.resolve()
     })
   }
 
-  async #http(name: string, target: string, method = 'GET', ms = timeoutMs) {
-    const aborted = new AbortController()
-    const abort = (): void => {
-      aborted.abort(new Error('timeout'))
-    }
-    const timer = setTimeout(abort, ms)
-    // Nothing closes a connection to an address that no longer exists.
-    const { address } = this.#deployment.agent(name)
-    const addressCheck = setInterval(() => {
-      if (this.#deployment.oldAddresses.has(address)) abort()
-    }, intervalMs)
-    if (ms > timeoutMs) this.#stopped.signal.addEventListener('abort', abort)
-    try {
-      const init = { method, headers: { 'x-consul-token': tokens.app }, signal: aborted.signal }
-      const response = await this.#deployment.agent(name).api(target, init)
-      const text = await response.text()
-      // A list of keys that has become empty is a result.
-      const isEmptyList = response.status === 404 && target.includes('?recurse')
-      if (response.status !== 200 && !isEmptyList) throw new Error(`${response.status} ${text}`)
-      return { body: JSON.parse(text || 'null') as unknown, headers: response.headers }
-    } finally {
-      clearTimeout(timer)
-      clearInterval(addressCheck)
-      this.#stopped.signal.removeEventListener('abort', abort)
-    }
+  #http(agent: string, target: string, method?: string) {
+    return this.#application.http(this.#deployment.agent(agent), target, method)
   }
 
   async #dns(agent: string, name: string): Promise<readonly string[]> {
-    const question = encodeQuestion({ name: `${name}.consul`, edns: 4096 })
-    const response = await exchangeUdp(8600, question, this.#deployment.agent(agent).address, timeoutMs)
-    // An agent that was frozen may answer an earlier query from the same source port.
-    if (response.readUInt16BE(0) !== question.readUInt16BE(0)) return this.#dns(agent, name)
-    const { rcode, answers } = readReply(response)
-    if (rcode !== 'NOERROR' && rcode !== 'NXDOMAIN') throw new Error(rcode)
+    const { answers } = await this.#application.dns(this.#deployment.agent(agent), name)
     return answers.map(answer => answer.split(' ').at(-1) ?? '')
   }
 

@@ -20,6 +20,8 @@ export interface ClusterAgentOptions {
   readonly dataDir?: string | undefined
   /** `unconfigured` passes no `-server` flag. */
   readonly role: 'server' | 'client' | 'unconfigured'
+  /** Passes neither a name nor an address, so that the agent chooses them, as it does in the packages. */
+  readonly isPackaged?: boolean
   /** `bootstrap_expect` of a server. */
   readonly expect?: number
   readonly flags?: readonly string[]
@@ -98,11 +100,10 @@ export class ClusterAgent {
             `-server=${this.#options.role === 'server'}`,
             ...(this.expect === undefined ? [] : [`-bootstrap-expect=${this.expect}`]),
           ]
+    const identity = [`-node=${this.name}`, `-bind=${this.address}`, `-client=${this.address}`]
     const words = [
       'agent',
-      `-node=${this.name}`,
-      `-bind=${this.address}`,
-      `-client=${this.address}`,
+      ...(this.#options.isPackaged === true ? [] : identity),
       '-data-dir',
       this.dataDir,
       '-config-dir',
