@@ -56,8 +56,8 @@ const [{ default: t }] = await Promise.all([import('tap'), buildFor(tasks)]).cat
 t.setTimeout(0)
 t.pipe(fs.createWriteStream(os.devNull))
 
-const drills = tasks.filter(({ names, unit }) => !unit && names[0].startsWith('test/drill/'))
-// A drill checks the time limits of a whole deployment, so only unit tests run beside it, at a lower priority.
+const drills = tasks.filter(({ names, unit }) => !unit && /^test\/(drill|operations)\//.test(names[0]))
+// These check the time limits of a whole deployment, so only unit tests run beside them, at a lower priority.
 const besideDrills = drills.length === 0 ? [] : tasks.filter(task => task.unit)
 const others = tasks.filter(task => !drills.includes(task) && !besideDrills.includes(task))
 

@@ -1,0 +1,93 @@
+import { Application } from '../drill/application.js'
+import type { ClusterAgent } from '../support/cluster-agent.js'
+import { serviceNames } from './model.js'
+
+export const keyPrefix = 'app/'
+
+/** Renders the same words as the readers below. */
+export const template = [
+  ...serviceNames.map(name => `{{ range service "${name}" }}${name}@{{ .Address }}:{{ .Port }} {{ end }}`),
+  `{{ range ls "${keyPrefix}" }}{{ .Key }}={{ .Value }} {{ end }}`,
+].join('')
+
+export interface Lookup {
+  readonly name: string
+  /** When the query was sent, in Unix milliseconds. */
+  readonly time: number
+  /** Each instance as `NAME@ADDRESS:PORT`. */
+  readonly result: readonly string[] | Error
+}
+
+type Health = readonly { Node: { Address: string }; Service: { Port: number } }[]
+type Keys = readonly { Key: string; Value: string | null }[] | null
+
+const readers = [
+  ...serviceNames.map(name => ({
+    target: `/v1/health/service/${name}?passing`,
+    read: (body: unknown) => (body as Health).map(({ Node, Service }) => `${name}@${Node.Address}:${Service.Port}`),
+  })),
+  {
+    target: `/v1/kv/${keyPrefix}?recurse`,
+    read: (body: unknown) =>
+      ((body as Keys) ?? []).map(({ Key, Value }) => `${Key.slice(keyPrefix.length)}=${atob(Value ?? '')}`),
+  },
+]
+
+/** The application on one machine. It looks up and watches every service, and watches the keys. */
+export class Observer {
+  readonly lookups: Lookup[] = []
+  readonly #agent: ClusterAgent
+  readonly #application: Application
+  readonly #watched = new Map<string, readonly string[]>()
+
+  constructor(agent: ClusterAgent, token: string) {
+    this.#agent = agent
+    this.#application = new Application(token)
+    for (const { target, read } of readers) {
+      this.#application.watch(agent, target, body => {
+        this.#watched.set(target, read(body))
+        return true
+      })
+    }
+    this.#application.loop(() => {
+      // Not awaited, so that every lookup counts, however long an earlier one takes.
+      for (const name of serviceNames) void this.#record(name)
+      return Promise.resolve()
+    })
+  }
+
+  stop(): Promise<void> {
+    return this.#application.stop()
+  }
+
+  /** The instances and keys that its blocking queries returned last. */
+  get watched(): readonly string[] {
+    return [...this.#watched.values()].flat()
+  }
+
+  async get<Body>(target: string): Promise<Body> {
+    return (await this.#application.http(this.#agent, target)).body as Body
+  }
+
+  async readHttp(): Promise<readonly string[]> {
+    return (await Promise.all(readers.map(async ({ target, read }) => read(await this.get(target))))).flat()
+  }
+
+  async readDns(): Promise<readonly string[]> {
+    return (await Promise.all(serviceNames.map(name => this.#lookUp(name)))).flat()
+  }
+
+  async #record(name: string): Promise<void> {
+    const time = Date.now()
+    this.lookups.push({ name, time, result: await this.#lookUp(name).catch((error: unknown) => error as Error) })
+  }
+
+  async #lookUp(name: string): Promise<readonly string[]> {
+    const { answers = [], additionals = [] } = (await this.#application.dns(this.#agent, `${name}.service`, 'SRV'))
+      .packet
+    const addresses = new Map(additionals.flatMap(record => (record.type === 'A' ? [[record.name, record.data]] : [])))
+    return answers.flatMap(record =>
+      record.type === 'SRV' ? `${name}@${addresses.get(record.data.target)}:${record.data.port}` : [],
+    )
+  }
+}

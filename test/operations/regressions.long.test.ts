@@ -1,0 +1,20 @@
+// @requires own-network
+import t from 'tap'
+import { checkSteps, parseSteps } from './check-steps.js'
+
+/** The steps of each error that the search has found. Errors that depend on timing also have a unit test. */
+const cases = {
+  'a new server joins with the files that declare keys': 'add-server m6 server4 files-first',
+  'a restore does not end the maintenance of a node': 'maint m4 node enable; restore',
+  'moving a service to another file ends its override':
+    'add-service m4 web web a.json; deregister m4 web; move-service m4 web b.json5',
+  'a server can be replaced right after its shutdown': 'reinstall m2 Server2',
+  'a machine can join again right after its removal': 'remove m5; rejoin m5',
+  'a clone joins right after its start, and reports no unused catalog': 'clone m5 m6 web-2; remove m5',
+  'a running server follows a change of its address': 'readdress m2 running; readdress m3 running',
+  'a key rotation leaves no problem': 'rotate-key',
+  'a removed server stays out while the others restart':
+    'remove m3; restart-all servers power-cut; restart-all servers power-cut',
+}
+
+for (const [title, steps] of Object.entries(cases)) void t.test(title, t => checkSteps(t, parseSteps(steps)))

@@ -1,0 +1,44 @@
+// Compares the fleet at the end of a run with the fleet after the setup.
+import fs from 'node:fs'
+import type { Fleet } from '../fleet.js'
+import { running, type Model } from '../model.js'
+import { observerOf, type Problem } from './state.js'
+
+/** By description, each amount and how much it may grow. */
+export type Amounts = ReadonlyMap<string, { readonly value: number; readonly slack: number }>
+
+export async function measure(fleet: Fleet, model: Model): Promise<Amounts> {
+  const amounts = new Map<string, { value: number; slack: number }>()
+  const add = (name: string, value: number, slack: number) =>
+    amounts.set(name, { value: Math.max(value, amounts.get(name)?.value ?? 0), slack })
+  for (const list of ['acl/tokens', 'acl/policies', 'catalog/nodes'])
+    add(`entries of /v1/${list}`, (await fleet.get<unknown[]>(`/v1/${list}`)).length, 0)
+  for (const { host, role } of running(model)) {
+    const machine = fleet.machine(host)
+    const files = fs.readdirSync(machine.path('data'), { recursive: true, encoding: 'utf8' })
+    // The change log is a history, and has its own limit.
+    add(`files in the data directory of a ${role}`, files.filter(file => !file.startsWith('changes/')).length, 12)
+    const directory = `/proc/${machine.agent.pid}/fd`
+    const open = fs
+      .readdirSync(directory)
+      .flatMap(fd => fs.statSync(`${directory}/${fd}`, { throwIfNoEntry: false }) ?? [])
+    const sockets = open.filter(one => one.isSocket()).length
+    add(`open files of a ${role}`, open.length - sockets, 10)
+    // A server with a new address proxies the connections of its etcd, and those of lost peers take time to expire.
+    add(`sockets of a ${role}`, sockets, 60)
+    add(`MB of live heap of a ${role}`, Math.round((await machine.liveHeap()) / 1e6), 12)
+  }
+  return amounts
+}
+
+export async function leftovers(fleet: Fleet, model: Model, first: Amounts): Promise<string[]> {
+  const found: string[] = []
+  for (const { host } of running(model))
+    for (const { Code, Cause } of await observerOf(fleet, host).get<Problem[]>('/v1/agent/problems'))
+      found.push(`${host} still has the problem ${Code}: ${Cause}`)
+  for (const [name, { value, slack }] of await measure(fleet, model)) {
+    const initial = first.get(name)?.value ?? 0
+    if (value > initial + slack) found.push(`there are ${value} ${name}, and there were ${initial} after the setup`)
+  }
+  return found
+}

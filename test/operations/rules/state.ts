@@ -1,0 +1,112 @@
+// Rules for the state that the fleet must reach after a step. Each function returns the current differences.
+import type { Fleet } from '../fleet.js'
+import {
+  expectedKeys,
+  expectedProblems,
+  healthyInstances,
+  localServices,
+  members,
+  running,
+  type MachineState,
+  type Model,
+} from '../model.js'
+import type { Observer } from '../observer.js'
+
+function differences(source: string, found: readonly string[], expected: readonly string[]): string[] {
+  const missing = expected.filter(word => !found.includes(word))
+  const extra = found.filter((word, at) => !expected.includes(word) || found.indexOf(word) !== at)
+  return [
+    ...(missing.length > 0 ? [`${source} lacks ${missing.join(', ')}`] : []),
+    ...(extra.length > 0 ? [`${source} wrongly has ${extra.join(', ')}`] : []),
+  ]
+}
+
+export function observerOf(fleet: Fleet, host: string): Observer {
+  const { observer, agent } = fleet.machine(host)
+  if (observer === undefined || !agent.running) throw new Error(`the agent of ${host} has exited`)
+  return observer
+}
+
+/** Compares what one agent serves through each interface. The cheapest come first, because this is polled. */
+export async function agentDifferences(fleet: Fleet, model: Model, state: MachineState): Promise<string[]> {
+  const { host } = state
+  const observer = observerOf(fleet, host)
+  const hostsByAddress = new Map([...model.machines.keys()].map(name => [fleet.machine(name).host.address, name]))
+  const label = (word: string): string =>
+    word.replace(/(?<=@).*(?=:)/, address => hostsByAddress.get(address) ?? address)
+  const instances = healthyInstances(model).map(instance => instance.label)
+  const all = [...instances, ...expectedKeys(model)]
+  const sources = [
+    ['the watcher', () => observer.watched, all],
+    ['the rendered file', () => fleet.machine(host).read('rendered').split(' ').slice(0, -1), all],
+    ['DNS', () => observer.readDns(), instances],
+    ['HTTP', () => observer.readHttp(), all],
+    ['the list of local services', () => readLocal(observer), expectedLocal(state)],
+  ] as const
+  for (const [source, read, expected] of sources) {
+    const found = differences(`${source} on ${host}`, (await read()).map(label), expected)
+    if (found.length > 0) return found
+  }
+  return []
+}
+
+const expectedLocal = (state: MachineState): string[] =>
+  [...localServices(state)].map(
+    ([id, { name, port }]) => `${id} (${name}:${port}, ${state.failing.has(id) ? 'critical' : 'passing'})`,
+  )
+
+async function readLocal(observer: Observer): Promise<string[]> {
+  const services = await observer.get<Record<string, { Service: string; Port: number }>>('/v1/agent/services')
+  const checks = await observer.get<Record<string, { Status: string }>>('/v1/agent/checks')
+  return Object.entries(services)
+    .filter(([id]) => id !== 'base')
+    .map(([id, { Service, Port }]) => `${id} (${Service}:${Port}, ${checks[`service:${id}`]?.Status})`)
+}
+
+export async function nodeDifferences(fleet: Fleet, model: Model): Promise<string[]> {
+  const listed = await fleet.get<{ Name: string; Status: number }[]>('/v1/agent/members')
+  const alive = listed.flatMap(({ Name, Status }) => (Status === 1 ? Name : []))
+  const expected = running(model).map(({ node }) => node)
+  // A machine that is off has a node if it has failed, and none if it has left.
+  const off = members(model).flatMap(({ node, status }) => (status === 'off' ? node : []))
+  const nodes = (await fleet.get<{ Node: string }[]>('/v1/catalog/nodes')).map(({ Node }) => Node)
+  return [
+    ...differences('the list of live members', alive, expected),
+    ...differences(
+      'the list of nodes',
+      nodes.filter(node => !off.includes(node)),
+      expected,
+    ),
+  ]
+}
+
+export interface Problem {
+  readonly Code: string
+  readonly Severity: string
+  readonly Cause: string
+}
+
+/**
+ * A machine must report why it differs from its files, and must report no other error.
+ * @param hasStatus whether the program has `muster status`, and reports overrides
+ */
+export async function problemDifferences(fleet: Fleet, model: Model, hasStatus: boolean): Promise<string[]> {
+  type Status = { Problems: (Problem & { Nodes: string[] })[] }
+  const isReported = hasStatus && running(model, 'server').every(({ runsLastRelease }) => !runsLastRelease)
+  const status = isReported ? await fleet.get<Status>('/v1/status/fleet') : undefined
+  const found: string[] = []
+  for (const state of running(model)) {
+    const problems = await observerOf(fleet, state.host).get<Problem[]>('/v1/agent/problems')
+    const expected = expectedProblems(state).filter(({ code }) => hasStatus || code !== 'config-overridden')
+    for (const { code, subject } of expected) {
+      if (!problems.some(problem => problem.Code === code && JSON.stringify(problem).includes(subject)))
+        found.push(`${state.host} lacks the problem ${code} for ${subject}`)
+      if (status?.Problems.some(({ Code, Nodes }) => Code === code && Nodes.includes(state.node)) === false)
+        found.push(`muster status lacks the problem ${code} of ${state.host}`)
+    }
+    for (const { Code, Severity, Cause } of problems)
+      if ((Severity === 'error' || Code === 'config-overridden') && !expected.some(({ code }) => code === Code))
+        found.push(`${state.host} has the problem ${Code}: ${Cause}`)
+  }
+  return found
+}

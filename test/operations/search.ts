@@ -1,0 +1,147 @@
+// Runs steps on a real fleet, and checks the rules after each.
+import fs from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { musterProcess } from '../support/muster.js'
+import { Fleet } from './fleet.js'
+import { running, upgraded } from './model.js'
+import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
+import { leftovers, measure } from './rules/leftovers.js'
+import { lookupViolations } from './rules/lookups.js'
+import { leakedSecrets } from './rules/secrets.js'
+import { agentDifferences, nodeDifferences, observerOf, problemDifferences } from './rules/state.js'
+import { cleanupSteps, planSteps, setup, type Step } from './steps.js'
+
+/** Shorter than the interval of full syncs, which would hide a lost change. */
+const settleMs = 40_000
+
+export interface Outcome {
+  /** The steps that have run, without the setup and the cleanup. */
+  readonly lines: readonly string[]
+  readonly violations: readonly { readonly line: string; readonly text: string }[]
+  readonly commands: readonly string[]
+  /** The directory with the logs, if there are violations. */
+  readonly logs: string | undefined
+}
+
+/** Polls until `check` finds nothing or the time is up, and returns what it found last. */
+async function remaining(check: () => Promise<readonly string[]>, ms = settleMs): Promise<readonly string[]> {
+  const start = performance.now()
+  for (;;) {
+    const waited = performance.now() - start
+    const found = await check().catch((error: unknown) => [String(error)])
+    if (found.length === 0 || waited > ms) return found
+    await sleep(Math.min(100 + waited / 8, 2000))
+  }
+}
+
+class Run {
+  readonly violations: { line: string; text: string }[] = []
+  readonly started: string[] = []
+  readonly #fleet: Fleet
+  readonly #hasStatus: boolean
+  #unsettled: Step[] = []
+  #settledAt = Date.now()
+
+  constructor(fleet: Fleet, hasStatus: boolean) {
+    this.#fleet = fleet
+    this.#hasStatus = hasStatus
+  }
+
+  /** Rejects if a command fails or the fleet does not reach the model, because later steps would then mean nothing. */
+  async steps(lines: readonly string[], deadline = Infinity): Promise<void> {
+    const fleet = this.#fleet
+    for (const step of planSteps(lines, fleet.model)) {
+      const { line, operation, args, before, after } = step
+      if (performance.now() > deadline) break
+      if (operation.waits) await this.#settle()
+      fleet.transcript.add(`# ${line}`)
+      this.started.push(line)
+      this.#unsettled.push(step)
+      fleet.model = after
+      const servers = [...upgraded(after, 'server'), ...running(after, 'server')]
+      fleet.operatorHost = (servers.find(({ host }) => !after.interrupted.has(host)) ?? servers[0])?.host ?? ''
+      await operation.run({ fleet, before, after }, ...args)
+      if (!line.endsWith('&')) await this.#settle()
+    }
+    await this.#settle()
+  }
+
+  report(texts: readonly string[]): void {
+    const line = this.started.at(-1) ?? ''
+    for (const text of texts.filter(one => !this.violations.some(known => known.text === one))) {
+      this.violations.push({ line, text })
+      this.#fleet.transcript.add(`# VIOLATION: ${text}`)
+    }
+  }
+
+  async #settle(): Promise<void> {
+    const [fleet, { model }, [first]] = [this.#fleet, this.#fleet, this.#unsettled]
+    if (first === undefined) return
+    const agents = async () =>
+      (await Promise.all(running(model).map(one => agentDifferences(fleet, model, one)))).flat()
+    const found = await remaining(async () => {
+      const nodes = await nodeDifferences(fleet, model)
+      return nodes.length > 0 ? nodes : agents()
+    })
+    if (found.length > 0) throw new Error(`after ${settleMs / 1000} s, ${found.join('; ')}`)
+    const problems = await remaining(() => problemDifferences(fleet, model, this.#hasStatus))
+    if (problems.length > 0) throw new Error(problems.join('; '))
+    this.report(await remaining(async () => unloggedChanges(first.before, model, await this.#newChanges()), 15_000))
+    this.report(await leakedSecrets(fleet, model))
+    for (const { host } of running(model)) this.report(lookupViolations(this.#unsettled, host, this.#newLookups(host)))
+    this.#unsettled = []
+    this.#settledAt = Date.now()
+  }
+
+  async #newChanges(): Promise<readonly ChangeEntry[]> {
+    const target = `/v1/changes?limit=1000&since=${new Date(this.#settledAt).toISOString()}`
+    const { Changes, Unresponsive } = await this.#fleet.get<{ Changes: ChangeEntry[]; Unresponsive: unknown[] }>(target)
+    // A server that is off may have entries that were not copied, and the response reports that.
+    return [...Changes, ...Unresponsive.map(() => ({ Kind: 'gap' }))]
+  }
+
+  #newLookups(host: string) {
+    const label = (word: string): string =>
+      word.replace(/(?<=@).*(?=:)/, address => this.#fleet.addresses.get(address) ?? address)
+    return observerOf(this.#fleet, host)
+      .lookups.splice(0)
+      .filter(({ time }) => time >= this.#settledAt)
+      .map(({ result, ...rest }) => ({ ...rest, result: result instanceof Error ? result : result.map(label) }))
+  }
+}
+
+/**
+ * Builds a fleet, runs the steps, and returns the fleet to its first state.
+ * @param ms after this time, the remaining steps are left out
+ */
+export async function search(lines: readonly string[], ms = Infinity): Promise<Outcome> {
+  const deadline = performance.now() + ms
+  const hasStatus = (await musterProcess(['status', '-h'])).code === 0
+  const fleet = await Fleet.open()
+  try {
+    const run = new Run(fleet, hasStatus)
+    let count: number | undefined
+    try {
+      await run.steps(setup)
+      const first = await measure(fleet, fleet.model)
+      await run.steps(lines, deadline)
+      count = run.started.length
+      await run.steps(cleanupSteps(fleet.model))
+      run.report(await remaining(() => leftovers(fleet, fleet.model, first)))
+    } catch (error) {
+      run.report([error instanceof Error ? error.message : String(error)])
+    }
+    const { started, violations } = run
+    const commands = [...fleet.transcript.commands]
+    const logs = violations.length > 0 ? fs.mkdtempSync(path.join(os.tmpdir(), 'muster-operations-')) : undefined
+    if (logs !== undefined) {
+      for (const machine of fleet.history) if (machine.agent.running) await machine.attempt('muster doctor')
+      fleet.saveLogs(logs)
+    }
+    return { lines: started.slice(setup.length, count), violations, commands, logs }
+  } finally {
+    await fleet.close()
+  }
+}

@@ -1,0 +1,58 @@
+import t from 'tap'
+import { parseSteps } from './check-steps.js'
+import { expectedKeys, instances, members, running } from './model.js'
+import { operations } from './operations/index.js'
+import { unloggedChanges } from './rules/changes.js'
+import { lookupViolations } from './rules/lookups.js'
+import { cleanupSteps, drawSteps, modelAfter, planSteps, setup, shorten } from './steps.js'
+
+const first = modelAfter(setup)
+const sequences = Array.from({ length: 60 }, (_, seed) => drawSteps(seed, 80))
+
+void t.test('a seed decides the steps, and every operation is drawn', async t => {
+  t.strictSame(drawSteps(3, 20), sequences[3]?.slice(0, 20))
+  const drawn = new Set(sequences.flat().map(line => line.split(' ')[0]))
+  t.strictSame(
+    operations.flatMap(({ name, weight }) => (weight > 0 && !drawn.has(name) ? name : [])),
+    [],
+  )
+})
+
+void t.test('the cleanup leads back to the first state from any sequence', async t => {
+  for (const lines of sequences) {
+    const model = modelAfter(lines, first)
+    const last = modelAfter(cleanupSteps(model), model)
+    const counts = [members(last, 'server').length, running(last).length, last.machines.size, instances(last).length]
+    t.strictSame([counts, expectedKeys(last)], [[3, 5, 5, 5], expectedKeys(first)])
+  }
+})
+
+void t.test('shortening retains the steps that cause a failure, and those that they depend on', async t => {
+  const needed = ['add-service m4 web db a.json', 'maint m4 web enable', 'restore']
+  const lines = needed.flatMap(line => ['reload m1', line, 'restart m5 &'])
+  t.strictSame(await shorten(lines, async rest => needed.slice(1).every(line => rest.includes(line))), needed)
+})
+
+void t.test('a step that cannot run is an error', async t => {
+  t.throws(() => parseSteps('restart m4; maint m4 web enable'), /step 2, "maint m4 web enable"/)
+  t.throws(() => parseSteps('restrat m4'), /no operation "restrat"/)
+})
+
+void t.test('a lookup may lack only the instances of an interrupted machine', async t => {
+  const result = ['m1', 'm2', 'm3', 'm5'].map(host => `base@${host}:80`)
+  const violations = (line: string, found: string[] | Error) =>
+    lookupViolations(planSteps([line], first), 'm5', [{ name: 'base', time: 0, result: found }]).join()
+  t.equal(violations('reboot m4 clean', result), '')
+  t.match(violations('restart m4', result), 'lost the healthy base@m4:80')
+  t.match(violations('reboot m4 clean', [...result, 'base@m6:80']), 'removed base@m6:80')
+  t.match(violations('reboot m4 clean', new Error('SERVFAIL')), 'failed with "SERVFAIL"')
+})
+
+void t.test('a change of DNS needs an entry for its node or service, or a gap', async t => {
+  const after = modelAfter(['maint m4 node enable'], first)
+  const entries = [{ Kind: 'maintenance', Node: 'web-1' }, { Kind: 'gap' }, { Kind: 'maintenance', Node: 'db-1' }]
+  t.strictSame(
+    entries.map(entry => unloggedChanges(first, after, [entry]).length),
+    [0, 0, 1],
+  )
+})

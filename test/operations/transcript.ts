@@ -1,0 +1,19 @@
+/** The commands of a run, and what they have printed. */
+export class Transcript {
+  readonly commands: string[] = []
+  /** Also has the time of each command, and its output. */
+  readonly details: string[] = []
+  /** The outputs that have not been searched for secrets yet. */
+  readonly outputs: { readonly command: string; readonly text: string }[] = []
+
+  add(line: string): void {
+    this.commands.push(line)
+    this.details.push(`${new Date().toISOString()} ${line}`)
+  }
+
+  addOutput(command: string, text: string): void {
+    if (text === '') return
+    this.outputs.push({ command, text })
+    this.details.push(text.trimEnd().replaceAll(/^/gm, '    '))
+  }
+}
