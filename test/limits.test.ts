@@ -22,7 +22,8 @@ const sources: Readonly<Record<string, string>> = {
   'Values in a JSON body': 'http/request/json-limits maxCommas',
   'Series of `consul_sync_denied`': 'http/routes/agent/metrics maxDeniedSeries',
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
-  'Services without instances that a server remembers for those metrics': 'catalog/tables/removed-services maxRemoved',
+  'Services that have no instances, but that a server remembers for the health metrics':
+    'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
   'Automatically applied changes that `muster reload` lists': 'agent/sources/files/recent-reloads maxRetainedChanges',
@@ -30,7 +31,7 @@ const sources: Readonly<Record<string, string>> = {
   'Entries of `/v1/agent/problems`': 'http/routes/agent/problems maxProblems',
   'Duration of a profile': 'http/routes/profile maxSeconds*1000',
   'Large responses that clients have not read yet': 'http/response/unread-responses defaultUnreadLimits.bytes',
-  'Time in which a client reads nothing of a large response':
+  'Time for which a client may stop reading a large response':
     'http/response/unread-responses defaultUnreadLimits.timeoutMs',
   '`watch` parameters of a [stream](../finding-services.md#streaming-several-queries)':
     'http/routes/agent/stream maxWatches',
@@ -39,12 +40,12 @@ const sources: Readonly<Record<string, string>> = {
   'Log lines waiting for a `monitor` client': 'http/routes/agent/monitor monitorBacklog.lines',
   'Problems in the report of an agent': 'fleet/report maxReportedProblems',
   'Size of that report': 'fleet/report maxReportBytes',
-  'Different problems, and services, in the status': 'fleet/status maxListed',
+  'Length of each of two lists in the status: distinct problems and services': 'fleet/status maxListed',
   'Entries of the change log with `-dev`': 'changes/memory maxLinesInMemory',
   'Entries that wait for the disk': 'changes/change-log maxBufferedLength',
   'Free space that the change log leaves': 'changes/files reservedBytes',
   'Changes recorded for one write': 'changes/recorder maxChangesPerWrite',
-  'Repeats of a change in a period': 'changes/repeats maxRepeats',
+  'Times that the same change to an object is recorded in one period': 'changes/repeats maxRepeats',
   'Characters of a text in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
@@ -66,20 +67,21 @@ const sources: Readonly<Record<string, string>> = {
     'checks/descriptor-shortage maxShortageMs',
   'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
-  'Objects that `import` records for `-prune`, of all sources': 'model/import-record maxImportedObjects',
+  'Objects that `import` records for `-prune`, counting all sources together': 'model/import-record maxImportedObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',
   'Name of a port': 'model/catalog/ports maxNameBytes',
   'Region or zone': 'model/catalog/locality maxBytes',
   "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
   'Body that `expect` compares': 'checks/kinds/http/compare-response maxBodyBytes',
-  'Addresses of a name that a check or another client tries at once': 'lib/net/dial maxAttempts',
+  'Simultaneous connection attempts when a check or another client connects to a host name with several addresses':
+    'lib/net/dial maxAttempts',
   'Entries in `tags_from_checks`': 'config/complete/tag-checks maxTagChecks',
   'Source of a template': 'lib/go-template/template maxSourceBytes',
   'Nesting of blocks and parentheses': 'lib/go-template/pipeline-parser maxNesting',
   'Nesting of template calls and values': 'lib/go-template/budget maxDepth',
   'Steps of one render; a function call costs a few steps, plus one step for every 8 bytes of data':
     'lib/go-template/budget maxSteps',
-  'Steps of one action, which is enough to parse 130 KB of YAML or 1 MB of JSON':
+  'Steps of one action. The limit is high enough to parse 130 KB of YAML or 1 MB of JSON.':
     'lib/go-template/budget maxActionSteps',
   'Output of a template, and any string in it': 'lib/go-template/budget maxStringBytes',
   'Time of one `regexReplaceAll`': 'consumers/template/functions/regexes maxReplaceMs',
@@ -87,11 +89,13 @@ const sources: Readonly<Record<string, string>> = {
   'Nesting of a YAML value': 'consumers/template/formats/yaml-parse maxNesting',
   'Argument of a query, `file` or `env`': 'consumers/template/queries/query maxArgumentBytes',
   'Queries of one template': 'consumers/template/renderer maxQueries',
-  'Persisted record of what a template could read, at 5 bytes for each entry':
+  'Size of the record in which the agent persists which entries a template could read. Each entry takes 5 bytes.':
     'consumers/template/baseline maxPersistedLength',
-  'Missing keys, and filtered queries, in the status of a template': 'consumers/template/renderer maxReported',
+  'Length of each of two lists in the status of a template: missing keys and filtered queries':
+    'consumers/template/renderer maxReported',
   'Checks and commands of templates that run at once': 'consumers/template/commands maxProcesses',
-  'Wait for another program to close a file that is replaced, on Windows': 'lib/fs/rename-over maxWaitMs',
+  'On Windows, time that the agent waits to replace a file that another program has open':
+    'lib/fs/rename-over maxWaitMs',
   "Output of a template's check or command": 'consumers/template/commands maxOutputBytes',
   'File size for a diff in a plan': 'consumers/template/preview maxDiffBytes',
   'Node name': 'model/catalog/name-limits maxNodeBytes',
@@ -126,7 +130,7 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of an auth method name': "policy/object-names maxNameLength['Auth Method']",
   'Name of a service or node identity': 'model/acl/identity-names maxNameBytes',
   'Characters of a description': 'catalog/acl/names maxDescriptionLength',
-  'Policies, roles or identities of a token or role, each': 'acl/store/commands/grants maxLinks',
+  'Length of each list of policies, roles or identities in a token or role': 'acl/store/commands/grants maxLinks',
   'Lifetime of a token that expires, unless `consul_version` is 1.21': 'consul-version maxTokenLifetime[0]',
   'Configuration of an auth method': 'policy/auth-config/config-reader maxConfigBytes',
   'Bearer token of a login': 'acl/auth/signature maxTokenBytes',
@@ -143,11 +147,11 @@ const sources: Readonly<Record<string, string>> = {
   'One record in a snapshot of Consul': 'backup/snapshot/consul-state maxRecordBytes',
   "Response to a watch's HTTP handler": 'consumers/watch/handler maxResponseBytes',
   'Run time of a watch handler': 'consumers/watch/handler scriptTimeoutMs',
-  "`muster.*` and `SERVICE_*` labels and registrator's variables of a container":
+  'Labels (`muster.*` and `SERVICE_*`) and registrator variables of one container':
     'agent/sources/docker/declare maxLabels',
   'Their total size': 'agent/sources/docker/declare maxLabelBytes',
   'Services of a container': 'agent/sources/docker/declare maxServices',
-  "Size of a container's services as JSON; a label that they share counts once for each service":
+  "Size of a container's services as JSON. If several services share a label, the label counts once for each service.":
     'agent/sources/docker/declare maxDefinitionBytes',
   'Regular expressions in the `expect` of its checks': 'agent/sources/docker/declare maxExpressions',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',
@@ -164,7 +168,7 @@ const sources: Readonly<Record<string, string>> = {
   'Event of the engine': 'agent/sources/docker/engine maxEventLength',
   'Time for a response of the engine': 'agent/sources/docker/engine requestTimeoutMs',
   'File that `${file:PATH}` reads': 'config/read/expand maxFileBytes',
-  'Characters that the references of a file yield': 'config/read/syntax/index sizeLimit',
+  'Characters that references such as `${NAME}` insert into one file': 'config/read/syntax/index sizeLimit',
   'Instances on other nodes whose origin `explain` looks up': 'cli/explain/facts maxRemoteLookups',
   'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
@@ -185,17 +189,18 @@ const sources: Readonly<Record<string, string>> = {
   'Results of prepared queries that a client agent caches for an outage':
     'cluster/client/remote-queries maxCached.entries',
   'Servers of a datacenter': 'cluster/server-messages maxServers',
-  'Agents that forward one request': 'cluster/rpc/protocol maxHops',
-  "Response to an agent's own request to a server, as for a watch": 'cluster/rpc/client maxResponseBytes',
+  'Agents that one forwarded request passes through': 'cluster/rpc/protocol maxHops',
+  'Response from a server to a request that the agent itself makes, for example for a watch':
+    'cluster/rpc/client maxResponseBytes',
   'Client agents whose cache one server updates': 'cluster/client/views/view-hub maxStreams',
   '[Blocking queries](../sizing.md#when-there-are-too-many) that an agent forwards at once; one caller gets at most half':
     'http/limits/watch-limit maxWatches',
   'Blocking queries that an agent forwards to a server of 0.4.0 or earlier': 'compat/http1-pool maxBlocking.shared',
-  "Percentage of a server's JavaScript heap for the open requests of other agents, at 10 KiB each plus their size":
+  "Percentage of a server's JavaScript heap that open requests from other agents may use. Each request counts as its own size plus 10 KiB.":
     'cluster/rpc/server requestHeapPercent',
   'Services and nodes that a client agent caches for HTTP': 'cluster/client/views/views maxExact.views',
   'Size of those services and nodes': 'cluster/client/views/views maxExact.bytes',
-  'Burst of services and nodes that are cached at their first HTTP read; after it, one every four seconds':
+  'Services and nodes that a client agent caches at their first HTTP read. This allowance refills by one every four seconds.':
     'cluster/client/views/first-reads firstReads.burst',
   'Names that a client agent caches for DNS, for each datacenter': 'cluster/client/views/views maxReduced.views',
   'Prepared queries in flight from a client agent': 'cluster/client/remote-queries maxInFlight',
@@ -211,7 +216,7 @@ const sources: Readonly<Record<string, string>> = {
   "Uses of a server's join token": 'http/routes/acl/join-tokens serverTokenLimits.uses',
   'Request to enroll': 'cluster/rpc/enrollment-channel maxRequestBytes',
   'Time for that request to arrive': 'cluster/rpc/enrollment-channel timeoutMs.request',
-  'Attempts per second with unknown join tokens at one server, after a burst of 20':
+  'Attempts per second to enroll at one server with an unknown join token. The limit applies after a burst of 20 attempts.':
     'cluster/enrollment/handler unknownTokenLimit.rate',
   'Enrollments that wait at one server': 'cluster/enrollment/handler maxWaitingEnrollments',
   'Enrolled and removed machines': 'acl/store/commands/enroll maxEnrollments',
