@@ -22,7 +22,7 @@ const sources: Readonly<Record<string, string>> = {
   'Values in a JSON body': 'http/request/json-limits maxCommas',
   'Series of `consul_sync_denied`': 'http/routes/agent/metrics maxDeniedSeries',
   'Services in the health metrics': 'http/serializers/health-gauges maxServices',
-  'Services that have no instances, but that a server remembers for the health metrics':
+  'Services without instances that a server remembers for the health metrics':
     'catalog/tables/removed-services maxRemoved',
   'Checks in the health metrics': 'http/serializers/health-gauges maxChecks',
   'Size of a service that `muster services export` prints': 'config/export/exported-file maxExportedServiceBytes',
@@ -39,14 +39,14 @@ const sources: Readonly<Record<string, string>> = {
   'Responses held by all streams': 'http/response/stream-memory maxTotalBytes',
   'Log lines waiting for a `monitor` client': 'http/routes/agent/monitor monitorBacklog.lines',
   'Problems in the report of an agent': 'fleet/report maxReportedProblems',
-  'Size of that report': 'fleet/report maxReportBytes',
-  'Length of each of two lists in the status: distinct problems and services': 'fleet/status maxListed',
+  'Size of the report of an agent': 'fleet/report maxReportBytes',
+  'Distinct problems that the status lists. The same limit applies to the list of services.': 'fleet/status maxListed',
   'Entries of the change log with `-dev`': 'changes/memory maxLinesInMemory',
   'Entries that wait for the disk': 'changes/change-log maxBufferedLength',
-  'Free space that the change log leaves': 'changes/files reservedBytes',
+  'Disk space that the change log leaves free': 'changes/files reservedBytes',
   'Changes recorded for one write': 'changes/recorder maxChangesPerWrite',
   'Times that the same change to an object is recorded in one period': 'changes/repeats maxRepeats',
-  'Characters of a text in an entry': 'changes/recorder maxTextLength',
+  'Characters of each string in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
   'Searches of the change log that run at once; one caller may run half of them': 'changes/search-turns maxSearches',
@@ -63,7 +63,7 @@ const sources: Readonly<Record<string, string>> = {
   'Problems for each kind of declared object': 'declared/problems maxFailures',
   'Checks that the leader [runs from the catalog](../declared-data.md#replace-consul-esm)':
     'app/external-nodes/check-sources maxCatalogChecks',
-  "Time that a check's failures are ignored while the agent cannot open files":
+  "Time for which the agent ignores a check's failures because the agent has run out of file descriptors":
     'checks/descriptor-shortage maxShortageMs',
   'Checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
@@ -72,8 +72,8 @@ const sources: Readonly<Record<string, string>> = {
   'Name of a port': 'model/catalog/ports maxNameBytes',
   'Region or zone': 'model/catalog/locality maxBytes',
   "Entries in each part of a check's `expect`": 'checks/kinds/http/expect-schema maxEntries',
-  'Body that `expect` compares': 'checks/kinds/http/compare-response maxBodyBytes',
-  'Simultaneous connection attempts when a check or another client connects to a host name with several addresses':
+  "Response body that a check's `expect` compares": 'checks/kinds/http/compare-response maxBodyBytes',
+  'Addresses of one host name that are tried at the same time, for example when a check opens a connection':
     'lib/net/dial maxAttempts',
   'Entries in `tags_from_checks`': 'config/complete/tag-checks maxTagChecks',
   'Source of a template': 'lib/go-template/template maxSourceBytes',
@@ -89,9 +89,9 @@ const sources: Readonly<Record<string, string>> = {
   'Nesting of a YAML value': 'consumers/template/formats/yaml-parse maxNesting',
   'Argument of a query, `file` or `env`': 'consumers/template/queries/query maxArgumentBytes',
   'Queries of one template': 'consumers/template/renderer maxQueries',
-  'Size of the record in which the agent persists which entries a template could read. Each entry takes 5 bytes.':
+  "Size of the agent's record of what a template was allowed to read. Each entry of a query result takes 5 bytes in the record.":
     'consumers/template/baseline maxPersistedLength',
-  'Length of each of two lists in the status of a template: missing keys and filtered queries':
+  'Missing keys that the status of a template lists. The same limit applies to the list of filtered queries.':
     'consumers/template/renderer maxReported',
   'Checks and commands of templates that run at once': 'consumers/template/commands maxProcesses',
   'On Windows, time that the agent waits to replace a file that another program has open':
@@ -149,18 +149,20 @@ const sources: Readonly<Record<string, string>> = {
   'Run time of a watch handler': 'consumers/watch/handler scriptTimeoutMs',
   'Labels (`muster.*` and `SERVICE_*`) and registrator variables of one container':
     'agent/sources/docker/declare maxLabels',
-  'Their total size': 'agent/sources/docker/declare maxLabelBytes',
+  "Total size of a container's labels and registrator variables": 'agent/sources/docker/declare maxLabelBytes',
   'Services of a container': 'agent/sources/docker/declare maxServices',
   "Size of a container's services as JSON. If several services share a label, the label counts once for each service.":
     'agent/sources/docker/declare maxDefinitionBytes',
-  'Regular expressions in the `expect` of its checks': 'agent/sources/docker/declare maxExpressions',
+  'Regular expressions in `expect`, counting all checks of a container together':
+    'agent/sources/docker/declare maxExpressions',
   "Checks of a container's service": 'agent/sources/docker/declare maxChecks',
   'Checks of a container that run at once; the checks in `tags_from_checks` are counted separately':
     'checks/container-limits containerConcurrency',
   "Response headers in a container's HTTP check": 'checks/container-limits containerHeaderBytes',
   "Response body in a container's HTTP check": 'checks/kinds/http/compare-response maxBodyBytes',
   "Response in a container's gRPC check": 'checks/container-limits containerMessageBytes',
-  "Output of a container's check beyond `output_max_size`": 'checks/container-limits containerExtraOutputBytes',
+  "Amount by which the output of a container's check may exceed `output_max_size`":
+    'checks/container-limits containerExtraOutputBytes',
   'Services of all containers': 'agent/sources/docker/conflicts maxServices',
   'Diagnostics of a container': 'agent/sources/docker/declare maxDiagnostics',
   'Diagnostics in `/v1/agent/sources`': 'agent/sources/docker/source maxReportedDiagnostics',
@@ -169,11 +171,12 @@ const sources: Readonly<Record<string, string>> = {
   'Time for a response of the engine': 'agent/sources/docker/engine requestTimeoutMs',
   'File that `${file:PATH}` reads': 'config/read/expand maxFileBytes',
   'Characters that references such as `${NAME}` insert into one file': 'config/read/syntax/index sizeLimit',
-  'Instances on other nodes whose origin `explain` looks up': 'cli/explain/facts maxRemoteLookups',
+  'Instances on other nodes for which `muster explain` looks up where they are defined':
+    'cli/explain/facts maxRemoteLookups',
   'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
   'Addresses that are served over UDP when DNS listens on all addresses': 'dns/udp-wildcard maxSockets',
-  "Part of Linux's routing table that is searched for addresses of idle interfaces":
+  "Part of Linux's routing table that the agent reads. The agent uses the table to find the addresses of interfaces that are not running.":
     'config/resolve/machine-interfaces maxTableBytes',
   'TCP connections': 'dns/tcp defaultLimits.connections',
   'Idle TCP connection': 'dns/tcp defaultLimits.idle',
@@ -181,33 +184,34 @@ const sources: Readonly<Record<string, string>> = {
   'DNS questions that are tracked for the problem `dns-serving-critical`': 'dns/critical-answers maxTracked.entries',
   'Members of a datacenter': 'cluster/membership/leases/heartbeats maxMembers',
   'Time that a node counts as alive without heartbeats': 'model/catalog/health maxAbsenceMs',
-  'Time that silent nodes count as alive while the servers reach no client agent': 'cluster/timings maxIsolationHoldMs',
+  'Time for which nodes without heartbeats count as alive if the servers cannot reach any client agent':
+    'cluster/timings maxIsolationHoldMs',
   'Members that a client agent persists': 'cluster/client/known-addresses maxAddresses',
   'Services and checks that a node reports in response to a probe': 'model/catalog/status-report maxReportedEntries',
   'File with the DNS cache of a client agent': 'cluster/client/views/views-file maxViewsFileBytes',
-  'Age of the results in that file': 'cluster/client/views/views-types maxRestoredAgeMs',
+  'Age of the results in the DNS cache file': 'cluster/client/views/views-types maxRestoredAgeMs',
   'Results of prepared queries that a client agent caches for an outage':
     'cluster/client/remote-queries maxCached.entries',
   'Servers of a datacenter': 'cluster/server-messages maxServers',
   'Agents that one forwarded request passes through': 'cluster/rpc/protocol maxHops',
   'Response from a server to a request that the agent itself makes, for example for a watch':
     'cluster/rpc/client maxResponseBytes',
-  'Client agents whose cache one server updates': 'cluster/client/views/view-hub maxStreams',
+  'Client agents that receive cache updates from one server': 'cluster/client/views/view-hub maxStreams',
   '[Blocking queries](../sizing.md#when-there-are-too-many) that an agent forwards at once; one caller gets at most half':
     'http/limits/watch-limit maxWatches',
   'Blocking queries that an agent forwards to a server of 0.4.0 or earlier': 'compat/http1-pool maxBlocking.shared',
   "Percentage of a server's JavaScript heap that open requests from other agents may use. Each request counts as its own size plus 10 KiB.":
     'cluster/rpc/server requestHeapPercent',
   'Services and nodes that a client agent caches for HTTP': 'cluster/client/views/views maxExact.views',
-  'Size of those services and nodes': 'cluster/client/views/views maxExact.bytes',
-  'Services and nodes that a client agent caches at their first HTTP read. This allowance refills by one every four seconds.':
+  'Total size of the services and nodes that are cached for HTTP': 'cluster/client/views/views maxExact.bytes',
+  'Services and nodes that a client agent caches after only one HTTP read. The value is a budget, which refills by one every four seconds.':
     'cluster/client/views/first-reads firstReads.burst',
   'Names that a client agent caches for DNS, for each datacenter': 'cluster/client/views/views maxReduced.views',
   'Prepared queries in flight from a client agent': 'cluster/client/remote-queries maxInFlight',
-  'Size of their data': 'cluster/client/views/views maxReduced.bytes',
-  'Size of those results': 'cluster/client/remote-queries maxCached.bytes',
+  'Total size of the data that is cached for DNS, for each datacenter': 'cluster/client/views/views maxReduced.bytes',
+  'Total size of the cached results of prepared queries': 'cluster/client/remote-queries maxCached.bytes',
   'Tokens that a client agent caches': 'cluster/client/token-resolver maxCached.entries',
-  'Size of those tokens with their rules': 'cluster/client/token-resolver maxCached.bytes',
+  'Total size of the cached tokens and their rules': 'cluster/client/token-resolver maxCached.bytes',
   'Results that a server updates for one client agent': 'cluster/client/views/view-messages maxViews',
   'Keys in the keyring': 'lib/tls/keyring maxKeys',
   'Join tokens': 'acl/store/commands/join-token maxJoinTokens',
@@ -215,7 +219,7 @@ const sources: Readonly<Record<string, string>> = {
   "Lifetime of a server's join token": 'http/routes/acl/join-tokens serverTokenLimits.ttl',
   "Uses of a server's join token": 'http/routes/acl/join-tokens serverTokenLimits.uses',
   'Request to enroll': 'cluster/rpc/enrollment-channel maxRequestBytes',
-  'Time for that request to arrive': 'cluster/rpc/enrollment-channel timeoutMs.request',
+  'Time for an enrollment request to arrive': 'cluster/rpc/enrollment-channel timeoutMs.request',
   'Attempts per second to enroll at one server with an unknown join token. The limit applies after a burst of 20 attempts.':
     'cluster/enrollment/handler unknownTokenLimit.rate',
   'Enrollments that wait at one server': 'cluster/enrollment/handler maxWaitingEnrollments',
@@ -225,10 +229,10 @@ const sources: Readonly<Record<string, string>> = {
   "Services in a server's ACL decision on one request with `?node=`": 'cluster/decisions/decide maxServices',
   'Removed machines that the servers remember': 'acl/store/commands/remove-machine maxRemovedMachines',
   'Addresses contacted from one auto-join lookup': 'auto-join/auto-join maxAddresses',
-  'Characters of the error of a lookup': 'auto-join/auto-join maxFailureLength',
+  'Characters in the error message of an auto-join lookup': 'auto-join/auto-join maxFailureLength',
   'Duration of a request to a cloud provider': 'auto-join/request timeoutMs',
   'Response of a cloud provider': 'auto-join/request maxResponseBytes',
-  'Pages of that response': 'auto-join/request maxPages',
+  "Pages of a cloud provider's response": 'auto-join/request maxPages',
   'Duration of an `exec=` program': 'auto-join/exec timeoutMs',
   'Output of an `exec=` program': 'auto-join/exec maxOutputBytes',
 }
