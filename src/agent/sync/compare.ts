@@ -189,3 +189,19 @@ export function union(a: SyncRequest, b: SyncRequest): SyncRequest {
     },
   }
 }
+
+/**
+ * Returns the removals of the services that were renamed to a name that ACLs deny. The catalog would otherwise go on
+ * listing each of them under a name that this node no longer serves.
+ */
+export function removalsOfRenamed(
+  request: SyncRequest,
+  remote: NodeContents,
+  isDenied: (serviceId: string) => boolean,
+): SyncRequest {
+  const names = new Map(request.put.services.map(({ id, name }) => [id, name]))
+  const services = remote.services.flatMap(({ id, name }) =>
+    isDenied(id) && (names.get(id) ?? name) !== name ? id : [],
+  )
+  return { ...request, put: { services: [], checks: [] }, remove: { services, checks: [] } }
+}

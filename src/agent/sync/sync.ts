@@ -10,7 +10,7 @@ import { localChanges } from './local-changes.js'
 import { DeferredOutputs } from './deferred-outputs.js'
 import { EntryTokens, type AgentEntryTokens } from './entry-tokens.js'
 import type { LocalChange, LocalState } from '../local-state.js'
-import { compare, isEmpty, sameNode, union, type Correction, type ConsulService } from './compare.js'
+import { compare, isEmpty, removalsOfRenamed, sameNode, union, type Correction, type ConsulService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
 import { SyncDenials } from './denial-log.js'
@@ -304,6 +304,8 @@ export class Sync {
     const isAllowed = (entry: string): boolean => !this.#denials.has(entry)
     const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
     this.#denials.record('all', await this.#write(all, !isNodeCurrent))
+    const outdated = removalsOfRenamed(all, remote, id => !isAllowed(`service ${id}`))
+    if (!isEmpty(outdated)) await this.#write(outdated, false)
     this.#report(
       external.filter(
         ({ entry, reason }) =>
