@@ -211,11 +211,17 @@ export class Agent implements AgentApi {
 
   async reportTtl(checkId: string, status: CheckStatus, output: string, cause: Cause = {}): Promise<void> {
     this.#assertRestored()
+    const isChange = this.checks().get(checkId)?.status !== status
     this.#components.local.because(cause, () => {
       this.#components.runner.heartbeat(checkId, status, output)
     })
     this.#components.states.save(checkId)
-    await this.#pushed()
+    // A new status must survive a crash, because the next report may be hours away. A heartbeat waits for no disk.
+    const { clock, persistence } = this.#deps
+    await Promise.all([
+      this.#pushed(),
+      isChange ? waitAtMost(clock, maxSyncWaitMs, persistence.flushStatuses()) : Promise.resolve(),
+    ])
   }
 
   async setMaintenance(

@@ -162,5 +162,5 @@ export async function startNode(
     running.is = false
     await close()
   }
-  return { agent, catalog, membership, log, metrics, stopped, stop }
+  return { agent, catalog, membership, persistence, log, metrics, stopped, stop }
 }

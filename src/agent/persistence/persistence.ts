@@ -57,6 +57,8 @@ export interface Persistence {
   flush(): Promise<void>
   /** Undefined deletes the status. */
   setStatus(checkId: string, status: PersistedStatus | undefined): void
+  /** Resolves when the statuses that were set so far are written, or the write has failed. */
+  flushStatuses(): Promise<void>
   /** Returns the number of services, checks and maintenance markers whose write failed. */
   unsaved(): number
   close(): Promise<void>
@@ -113,6 +115,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     setStatus: (checkId, status) => {
       statuses.set(checkId, status)
     },
+    flushStatuses: () => statuses.flush(),
     unsaved: () => registered.unsaved,
     close: async () => {
       await Promise.all(files.map(file => file.close()))
@@ -193,6 +196,7 @@ export function noPersistence(): Persistence {
     deleteCheck: done,
     flush: done,
     setStatus: () => undefined,
+    flushStatuses: done,
     unsaved: () => 0,
     close: done,
     discard: done,
