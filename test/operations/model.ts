@@ -141,7 +141,7 @@ export const localServices = ({ declared, registered }: MachineState): Map<strin
   new Map([...new Map([...declared, ...registered])].flatMap(([id, service]) => (service ? [[id, service]] : [])))
 
 export const isDenied = ({ allowed, declared, registered }: MachineState, id: string): boolean =>
-  !registered.has(id) && allowed?.some(name => isSameName(name, declared.get(id)?.name ?? 'base')) === false
+  !registered.has(id) && allowed?.includes(declared.get(id)?.name ?? 'base') === false
 
 export interface Instance {
   readonly host: string

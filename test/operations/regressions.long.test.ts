@@ -12,6 +12,8 @@ const cases = {
   'a machine can join again right after its removal': 'remove m5; rejoin m5',
   'a clone joins right after its start, and reports no unused catalog': 'clone m5 m6 web-2; remove m5',
   'a running server follows a change of its address': 'readdress m2 running; readdress m3 running',
+  'the status of a TTL check survives a crash': 'register m4 web web &; kill m4',
+  'a service that is renamed to a denied name leaves DNS': 'add-service m5 web web a.json; edit-service m5 web db',
   'a key rotation leaves no problem': 'rotate-key',
   'a removed server stays out while the others restart':
     'remove m3; restart-all servers power-cut; restart-all servers power-cut',

@@ -118,6 +118,8 @@ class Run {
  */
 export async function search(lines: readonly string[], ms = Infinity): Promise<Outcome> {
   const deadline = performance.now() + ms
+  const { code, err } = await musterProcess(['version'])
+  if (code !== 0) throw new Error(`muster does not run; MUSTER_PROGRAM must be the path of a dist/muster.js: ${err}`)
   const hasStatus = (await musterProcess(['status', '-h'])).code === 0
   const fleet = await Fleet.open()
   try {

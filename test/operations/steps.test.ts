@@ -34,7 +34,7 @@ void t.test('shortening retains the steps that cause a failure, and those that t
 })
 
 void t.test('a step that cannot run is an error', async t => {
-  t.throws(() => parseSteps('restart m4; maint m4 web enable'), /step 2, "maint m4 web enable"/)
+  t.throws(() => parseSteps('restart m4; maint m4 web enable'), /step 2, "maint m4 web enable".*m5 node enable$/)
   t.throws(() => parseSteps('restrat m4'), /no operation "restrat"/)
 })
 

@@ -21,17 +21,19 @@ export const setup = [
   'snapshot',
 ]
 
-function operationNamed(name: string | undefined): Operation {
+export function operationNamed(name: string | undefined): Operation {
   const operation = operations.find(one => one.name === name)
   if (operation !== undefined) return operation
   throw new Error(`there is no operation "${name}"; use one of ${operations.map(one => one.name).join(', ')}`)
 }
 
+export const wordsOf = (line: string): string[] => line.match(/[^\s&]+/g) ?? []
+
 /** Applies lines to a model. It omits a line that is not possible there, as happens when an earlier one is left out. */
 export function planSteps(lines: readonly string[], start = emptyModel()): Step[] {
   const steps: Step[] = []
   for (const line of lines) {
-    const [name, ...args] = line.split(/\s+/).filter(word => word !== '&')
+    const [name, ...args] = wordsOf(line)
     const operation = operationNamed(name)
     const before = steps.at(-1)?.after ?? start
     if (!operation.choices(before).some(choice => choice.join() === args.join())) continue

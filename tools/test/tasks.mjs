@@ -57,7 +57,7 @@ function taskOf(names) {
     timeout:
       (isLong(names[0]) ? 1800 : 1200)
       // Shortening a failure of test/operations repeats it many times.
-      + (process.env.OPERATIONS_SHORTEN === '1' ? 6 * 3600 : 0)
+      + (process.env.OPERATIONS_SHORTEN ? 6 * 3600 : 0)
       + Math.max(...['HISTORY_SECONDS', 'LEAK_SECONDS'].map(name => Number(process.env[name] ?? 0))),
     unit: names.every(name => requirementsOf(name).unit),
     ownNetwork: needsOwnNetwork(names[0]),

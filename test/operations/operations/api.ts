@@ -13,7 +13,15 @@ export const apiOperations: readonly Operation[] = [
     name: 'register',
     weight: 6,
     waits: true,
-    choices: model => combinations(hostsOf(upgraded(model)), pools.ids, pools.services),
+    // If a file with a denied name took the service back, the catalog would retain the API's version of it.
+    choices: model =>
+      upgraded(model).flatMap(({ host, allowed = pools.services }) =>
+        combinations(
+          [host],
+          pools.ids,
+          pools.services.filter(name => allowed.includes(name)),
+        ),
+      ),
     apply: (model, host, id, name) => {
       stateOf(model, host).registered.set(id, { name, port: model.serial })
     },
