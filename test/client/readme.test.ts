@@ -20,7 +20,7 @@ async function succeed(directory: string, command: string, ...args: string[]): P
   if (code !== 0) throw new Error(`${command} ${args.join(' ')}: ${out}${err}`)
 }
 
-/** A project that has the package from the README's install command, and the examples, compiled with its types. */
+/** A project that has the package from the README's install command, and the examples, checked with its types. */
 async function install(t: Test): Promise<string> {
   const directory = path.join(temporaryDirectory(t), 'app')
   fs.mkdirSync(directory)
@@ -31,9 +31,10 @@ async function install(t: Test): Promise<string> {
   const installed = path.join(directory, 'node_modules/muster-sd-client')
   t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
   for (const [i, example] of examples.entries())
-    fs.writeFileSync(path.join(directory, `${i}.ts`), `${setup}\n${example}`)
+    for (const extension of ['ts', 'js'])
+      fs.writeFileSync(path.join(directory, `${i}.${extension}`), `${setup}\n${example}`)
   const types = ['--types', 'node', '--typeRoots', path.resolve('node_modules/@types')]
-  const options = ['--strict', '--target', 'es2023', '--module', 'nodenext', ...types]
+  const options = ['--noEmit', '--strict', '--target', 'es2023', '--module', 'nodenext', ...types]
   const compiler = path.resolve('node_modules/typescript-7/bin/tsc')
   await succeed(directory, process.execPath, compiler, ...options, ...examples.map((_, i) => `${i}.ts`))
   return directory
