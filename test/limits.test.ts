@@ -49,7 +49,8 @@ const sources: Readonly<Record<string, string>> = {
   'Characters of each string in an entry': 'changes/recorder maxTextLength',
   'Services listed in the entry of a node': 'catalog/changes/node-changes maxListedServices',
   'Entries in a response': 'http/request/change-query maxChangesPerResponse',
-  'Searches of the change log that run at once; one caller may run half of them': 'changes/search-turns maxSearches',
+  'Searches of the change log that run at once. One caller may use half of this limit.':
+    'changes/search-turns maxSearches',
   'Characters of a filter': 'lib/filter/parse maxExpressionLength',
   'Nesting of a filter': 'lib/filter/parse maxDepth',
   'Characters of all regular expressions in a filter': 'lib/filter/compile maxRegexesLength',
@@ -171,8 +172,7 @@ const sources: Readonly<Record<string, string>> = {
   'Time for a response of the engine': 'agent/sources/docker/engine requestTimeoutMs',
   'File that `${file:PATH}` reads': 'config/read/expand maxFileBytes',
   'Characters that references such as `${NAME}` insert into one file': 'config/read/syntax/index sizeLimit',
-  'Instances on other nodes for which `muster explain` looks up where they are defined':
-    'cli/explain/facts maxRemoteLookups',
+  'Instances whose definitions `muster explain` fetches from other nodes': 'cli/explain/facts maxRemoteLookups',
   'Tag and port names that `explain` checks for `dns_config.prefer`': 'cli/explain/facts maxLongerNames',
   'Answer over TCP': 'dns/wire/truncate maxTcpSize',
   'Addresses that are served over UDP when DNS listens on all addresses': 'dns/udp-wildcard maxSockets',
@@ -204,7 +204,7 @@ const sources: Readonly<Record<string, string>> = {
     'cluster/rpc/server requestHeapPercent',
   'Services and nodes that a client agent caches for HTTP': 'cluster/client/views/views maxExact.views',
   'Total size of the services and nodes that are cached for HTTP': 'cluster/client/views/views maxExact.bytes',
-  'Services and nodes that a client agent caches after only one HTTP read. The value is a budget, which refills by one every four seconds.':
+  'Budget of a client agent for caching services and nodes at their first HTTP read':
     'cluster/client/views/first-reads firstReads.burst',
   'Names that a client agent caches for DNS, for each datacenter': 'cluster/client/views/views maxReduced.views',
   'Prepared queries in flight from a client agent': 'cluster/client/remote-queries maxInFlight',
