@@ -17,7 +17,14 @@ const withLegacyFields = ['validate', 'plan', 'reload']
 const without: Readonly<Record<string, readonly string[]>> = {
   'it runs until it is stopped, or runs programs': ['agent', 'exec', 'lock', 'monitor', 'template'],
   'it always prints JSON': ['kv export', 'watch'],
-  'it prints one word, or input for another program': ['keygen', 'acl translate-rules', 'completion', 'man'],
+  'it prints one word, or input for another program': [
+    'keygen',
+    'acl translate-rules',
+    'completion',
+    'man',
+    'lookup',
+    'services export',
+  ],
   'it prints a join token': ['init', 'join-token generate'],
   'it prints only JSON': ['snapshot decode'],
   'it writes files': ['debug', 'login', 'snapshot save', 'tls ca create', 'tls cert create'],

@@ -39,7 +39,12 @@ t.test('a known cause replaces the advice to start the other servers or to wait'
     [waiting, [], /are known$/, /^start the other servers/],
     [waiting, [otherKey, otherKey], /are known; it has another encryption key$/, /^use the same "encrypt" key$/],
     [{ phase: 'entering' }, [closedPort], /part of the cluster; the Raft port is closed$/, /^open it$/],
-    [{ phase: 'forming', voters: { count: 1, needed: 2 } }, [], /1 of the 2 servers/, /lower bootstrap_expect$/],
+    [
+      { phase: 'forming', voters: { count: 1, needed: 2 } },
+      [],
+      /1 of the 2 required servers/,
+      /lower bootstrap_expect$/,
+    ],
     [{ phase: 'member', cluster: 'c' }, [closedPort], /no leader: .*; the Raft port is closed$/, /^open it; start the/],
   ] as const)
     t.match(readinessProblems(() => facts(state, failures), 'dc1')(unrestrictedCaller), [{ cause, remedy }])
