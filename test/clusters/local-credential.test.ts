@@ -67,6 +67,10 @@ t.test('the local credential in a cluster', async t => {
   })
 
   await t.test('the error for another user names who can use it', async t => {
+    // The agent first tried to resolve the anonymous token before it had a server.
+    await until('the anonymous token is resolved', async () =>
+      (await client.api('/v1/agent/self')).headers.get('x-muster-hint')?.startsWith('a request without a token'),
+    )
     const asNobody = ['--reuid=65534', '--regid=65534', '--clear-groups', process.execPath, program, 'reload']
     const result = await run('setpriv', asNobody, {
       env: { MUSTER_HTTP_ADDR: client.url, NODE_OPTIONS: '', HOME: '/' },
