@@ -6,11 +6,11 @@ import { drawSteps } from './steps.js'
 
 const { OPERATIONS, TEST_SEED } = process.env
 
-/** On a slow machine, this leaves time for the last step and the cleanup within fifteen minutes. */
-const limitMs = 9 * 60_000
+/** A slow machine leaves out the last steps. With the cleanup, a run then ends within fifteen minutes. */
+const [count, limitMinutes] = TEST_SEED === undefined ? [35, 4] : [80, 9]
 
 if (OPERATIONS === undefined)
   void t.test(`the fleet matches its model after random operations (TEST_SEED=${testSeed})`, t =>
-    checkSteps(t, drawSteps(testSeed, TEST_SEED === undefined ? 35 : 80), limitMs),
+    checkSteps(t, drawSteps(testSeed, count), limitMinutes * 60_000),
   )
 else void t.test('the fleet matches its model after the given operations', t => checkSteps(t, parseSteps(OPERATIONS)))
