@@ -45,7 +45,7 @@ const snapshot = path.resolve('test/fixtures/formats/0.4.0-format-2/catalog.snap
 
 /** The arguments with which a command contacts the agent. Other commands need none. */
 const argumentsOf = (address: string): readonly (readonly [command: RegExp, args: readonly string[]])[] => [
-  [/^(explain|kv get|kv put|kv delete|join|remove|force-leave|rtt|snapshot save)$/, ['web']],
+  [/^(explain|lookup|kv get|kv put|kv delete|join|remove|force-leave|rtt|snapshot save)$/, ['web']],
   [/^services register$/, ['-name=web']],
   [
     /^(services deregister|operator raft remove-peer|acl (token|policy|role|binding-rule) (read|update|clone|delete))$/,
