@@ -18,6 +18,10 @@ export interface Lookup {
   readonly result: readonly string[] | Error
 }
 
+/** Turns each `NAME@ADDRESS:PORT` into the model's `NAME@HOST:PORT`. An unknown address stays. */
+export const withHosts = (words: readonly string[], hostsByAddress: ReadonlyMap<string, string>): string[] =>
+  words.map(word => word.replace(/(?<=@).*(?=:)/, address => hostsByAddress.get(address) ?? address))
+
 type Health = readonly { Node: { Address: string }; Service: { Port: number } }[]
 type Keys = readonly { Key: string; Value: string | null }[] | null
 

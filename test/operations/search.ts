@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { musterProcess } from '../support/muster.js'
 import { Fleet } from './fleet.js'
 import { running, upgraded } from './model.js'
+import { withHosts } from './observer.js'
 import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
 import { leftovers, measure } from './rules/leftovers.js'
 import { lookupViolations } from './rules/lookups.js'
@@ -103,12 +104,13 @@ class Run {
   }
 
   #newLookups(host: string) {
-    const label = (word: string): string =>
-      word.replace(/(?<=@).*(?=:)/, address => this.#fleet.addresses.get(address) ?? address)
     return observerOf(this.#fleet, host)
       .lookups.splice(0)
       .filter(({ time }) => time >= this.#settledAt)
-      .map(({ result, ...rest }) => ({ ...rest, result: result instanceof Error ? result : result.map(label) }))
+      .map(({ result, ...rest }) => ({
+        ...rest,
+        result: result instanceof Error ? result : withHosts(result, this.#fleet.addresses),
+      }))
   }
 }
 

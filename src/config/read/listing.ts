@@ -200,7 +200,7 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
 /** Returns the warning for a skipped directory entry, or undefined if it needs none. */
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
   const found = fs.lstatSync(file, { throwIfNoEntry: false })
-  // The sources of templates may be kept next to their declarations, and a disabled file is skipped on purpose.
+  // The sources of templates may be next to their declarations, and a disabled file is skipped on purpose.
   if (found === undefined || /\.(ctmpl|tmpl|tpl|disabled)$/.test(file)) return undefined
   const finding = (reason: string, hint: string): Diagnostic => ({
     severity: 'warning',

@@ -37,9 +37,7 @@ const canRestore = (model: Model): boolean =>
 
 function restore(model: Model): void {
   model.writtenKeys = new Map([...(model.snapshot?.writtenKeys ?? [])].filter(([key]) => !model.declaredKeys.has(key)))
-  for (const machine of members(model)) {
-    const saved = savedAs(model, machine)
-    if (saved !== undefined) continue
+  for (const machine of enrolledSince(model)) {
     machine.enrollment = model.serial
     readFiles(machine)
     model.interrupted.add(machine.host)

@@ -10,7 +10,7 @@ import {
   type MachineState,
   type Model,
 } from '../model.js'
-import type { Observer } from '../observer.js'
+import { withHosts, type Observer } from '../observer.js'
 
 function differences(source: string, found: readonly string[], expected: readonly string[]): string[] {
   const missing = expected.filter(word => !found.includes(word))
@@ -32,8 +32,6 @@ export async function agentDifferences(fleet: Fleet, model: Model, state: Machin
   const { host } = state
   const observer = observerOf(fleet, host)
   const hostsByAddress = new Map([...model.machines.keys()].map(name => [fleet.machine(name).host.address, name]))
-  const label = (word: string): string =>
-    word.replace(/(?<=@).*(?=:)/, address => hostsByAddress.get(address) ?? address)
   const instances = healthyInstances(model).map(instance => instance.label)
   const all = [...instances, ...expectedKeys(model)]
   const sources = [
@@ -44,7 +42,7 @@ export async function agentDifferences(fleet: Fleet, model: Model, state: Machin
     ['the list of local services', () => readLocal(observer), expectedLocal(state)],
   ] as const
   for (const [source, read, expected] of sources) {
-    const found = differences(`${source} on ${host}`, (await read()).map(label), expected)
+    const found = differences(`${source} on ${host}`, withHosts(await read(), hostsByAddress), expected)
     if (found.length > 0) return found
   }
   return []

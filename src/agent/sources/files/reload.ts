@@ -335,7 +335,7 @@ export class Reloader {
   }
 }
 
-const invalidPaths = ({ diagnostics }: ConfigLoad): ReadonlySet<string> =>
+const invalidPaths = ({ diagnostics }: Pick<ConfigLoad, 'diagnostics'>): ReadonlySet<string> =>
   new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
 
 const isUnreadable = ({ hash, diagnostics }: LoadedFile): boolean =>
@@ -363,11 +363,7 @@ const request = (cause: Cause): ReloadRequest => ({ cause, changed: new Set(), d
 /** Registers gauges for the number of config files with errors and the age of the oldest error. */
 function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadReport): void {
   const errors = () => last().diagnostics.filter(({ severity }) => severity === 'error')
-  metrics.gauge(
-    'reload.broken_files',
-    'Configuration files that contain an error',
-    () => new Set(errors().flatMap(({ at }) => at?.file ?? [])).size,
-  )
+  metrics.gauge('reload.broken_files', 'Configuration files that contain an error', () => invalidPaths(last()).size)
   metrics.gauge('reload.oldest_error_seconds', 'Age of the oldest unresolved configuration error', () => {
     const now = clock.now()
     return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
