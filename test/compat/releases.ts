@@ -7,6 +7,7 @@ export const releases = [
   { version: '0.2.0', format: 2, commit: 'b2e9330c', hasAcls: true },
   { version: '0.3.0', format: 2, commit: '1f02a4f7', hasAcls: true },
   { version: '0.4.0', format: 2, commit: 'c6a2e0ca', hasAcls: true },
+  { version: '0.5.0', format: 2, commit: '3ee2da40', hasAcls: true },
 ] as const
 
 export type Release = (typeof releases)[number]
