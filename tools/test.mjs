@@ -47,11 +47,13 @@ const missing = new Set()
 const selected = selectTasks()
 if (selected.length === 0) exitWith('this shard is empty, because there are more shards than test processes')
 const tasks = selected.flatMap(withoutUnmetRequirements)
-const [{ default: t }] = await Promise.all([import('tap'), buildFor(tasks)]).catch(error => {
+await buildFor(tasks).catch(error => {
   // esbuild has printed its errors.
   if (error.errors === undefined) throw error
   exitWith('no test has run, because the build has failed')
 })
+// Importing tap starts its timeout, so nothing may be awaited between the import and the next statement.
+const { default: t } = await import('tap')
 // Only the subprocesses have a timeout, and report.mjs prints their results instead of the TAP stream.
 t.setTimeout(0)
 t.pipe(fs.createWriteStream(os.devNull))
