@@ -379,7 +379,9 @@ t.test('an invalid container label is reported as an error and registers no serv
     [web({ 'muster.port': 'eighty' }), /port.*eighty/],
     [web({ 'muster.port': '70000' }), /70000/],
     [web({ 'muster.__proto__.port': '1' }), /__proto__/],
-    [web({ 'muster.checks': '['.repeat(20_000) + ']'.repeat(20_000) }), /cannot read the labels|nested/],
+    [web({ 'muster.checks': '['.repeat(100) + ']'.repeat(100) }), /nest deeper than 64/],
+    // Up to Node.js 24, JSON.stringify overflows the stack at this depth.
+    [web({ 'muster.checks': '['.repeat(20_000) + ']'.repeat(20_000) }), /cannot read the labels|nest deeper than 64/],
     [web({ 'muster.internal': 'yes' }), /muster.internal must be true or false/],
     [web({ 'muster.network': 'other' }), /no address in the network "other".*its networks are bridge/],
     [web({}, onlyIpv6), /port 80 is published only on IPv6.*advertise_addr_ipv6/],
