@@ -1,3 +1,4 @@
+import { assertWholeBody, declaredContentLength } from '../../lib/http/content-length.js'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
 import { findHeader, kindOf, type FlowControl, type ResponseListener } from './outgoing-request.js'
@@ -78,7 +79,7 @@ export function proxy(
 }
 
 const hasBody = (request: ServedRequest): boolean =>
-  request.headers['transfer-encoding'] !== undefined || Number(request.headers['content-length'] ?? 0) > 0
+  request.headers['transfer-encoding'] !== undefined || declaredContentLength(request) > 0
 
 /** Maximum body bytes buffered for a retry at another agent. */
 const maxReplayBytes = 1024 * 1024
@@ -107,7 +108,11 @@ class ReplayableBody {
     this.wasRead = true
     startedBodies.set(this.#request, this)
     yield* this.#buffered
-    if (this.#request.readableEnded) return
+    if (!this.#request.readableEnded) yield* this.#readRest()
+    assertWholeBody(this.#request, this.#size)
+  }
+
+  async *#readRest(): AsyncIterable<Buffer> {
     for await (const chunk of this.#request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
       this.#size += chunk.length
       if (this.isTooLargeToReplay) this.#buffered.length = 0

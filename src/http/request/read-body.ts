@@ -1,11 +1,13 @@
-import { declaredContentLength, takeBufferedBody } from '../../lib/http/buffered-body.js'
+import { takeBufferedBody } from '../../lib/http/buffered-body.js'
+import { assertWholeBody, declaredContentLength } from '../../lib/http/content-length.js'
 import { MusterError } from '../../lib/errors.js'
 import { aborted } from './aborted.js'
 import type { ServedRequest } from '../../lib/http/messages.js'
 
 /**
  * Reads a request body of at most `limit` bytes.
- * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects
+ * @throws MusterError 413 HTTP_TOO_LARGE, possibly synchronously; HTTP_ABORTED if the client disconnects;
+ * HTTP_BODY_LENGTH
  */
 export function readBody(request: ServedRequest, limit: number): Promise<Buffer> {
   const declared = declaredContentLength(request)
@@ -16,8 +18,8 @@ export function readBody(request: ServedRequest, limit: number): Promise<Buffer>
 /** A small body has arrived by the next microtask. */
 const headIsRead = Promise.resolve()
 
-function collectBody(request: ServedRequest, limit: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
+async function collectBody(request: ServedRequest, limit: number): Promise<Buffer> {
+  const body = await new Promise<Buffer>((resolve, reject) => {
     const chunks: Buffer[] = []
     let size = 0
     const settle = (finish: () => void): void => {
@@ -47,6 +49,8 @@ function collectBody(request: ServedRequest, limit: number): Promise<Buffer> {
     request.on('data', onData).on('end', onEnd).on('close', onClose).on('error', onClose)
     if (request.readableEnded) onEnd()
   })
+  assertWholeBody(request, body.length)
+  return body
 }
 
 /**
@@ -63,6 +67,7 @@ export async function* readBodyChunks(request: ServedRequest, limit: number): As
       if (size > limit) throw tooLarge(size, limit)
       yield chunk
     }
+    assertWholeBody(request, size)
   } catch (error) {
     if (error instanceof MusterError) throw error
     throw incomplete()

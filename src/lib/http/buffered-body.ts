@@ -1,3 +1,4 @@
+import { assertWholeBody, declaredContentLength } from './content-length.js'
 import type { ServedRequest } from './messages.js'
 
 /**
@@ -10,8 +11,8 @@ import type { ServedRequest } from './messages.js'
 export function takeBufferedBody(request: ServedRequest): Buffer | undefined {
   const announced = declaredContentLength(request)
   if (announced === 0 || request.readableLength !== announced) return undefined
-  return request.read() as Buffer
+  // Without a size, Node.js 26 returns only the first chunk.
+  const body = request.read(announced) as Buffer
+  assertWholeBody(request, body.length)
+  return body
 }
-
-/** Returns the request's Content-Length, or 0 if it has none. */
-export const declaredContentLength = (request: ServedRequest): number => Number(request.headers['content-length'] ?? 0)

@@ -1,4 +1,4 @@
-import { declaredContentLength } from './buffered-body.js'
+import { declaredContentLength } from './content-length.js'
 import type { ServedResponse } from './messages.js'
 
 /** An upload is considered finished after this many ms without data. */

@@ -53,7 +53,7 @@ export class TlsAcceptor {
     })
     socket.once('readable', () => {
       this.#silent.delete(socket)
-      const first = socket.read() as Buffer | null
+      const first = socket.read(socket.readableLength) as Buffer | null
       if (first === null) {
         socket.destroy()
         return

@@ -20,7 +20,7 @@ export function requestUpgrade(socket: Socket, address: string): Promise<boolean
       reject(hungUpError())
     }
     const onReadable = (): void => {
-      response += (socket.read() as Buffer | null)?.toString('latin1') ?? ''
+      response += (socket.read(socket.readableLength) as Buffer | null)?.toString('latin1') ?? ''
       const mayBeHttp = 'HTTP/'.startsWith(response.slice(0, 5)) && response.length <= maxResponseLength
       if (mayBeHttp && !response.includes('\r\n\r\n')) return
       socket.off('readable', onReadable).off('close', onClose)
