@@ -74,8 +74,10 @@ export class ClusterPort {
       deps.secured
       && new PeerAcceptor(server, { ...deps, ...deps.secured, trusted, admit, onMultiplexed: this.#multiplex })
     if (this.#acceptor === undefined) server.on('connection', admit)
-    server.on('connection', deps.onAccepted).on('upgrade', (request: IncomingMessage) => {
-      if (acceptUpgrade(request)) this.#multiplex(request.socket)
+    server.on('connection', deps.onAccepted).on('upgrade', (request: IncomingMessage, stream) => {
+      // For a request with a body, which no agent sends, Node.js 26 passes a wrapper that emits errors of its own.
+      if (stream !== request.socket) stream.destroy()
+      else if (acceptUpgrade(request)) this.#multiplex(request.socket)
     })
     server.on('clientError', (error: NodeJS.ErrnoException, socket) => {
       if (isRejected(socket)) return

@@ -89,7 +89,8 @@ export class PeerProxy {
       upstream.setTimeout(0)
       client.write('HTTP/1.1 200 Connection established\r\n\r\n')
       upstream.write(head)
-      pipeline(client, upstream, client, () => undefined)
+      // Since Node.js 23, `pipeline` throws if a destination is destroyed.
+      if (!client.destroyed && !upstream.destroyed) pipeline(client, upstream, client, () => undefined)
     })
     upstream.once('error', () => {
       client.end('HTTP/1.1 502 Bad Gateway\r\n\r\n')
@@ -132,6 +133,7 @@ export class PeerProxy {
       clearTimeout(dialTimer)
     })
     upstream.once('response', upstreamResponse => {
+      if (response.destroyed) return
       response.writeHead(upstreamResponse.statusCode ?? 502, upstreamResponse.headers)
       response.flushHeaders()
       pipeline(upstreamResponse, response, () => {
