@@ -4,7 +4,7 @@ import { createSecureContext, type SecureContext, type SecureContextOptions, typ
 import { isDeepStrictEqual } from 'node:util'
 import { MusterError } from '../errors.js'
 import type { ListenerTls, TlsFiles, TlsSettings } from '../net/certificates/tls-settings.js'
-import { protocolOptions } from './protocol-options.js'
+import { ciphersForChecks, protocolOptions } from './protocol-options.js'
 import { filesBelow, readTlsFiles } from './read-files.js'
 import { systemCas } from '../net/certificates/system-cas.js'
 
@@ -61,6 +61,7 @@ export class CertificateReloader {
     this.reloadIfChanged()
     return (this.#context ??= createSecureContext({
       ...this.#options,
+      ciphers: ciphersForChecks(this.#options.ciphers),
       secureOptions: constants.SSL_OP_NO_RENEGOTIATION | constants.SSL_OP_LEGACY_SERVER_CONNECT,
       ca: this.#options.ca ?? [...systemCas()],
     }))

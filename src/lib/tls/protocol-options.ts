@@ -16,3 +16,7 @@ export function protocolOptions({
   const isLegacy = tlsMinVersion === tlsVersions.tls10 || tlsMinVersion === tlsVersions.tls11
   return { minVersion: tlsMinVersion, ciphers: isLegacy ? `${suites}:@SECLEVEL=0` : suites }
 }
+
+/** Lets a check accept keys of 1,024 bits, as Go and Node.js 20 do. Later versions default to security level 2. */
+export const ciphersForChecks = (ciphers = DEFAULT_CIPHERS): string =>
+  ciphers.includes('@SECLEVEL=') ? ciphers : `${ciphers}:@SECLEVEL=1`
