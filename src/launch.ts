@@ -6,6 +6,9 @@ import { fileURLToPath } from 'node:url'
 // Without a listener, SIGUSR1 opens Node's debugger to all users of the machine.
 process.on('SIGUSR1', () => undefined)
 
+// A small stored value retains the whole pool that it was allocated from, and Node.js 26 has pools of 64 KiB.
+Buffer.poolSize = 8 * 1024
+
 /** Available from Node.js 22.1. */
 const { enableCompileCache } = module as { enableCompileCache?: (directory: string) => unknown }
 
