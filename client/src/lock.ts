@@ -132,7 +132,7 @@ export class Lock implements AsyncDisposable {
       () => {
         this.#lose(`the agent has not responded for ${limit} s`)
       },
-      sentAt + limit * 1000 - performance.now(),
+      Math.max(0, sentAt + limit * 1000 - performance.now()),
     )
   }
 
