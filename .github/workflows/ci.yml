@@ -1,4 +1,4 @@
-# The lint and all but the long tests, on the oldest supported Node.js, the current LTS and the newest release.
+# The lint and all but the long tests, on the supported versions of Node.js.
 name: ci
 on:
   push: { branches: [main] }
@@ -11,7 +11,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: ['20.19', 'lts/*', latest]
+        node: ['20.19', '22', '24', '26', latest]
     steps:
       - uses: actions/checkout@v7
       - uses: actions/setup-node@v7
@@ -26,7 +26,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        node: ['20.19', 'lts/*', latest]
+        node: ['20.19', '24', '26']
         shard: [1/4, 2/4, 3/4, 4/4]
     steps:
       - uses: actions/checkout@v7
