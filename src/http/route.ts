@@ -129,6 +129,8 @@ export interface Endpoint {
 export interface Route extends Endpoint {
   /** An exact path such as `/v1/catalog/nodes`, or a prefix such as `/v1/catalog/node/*`, where `*` may be empty. */
   readonly path: string
+  /** The `*` names an existing service, check or node, which may have been registered with unprintable characters. */
+  readonly allowsUnprintable?: true
   /** Endpoints for paths under a `*` that end with a suffix such as `/execute`. The suffix is not part of `rest`. */
   readonly suffixes?: Readonly<Record<string, Endpoint>>
 }

@@ -8,6 +8,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 import { printable } from '../../lib/text/printable.js'
 import { shellWord } from '../../lib/text/shell-word.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 interface MaintenanceCheckRow {
   readonly CheckID: string
@@ -63,8 +64,7 @@ export const command: CliCommand = {
       else io.out(entries.map(formatEntry).join(''))
       return 0
     }
-    const path =
-      service === '' ? '/v1/agent/maintenance' : `/v1/agent/service/maintenance/${encodeURIComponent(service)}`
+    const path = service === '' ? '/v1/agent/maintenance' : `/v1/agent/service/maintenance/${pathSegment(service)}`
     await client.put(path, { enable: String(enable), reason })
     const state = enable ? 'enabled' : 'disabled'
     io.out(

@@ -8,6 +8,7 @@ import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
 import { table } from '../output/table.js'
 import { declaredAt } from './declared-node.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 interface Node {
   readonly ID: string
@@ -81,7 +82,7 @@ export const command: CliCommand = {
 
 /** Returns one row per node, even if it runs several instances. */
 async function nodesOfService(client: ApiClient, service: string, query: ApiQuery): Promise<Listing<Node[]>> {
-  const found = await getList<CatalogInstanceRow[]>(client, `/v1/catalog/service/${encodeURIComponent(service)}`, query)
+  const found = await getList<CatalogInstanceRow[]>(client, `/v1/catalog/service/${pathSegment(service)}`, query)
   const byName = new Map(found.body.map(instance => [instance.Node, { ...instance, Meta: instance.NodeMeta }]))
   return { ...found, body: [...byName.values()] }
 }

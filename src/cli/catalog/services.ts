@@ -6,6 +6,7 @@ import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { pairs } from '../input/pairs.js'
 import { table } from '../output/table.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 export const command: CliCommand = {
   usage: 'catalog services [options]',
@@ -64,7 +65,7 @@ export const command: CliCommand = {
 async function ofNode(client: ApiClient, node: string): Promise<Listing<Record<string, string[]>>> {
   const found = await getList<{ Services: Record<string, { Service: string; Tags: string[] }> } | null>(
     client,
-    `/v1/catalog/node/${encodeURIComponent(node)}`,
+    `/v1/catalog/node/${pathSegment(node)}`,
   )
   const tags = new Map<string, Set<string>>()
   for (const service of Object.values(found.body?.Services ?? {})) {

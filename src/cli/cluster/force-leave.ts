@@ -3,6 +3,7 @@ import { flagIsSet } from '../../lib/process/flags.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 export const command: CliCommand = {
   usage: 'force-leave [options] NODE',
@@ -22,7 +23,7 @@ export const command: CliCommand = {
     if (node === undefined || others.length > 0)
       throw new MusterError('USAGE', 'A single node name must be specified to force leave.')
     const client = await ApiClient.connect(flags, io)
-    await client.put(`/v1/agent/force-leave/${encodeURIComponent(node)}`, {
+    await client.put(`/v1/agent/force-leave/${pathSegment(node)}`, {
       prune: flagIsSet(flags, 'prune') ? '1' : undefined,
       wan: flagIsSet(flags, 'wan') ? '1' : undefined,
     })

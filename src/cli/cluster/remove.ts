@@ -3,6 +3,7 @@ import { printable } from '../../lib/text/printable.js'
 import { clientFlags } from '../api/client-settings.js'
 import { ApiClient, unexpected } from '../api/client.js'
 import type { CliCommand } from '../command.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 interface Removal {
   readonly Node: string
@@ -25,7 +26,7 @@ export const command: CliCommand = {
     const [node, ...others] = flags.positional
     if (node === undefined || others.length > 0) throw new MusterError('USAGE', 'Specify one node name.')
     const client = await ApiClient.connect(flags, io)
-    const response = await client.request('DELETE', `/v1/operator/machine/${encodeURIComponent(node)}`)
+    const response = await client.request('DELETE', `/v1/operator/machine/${pathSegment(node)}`)
     if (response.status !== 200) throw unexpected(response)
     const { Node, Server, DeletedTokens, RemainingTokens } = JSON.parse(response.body) as Removal
     io.out(`Removed ${printable(Node)}, and deleted ${DeletedTokens.length} of its tokens.\n`)

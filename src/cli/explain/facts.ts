@@ -15,6 +15,7 @@ import { longerNames } from './longer-names.js'
 import { concurrency, errorNotes, overrideNotes, remoteTimeoutMs, similarNameNotes } from './notes.js'
 import { optional } from './optional.js'
 import type { DnsVerdict, SelectedInstance } from './verdict.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 /** Maximum number of instances on other nodes whose definitions are fetched from their agents. */
 const maxRemoteLookups = 200
@@ -134,7 +135,7 @@ interface HealthListing {
 /** Reads stale data, as DNS does. DNS may have data even when this fails. */
 async function readHealth(client: ApiClient, service: string, dc: string): Promise<HealthListing> {
   if (service === '') return { rows: [], isPartial: false }
-  const path = `/v1/health/service/${encodeURIComponent(service)}`
+  const path = `/v1/health/service/${pathSegment(service)}`
   const response = await client.request('GET', path, { stale: '', ...(dc !== '' && { dc }) })
   const { status, body } = response
   if (status !== 200) return { rows: [], isPartial: false, error: unexpected(response).message }
@@ -309,7 +310,7 @@ async function declaredOn(client: ApiClient, row: HealthServiceRow): Promise<Ser
       ? 'no agent declares it; it was written to the catalog directly'
       : { ...Service, Origin }
   }
-  const path = `/v1/agent/service/${encodeURIComponent(Service.ID)}`
+  const path = `/v1/agent/service/${pathSegment(Service.ID)}`
   const timeout = AbortSignal.timeout(remoteTimeoutMs)
   try {
     return await client.get<ServiceRow>(path, { node: Node.Node }, timeout)

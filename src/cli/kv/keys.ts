@@ -1,6 +1,7 @@
 import { parseExactly, readUint64 } from '../../lib/data/big-numbers.js'
 import { unexpected, type ApiClient, type ApiQuery } from '../api/client.js'
 import { whyHidden } from '../api/hidden-results.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
 
 export interface KvPair {
   readonly key: string
@@ -25,8 +26,7 @@ interface KvPairJson {
 /** Strips a leading slash, which users often type although keys never start with one. */
 export const keyArgument = (text: string | undefined): string => (text ?? '').replace(/^\//, '')
 
-export const kvPath = (key: string): string =>
-  `/v1/kv/${/^\.{1,2}$/.test(key) ? key.replaceAll('.', '%2E') : encodeURIComponent(key)}`
+export const kvPath = (key: string): string => `/v1/kv/${pathSegment(key)}`
 
 /**
  * Returns the matching entries, or none for a 404.

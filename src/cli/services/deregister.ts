@@ -8,6 +8,8 @@ import { getList } from '../api/hidden-results.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { servicesInFiles } from './service-files.js'
+import { pathSegment } from '../../lib/http/path-segment.js'
+import { wellFormed } from '../../lib/text/well-formed.js'
 
 interface ServiceOwner {
   readonly node: string
@@ -47,7 +49,7 @@ async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch
   let { hidden } = listing
   const work = async (): Promise<void> => {
     for (let node = nodes.pop(); node !== undefined; node = nodes.pop()) {
-      const found = await getList<Services | null>(client, `/v1/catalog/node-services/${encodeURIComponent(node)}`, {
+      const found = await getList<Services | null>(client, `/v1/catalog/node-services/${pathSegment(node)}`, {
         filter: `ID == ${JSON.stringify(id)}`,
       })
       hidden ??= found.hidden
@@ -60,7 +62,7 @@ async function serviceOwners(client: ApiClient, id: string): Promise<OwnerSearch
 }
 
 async function agentOf(client: ApiClient, node: string): Promise<ServiceOwner['agent']> {
-  const checks = await client.get<NodeCheckRow[]>(`/v1/health/node/${encodeURIComponent(node)}`)
+  const checks = await client.get<NodeCheckRow[]>(`/v1/health/node/${pathSegment(node)}`)
   const liveness = checks.find(({ CheckID }) => CheckID === 'serfHealth')
   return liveness === undefined ? 'none' : liveness.Status === 'critical' ? 'failed' : 'live'
 }
@@ -96,9 +98,10 @@ export const command: CliCommand = {
     const ids = id !== '' ? [id] : (await servicesInFiles(flags, io)).map(service => service.id)
     const client = await ApiClient.connect(flags, io)
     const { body: services } = await getList<Record<string, unknown>>(client, '/v1/agent/services')
+    const localIds = new Set(Object.keys(services).map(wellFormed))
     let code = 0
     for (const one of ids) {
-      const [node, isOnAgent] = [flagValue(flags, 'node'), Object.hasOwn(services, one)]
+      const [node, isOnAgent] = [flagValue(flags, 'node'), localIds.has(wellFormed(one))]
       const done =
         node === undefined && isOnAgent
           ? await deregister(client, io, one, undefined)
@@ -111,7 +114,7 @@ export const command: CliCommand = {
 
 /** Deregisters through the agent on `node`, or through the target agent if `node` is undefined. */
 async function deregister(client: ApiClient, io: Io, id: string, node: string | undefined, note = ''): Promise<true> {
-  const { headers } = await client.put(`/v1/agent/service/deregister/${encodeURIComponent(id)}`, { node })
+  const { headers } = await client.put(`/v1/agent/service/deregister/${pathSegment(id)}`, { node })
   io.out(`Deregistered service: ${id}\n`)
   io.err(note)
   const warning = headers['x-muster-warning']

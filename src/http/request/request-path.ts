@@ -7,6 +7,8 @@ export type RequestPath =
   | { readonly kind: 'moved'; readonly to: string }
   | { readonly kind: 'bad'; readonly reason: string }
 
+export const unprintablePath = 'the path holds unprintable characters'
+
 const dirty = /\/\/|(?:^|\/)\.{1,2}(?:\/|$)/
 /** Fast path: a path that does not match is printable ASCII and needs no decoding or cleaning. */
 const unusual = /[^ -$&-~]|\/[/.]/
@@ -14,8 +16,9 @@ const unusual = /[^ -$&-~]|\/[/.]/
 /**
  * Splits a request target into path and query string. A path with empty, `.` or `..` segments redirects to its clean
  * form. A path is bad if it is not UTF-8 after percent-decoding or contains unprintable characters.
+ * @param allowsUnprintable whether the route of a raw path is exempt from the last rule
  */
-export function readRequestPath(target: string): RequestPath {
+export function readRequestPath(target: string, allowsUnprintable?: (raw: string) => boolean): RequestPath {
   const relative = target.startsWith('/') ? target : withoutOrigin(target)
   if (relative === undefined) return { kind: 'bad', reason: 'the request target is neither a path nor a URL' }
   const mark = relative.indexOf('?')
@@ -24,7 +27,7 @@ export function readRequestPath(target: string): RequestPath {
   if (!unusual.test(raw)) return { kind: 'ok', raw, decoded: raw, search }
   const decoded = decode(raw)
   if (decoded === undefined) return { kind: 'bad', reason: 'the path is not valid percent-encoded UTF-8' }
-  if (!isAllowedInPath(decoded)) return { kind: 'bad', reason: 'the path holds unprintable characters' }
+  if (!isAllowedInPath(decoded) && allowsUnprintable?.(raw) !== true) return { kind: 'bad', reason: unprintablePath }
   if (dirty.test(raw)) return { kind: 'moved', to: clean(raw) + (mark < 0 ? '' : `?${search}`) }
   return { kind: 'ok', raw, decoded, search }
 }

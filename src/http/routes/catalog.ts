@@ -69,6 +69,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/node/*',
+    allowsUnprintable: true,
     accepts: 'forwarded',
     GET: {
       summary: 'Show a node with its services',
@@ -80,6 +81,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
   },
   {
     path: '/v1/catalog/node-services/*',
+    allowsUnprintable: true,
     accepts: 'forwarded',
     GET: {
       summary: 'List the services of a node',

@@ -12,6 +12,7 @@ import { jsonList } from '../response/body-serializer.js'
 export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
   {
     path: '/v1/health/node/*',
+    allowsUnprintable: true,
     accepts: 'forwarded',
     GET: {
       summary: 'List the checks of a node',

@@ -32,6 +32,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/internal/ui/node/*',
+    allowsUnprintable: true,
     accepts: 'forwarded',
     GET: {
       summary: 'Show a node with services and checks',

@@ -52,12 +52,17 @@ export class Router {
   locate(target: string): Located {
     const known = this.#exactTargets.get(target)
     if (known !== undefined) return known
-    const path = readRequestPath(target)
+    const path = readRequestPath(target, this.#allowsUnprintable)
     if (path.kind !== 'ok') return { path, route: undefined }
     const route = this.#find(path.raw)
     if (route !== slashMissing) return { path, route }
     const search = path.search === '' ? '' : `?${path.search}`
     return { path: { kind: 'moved', to: `${path.raw}/${search}` }, route: undefined }
+  }
+
+  readonly #allowsUnprintable = (raw: string): boolean => {
+    const route = this.#find(raw)
+    return route !== slashMissing && route?.allowsUnprintable === true
   }
 
   /**

@@ -17,12 +17,12 @@ import {
   parseBody,
   partsOf,
   partsWithName,
-  pathSegment,
   request,
   scopePattern,
   type ArgumentParts,
   type TemplateQuery,
 } from './query.js'
+import { pathSegment } from '../../../lib/http/path-segment.js'
 
 const allNodes: DataRead = { resource: 'node' }
 const allServices: DataRead = { resource: 'service' }

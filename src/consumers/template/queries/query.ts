@@ -53,9 +53,6 @@ export function partsWithName(
   return partsOf(argument, pattern, form)
 }
 
-/** Encodes a name as one segment of a path. The agent would redirect the segments `.` and `..`. */
-export const pathSegment = (name: string): string => encodeURIComponent(name).replace(/^\.(?=\.?$)/, '%2E')
-
 const optionNames = ['ns', 'partition', 'peer', 'sameness-group']
 
 /** Returns the path and the reads of a request with the options, datacenter and `near` of an argument. */

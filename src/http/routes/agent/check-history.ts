@@ -4,6 +4,7 @@ import type { RequestRequirements } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { entryId } from '../../request/entry-id.js'
 
 const checkReadRequirement: RequestRequirements = {
   checkedByHandler: '`service:read` on the service of the check, or `node:read`',
@@ -13,6 +14,7 @@ const checkReadRequirement: RequestRequirements = {
 export const agentCheckHistoryRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/check/history/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     GET: {
       summary: 'Show the status history of a check',
@@ -24,7 +26,8 @@ export const agentCheckHistoryRoutes = (deps: RouteDeps): readonly Route[] => [
   },
 ]
 
-function history({ agent, settings }: RouteDeps, { rest: id, caller }: ApiRequest): ApiResponse {
+function history({ agent, settings }: RouteDeps, { rest, caller }: ApiRequest): ApiResponse {
+  const id = entryId(rest, agent.checks())
   const check = agent.checks().get(id)
   if (check === undefined)
     throw new MusterError('HTTP_NO_CHECK', `unknown check ID: ${id}`, {

@@ -10,6 +10,7 @@ import { rejectUnknownEntry } from '../../response/rejections.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
+import { entryId } from '../../request/entry-id.js'
 
 const report = object({ Status: string, Output: string })
 
@@ -29,6 +30,7 @@ const checkWriteRequirement: RequestRequirements = {
 export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
   ...statusVerbs.map(([word, status]): Route => ({
     path: `/v1/agent/check/${word}/*`,
+    allowsUnprintable: true,
     accepts: 'own-node',
     servesExternalNodes: true,
     PUT: {
@@ -42,6 +44,7 @@ export const agentCheckReportRoutes = (deps: RouteDeps): readonly Route[] => [
   })),
   {
     path: '/v1/agent/check/update/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     servesExternalNodes: true,
     PUT: {
@@ -68,8 +71,9 @@ async function reportStatus(
   status: CheckStatus,
   output: string,
 ): Promise<ApiResponse> {
-  const [{ agent, settings }, { rest: id, caller, consul, query }] = [deps, request]
+  const [{ agent, settings }, { rest, caller, consul, query }] = [deps, request]
   if (!isOwnNode(query.first('node'), settings())) return reportExternal(deps, request, status, output)
+  const id = entryId(rest, agent.checks())
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
   await agent.reportTtl(id, status, output, request.cause())

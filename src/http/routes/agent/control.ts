@@ -93,6 +93,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/agent/force-leave/*',
+    allowsUnprintable: true,
     accepts: 'local',
     PUT: {
       summary: 'Force a failed member to leave',

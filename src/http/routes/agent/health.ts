@@ -5,11 +5,13 @@ import { headerText, json, text, type ApiResponse } from '../../response/api-res
 import type { RouteDeps } from '../../deps.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
+import { entryId } from '../../request/entry-id.js'
 
 /** `/v1/agent/health/service/*`: the health of this agent's services as an HTTP status code, for load balancers. */
 export const agentHealthRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/agent/health/service/id/*',
+    allowsUnprintable: true,
     accepts: 'local',
     GET: {
       summary: 'Show the health of an instance as a status code',
@@ -47,7 +49,7 @@ const statusOf = (checks: readonly LocalCheck[]): Aggregated =>
 const reason = (reason: string): readonly string[] => ['X-Consul-Reason', headerText(reason)]
 
 function byId(deps: RouteDeps, request: ApiRequest): ApiResponse {
-  const id = request.rest
+  const id = entryId(request.rest, deps.agent.services())
   if (id === '') throw new MusterError('HTTP_MISSING', 'Bad request: Missing serviceID', { status: 500 })
   const service = deps.agent.services().get(id)
   if (service === undefined) {

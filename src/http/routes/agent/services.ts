@@ -27,6 +27,7 @@ import { checkWarnings, serviceWarnings, warningHeader } from '../../middleware/
 import { builtJson, type HttpReads } from '../../reads/reads.js'
 import type { ApiRequest, Route } from '../../route.js'
 import { agentCheckJson, agentServiceJson } from '../../serializers/agent-json.js'
+import { entryId } from '../../request/entry-id.js'
 
 const serviceWriteRequirement: RequestRequirements = { checkedByHandler: '`service:write` on the name of the service' }
 const serviceRegisterRequirement: RequestRequirements = {
@@ -62,6 +63,7 @@ const serviceReadRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     GET: {
       summary: 'Show a service of this agent',
@@ -91,6 +93,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/deregister/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     PUT: {
       summary: 'Deregister a service',
@@ -101,6 +104,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/agent/service/maintenance/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     PUT: {
       summary: 'Set maintenance mode for a service',
@@ -110,7 +114,7 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
       },
       requires: serviceWriteRequirement,
       filtersBy: 'nothing',
-      handler: request => setMaintenance(deps, request, serviceId(request)),
+      handler: request => setMaintenance(deps, request, serviceId(deps, request)),
     },
   },
 ]
@@ -140,6 +144,7 @@ const checkRoutes = (deps: RouteDeps): readonly Route[] => [
   },
   {
     path: '/v1/agent/check/deregister/*',
+    allowsUnprintable: true,
     accepts: 'own-node',
     PUT: {
       summary: 'Deregister a check',
@@ -228,7 +233,8 @@ async function service(
   { agent, settings, callers, revocations }: RouteDeps,
   request: ApiRequest,
 ): Promise<ApiResponse> {
-  const { rest: id, query } = request
+  const { rest, query } = request
+  const id = entryId(rest, agent.services())
   const hash = query.first('hash')
   const wait = readWait(query.first('wait'), settings())
   const requested = agent.services().get(id)
@@ -306,7 +312,8 @@ function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistra
   return { definition, replaceExistingChecks }
 }
 
-async function deregister({ agent }: RouteDeps, { rest: id, caller, consul, cause }: ApiRequest): Promise<ApiResponse> {
+async function deregister({ agent }: RouteDeps, { rest, caller, consul, cause }: ApiRequest): Promise<ApiResponse> {
+  const id = entryId(rest, agent.services())
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
   rejectUnknownEntry(consul, 'service', id, agent.services())
   const found = agent.services().get(id)
@@ -345,8 +352,9 @@ async function registerCheck({ agent, catalog, settings }: RouteDeps, request: A
 
 async function deregisterCheck(
   { agent, settings }: RouteDeps,
-  { rest: id, caller, consul, cause }: ApiRequest,
+  { rest, caller, consul, cause }: ApiRequest,
 ): Promise<ApiResponse> {
+  const id = entryId(rest, agent.checks())
   if (id === '') throw new MusterError('HTTP_MISSING', 'CheckID missing', { status: 500 })
   rejectUnknownEntry(consul, 'check', id, agent.checks())
   requireCheckWrite(caller, agent, settings().nodeName, id)
@@ -354,9 +362,9 @@ async function deregisterCheck(
   return empty()
 }
 
-function serviceId({ rest }: ApiRequest): string {
+function serviceId({ agent }: RouteDeps, { rest }: ApiRequest): string {
   if (rest === '') throw new MusterError('HTTP_MISSING', 'Missing service ID', { status: 400 })
-  return rest
+  return entryId(rest, agent.services())
 }
 
 async function setMaintenance(

@@ -13,6 +13,7 @@ import type { Cause } from '../../../model/changes.js'
 export const operatorMachineRoutes = (deps: RouteDeps): readonly Route[] => [
   {
     path: '/v1/operator/machine/*',
+    allowsUnprintable: true,
     accepts: 'forwarded',
     DELETE: {
       summary: 'Remove a machine and its tokens',
