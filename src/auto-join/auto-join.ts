@@ -6,7 +6,7 @@ import { shuffled } from '../lib/data/shuffled.js'
 import { MusterError, errorMessage } from '../lib/errors.js'
 import { DeduplicatingLog, type Logger } from '../lib/telemetry/index.js'
 import { SecretValues, type SecretMask } from '../lib/text/secret-values.js'
-import { withoutRequestSecrets } from '../lib/text/secret-words.js'
+import { withoutRequestSecrets } from '../lib/text/request-secrets.js'
 import { parseLookup, splitSecrets } from './parse.js'
 import type { AddressLookupContext } from './provider.js'
 

@@ -1,6 +1,8 @@
 import { tryParseJson } from '../lib/data/plain-data.js'
 import { lookupSecretWords } from '../lib/text/secret-words.js'
-import { urlPasswords, withoutUrlPasswords } from '../lib/text/url-passwords.js'
+import { requestSecrets } from '../lib/text/request-secrets.js'
+import { replaceSpans } from '../lib/text/spans.js'
+import { urlPasswords } from '../lib/text/url-passwords.js'
 import { execLookup } from './exec.js'
 import { execHint, invalid, type AddressLookup } from './provider.js'
 import { providers } from './providers/all.js'
@@ -84,6 +86,7 @@ export function splitSecrets(entry: string): { readonly masked: string; readonly
     : entry.replace(pairs, (all, key: string, value: string) =>
         secretName.test(unquoted(key) ?? key) ? hide(all.slice(0, -value.length), unquoted(value) ?? value) : all,
       )
-  for (const span of urlPasswords(masked)) secrets.push(masked.slice(...span))
-  return { masked: withoutUrlPasswords(masked, 'hidden'), secrets }
+  const spans = [...urlPasswords(masked), ...requestSecrets(masked)]
+  secrets.push(...spans.map(span => masked.slice(...span)).filter(secret => secret !== 'hidden'))
+  return { masked: replaceSpans(masked, spans, 'hidden'), secrets }
 }

@@ -4,7 +4,7 @@ import type { AclAuthorizer } from '../model/acl/access.js'
 import { isMaintenanceCheck } from '../model/catalog/health.js'
 import type { ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
 import { timeText, type FleetFacts } from './facts.js'
-import { withoutRequestSecrets } from '../lib/text/secret-words.js'
+import { withoutRequestSecrets } from '../lib/text/request-secrets.js'
 
 const instancesPerTurn = 2000
 const maxOutputLength = 200

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { report, validateText } from '../../src/config/index.js'
 import { withoutSecretValues } from '../../src/lib/syntax/secret-spans.js'
-import { withoutRequestSecrets } from '../../src/lib/text/secret-words.js'
+import { withoutRequestSecrets } from '../../src/lib/text/request-secrets.js'
 
 const leak = /Zq9|Kp4|Xw7|Jm2/
 

@@ -13,8 +13,9 @@ const secrets = {
   dns: '7hGf4dSa1zXc6vBn',
   password: 'Wj4!u8 Qe5$i0Ty7%',
   header: 'Kd93jfLs02mzPq71',
+  custom: 'Ub5nHc27oYx4Ee9r',
 }
-const { uuid, key, agent, dns, password, header } = secrets
+const { uuid, key, agent, dns, password, header, custom } = secrets
 const config = {
   encrypt: key,
   acl: { tokens: { dns, agent } },
@@ -22,7 +23,11 @@ const config = {
   service: {
     name: 'web',
     token: uuid,
-    check: { http: 'http://localhost/', header: { Authorization: [`Bearer ${header}`] }, interval: '10s' },
+    check: {
+      http: 'http://localhost/',
+      header: { 'X-Auth-Key': [custom], 'Authorization': [`Bearer ${header}`] },
+      interval: '10s',
+    },
   },
 }
 const files = [
@@ -48,7 +53,7 @@ EOF
 service {
   name = "web"
   token = "${uuid}"
-  check { http = "http://localhost/" header { Authorization = ["Bearer ${header}"] } interval = "10s" }
+  check { http = "http://localhost/" header { X-Auth-Key = ["${custom}"] Authorization = ["Bearer ${header}"] } interval = "10s" }
 }
 `,
   ],

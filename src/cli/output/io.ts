@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream'
 import { renderText } from './style.js'
 import { workingDirectory } from '../../lib/fs/paths.js'
-import { withoutJoinTokens } from '../../lib/text/secret-words.js'
+import { withoutJoinTokens } from '../../lib/text/request-secrets.js'
 import { platform } from '../../lib/platform/index.js'
 
 /**

@@ -1,16 +1,11 @@
 // Finds the secrets in the strings of a service. The result goes into git, so a doubtful value counts as a secret.
 import { secretShapes } from '../../lib/text/secret-shapes.js'
-import { lookupSecretWords } from '../../lib/text/secret-words.js'
+import { isSecretName, isSecretRequestHeader, secretName } from '../../lib/text/secret-words.js'
+import { merged, spansOf, type Span } from '../../lib/text/spans.js'
 import { urlPasswords } from '../../lib/text/url-passwords.js'
 import type { Path } from '../read/keys.js'
 
-export type SecretSpan = readonly [start: number, end: number]
-
-/** The end of the name of a parameter, a flag or a variable that holds a secret. */
-const secretName = String.raw`(?:(?:${lookupSecretWords})[\w-]{0,32}(?<!file|path|ttl)|(?<![a-z])(?:key|pass|pwd|auth|sig|signature|jwt))`
-const secretKey = new RegExp(`${secretName}$`, 'i')
 const secretFlag = new RegExp(`^-[\\w-]{0,64}${secretName}$`, 'i')
-const publicHeader = /^(?:accept(?:-\w+)?|cache-control|connection|content-type|host|user-agent|x-forwarded-\w+)$/i
 
 const quotedOr = (bare: string): string => String.raw`(?:"((?:\\.|[^"\\])+)"|'([^']+)'|(${bare}))`
 const word = quotedOr(String.raw`[^\s"']+`)
@@ -34,13 +29,6 @@ const commandPatterns = [
   String.raw`(?:mysql|mariadb|mongo).{0,512}?[ \0]-p[ \0]?`,
 ].map(source => new RegExp(source + quotedOr(String.raw`[^\s\0"']+`), 'dg'))
 
-const spansOf = (text: string, all: readonly RegExp[]): readonly SecretSpan[] =>
-  all.flatMap(pattern =>
-    [...text.matchAll(pattern)].flatMap(
-      ({ indices }) => indices?.slice(1).flatMap(span => (Array.isArray(span) ? [span] : [])) ?? [],
-    ),
-  )
-
 export interface StringContext {
   /** Relative to the service. */
   readonly path: Path
@@ -51,15 +39,15 @@ export interface StringContext {
 }
 
 /** Returns the spans in order, without overlaps. */
-export function findSecrets(text: string, { path, preceding, serviceId }: StringContext): readonly SecretSpan[] {
+export function findSecrets(text: string, { path, preceding, serviceId }: StringContext): readonly Span[] {
   if (text === '') return []
   const isInCheck = path[0] === 'checks' || path[0] === 'tags_from_checks'
   const [key = '', ...inner] = path.slice(isInCheck ? 2 : 0).map(String)
   const isWhole =
     key === 'token'
-    || (key === 'header' && !publicHeader.test(inner[0] ?? ''))
+    || (key === 'header' && isSecretRequestHeader(inner[0] ?? ''))
     || (key === 'args' && secretFlag.test(preceding.at(-1) ?? '') && !text.startsWith('--'))
-    || ((key === 'meta' || key === 'expect') && secretKey.test(inner.at(-1) ?? ''))
+    || ((key === 'meta' || key === 'expect') && isSecretName(inner.at(-1) ?? ''))
   if (isWhole) return [[0, text.length]]
   // The catalog publishes the other fields.
   if (!['http', 'header', 'body', 'args'].includes(key)) return urlPasswords(text)
@@ -67,29 +55,19 @@ export function findSecrets(text: string, { path, preceding, serviceId }: String
   return merged([
     ...urlPasswords(text),
     ...spansOf(text, patterns),
-    ...shapes.map(({ 0: found, index }): SecretSpan => [index, index + found.length]),
+    ...shapes.map(({ 0: found, index }): Span => [index, index + found.length]),
     ...(key === 'args' ? passwordArguments(text, preceding) : []),
   ])
 }
 
 /** An argument that is not a shell command has no quoting, so its secret reaches to its end. */
-function passwordArguments(text: string, preceding: readonly string[]): readonly SecretSpan[] {
+function passwordArguments(text: string, preceding: readonly string[]): readonly Span[] {
   const head = `${preceding.join('\0')}\0`
   const afterFlags = spansOf(head + text, commandPatterns)
     .filter(([start]) => start >= head.length)
-    .map(([start, end]): SecretSpan => [start - head.length, end - head.length])
+    .map(([start, end]): Span => [start - head.length, end - head.length])
   if (/^[-/](?:\w*c|command)$/i.test(preceding.at(-1) ?? '')) return afterFlags
   const valueStart = /^[\w-]+=/.exec(text)?.[0].length
   const assigned = valueStart === undefined ? [] : spansOf(text, patterns).filter(([start]) => start === valueStart)
   return [...afterFlags, ...assigned].map(([start]) => [start, text.length])
-}
-
-function merged(spans: readonly SecretSpan[]): readonly SecretSpan[] {
-  const result: [number, number][] = []
-  for (const [start, end] of spans.toSorted(([a], [b]) => a - b)) {
-    const last = result.at(-1)
-    if (last !== undefined && start <= last[1]) last[1] = Math.max(last[1], end)
-    else result.push([start, end])
-  }
-  return result
 }

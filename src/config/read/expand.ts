@@ -7,7 +7,8 @@ import type { FlagSpec } from '../../lib/process/flags.js'
 import { decodeLeniently } from '../../lib/text/decode-text.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
-import { secretWords, withoutRequestSecrets } from '../../lib/text/secret-words.js'
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
+import { isSecretName, isSecretRequestHeader, secretWords } from '../../lib/text/secret-words.js'
 import { quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { nodeAt, valueAt, type Path } from './keys.js'
 import { sizeLimit } from './syntax/index.js'
@@ -67,13 +68,13 @@ export const withoutReferences = (text: string): string => text.replace(referenc
 export function expand(value: Fields, expansion: Expansion): ExpandedConfig {
   const findings: KeyDiagnostic[] = []
   const context: Context = { ...expansion, files: new Map(), size: 0 }
-  const visit = (item: unknown, path: Path): unknown => {
-    if (Array.isArray(item)) return item.map((element, i) => visit(element, [...path, i]))
+  const visit = (item: unknown, path: Path, previous?: unknown): unknown => {
+    if (Array.isArray(item)) return item.map((element, i) => visit(element, [...path, i], item[i - 1]))
     if (isObject(item))
       return Object.fromEntries(Object.entries(item).map(([key, member]) => [key, visit(member, [...path, key])]))
     if (typeof item !== 'string' || !item.includes('$')) return item
     try {
-      return expandText(item, path, context)
+      return expandText(item, path, context, previous)
     } catch (error) {
       if (!(error instanceof MusterError)) throw error
       const { code, message, hint } = error
@@ -90,18 +91,12 @@ interface Context extends Expansion {
   size: number
 }
 
-function expandText(text: string, path: Path, context: Context): unknown {
+/** @param previous the element before `text`, if that is in a list */
+function expandText(text: string, path: Path, context: Context, previous: unknown): unknown {
   const node = nodeAt(path)
   const isText = node?.kind !== 'scalar' || node.types.join() === 'string'
-  const isSecret =
-    isText
-    && secretKey.test(
-      path
-        .filter(step => typeof step === 'string')
-        .slice(-2)
-        .join('.'),
-    )
-  const publicOffsets = offsetsOutsideSecrets(text)
+  const isSecret = isText && holdsSecret(path)
+  const publicOffsets = offsetsOutsideSecrets(text, previous === '-H' || previous === '--header' ? '-H ' : '')
   const expanded = text.replace(references, (_all, inside: string | undefined, close: string, offset: number) => {
     if (inside === undefined) return '$'
     const found = resolve(close === '' ? '' : inside, context)
@@ -113,9 +108,17 @@ function expandText(text: string, path: Path, context: Context): unknown {
   return node !== undefined && oneReference.test(text) ? converted(expanded, node) : expanded
 }
 
+function holdsSecret(path: Path): boolean {
+  const keys = path.filter(step => typeof step === 'string').slice(-2)
+  const [parent, name = ''] = keys
+  if (parent === 'header' && isSecretRequestHeader(name)) return true
+  if ((parent === 'headers' || parent === 'response_headers') && isSecretName(name)) return true
+  return secretKey.test(keys.join('.'))
+}
+
 /** The offsets of the references that are not in the password or a secret parameter of a URL, or in a secret header. */
-function offsetsOutsideSecrets(text: string): ReadonlySet<number> {
-  const marked = text.replace(references, (_all, _inside, _close, offset: number) => `\${${offset}}`)
+function offsetsOutsideSecrets(text: string, flag: string): ReadonlySet<number> {
+  const marked = flag + text.replace(references, (_all, _inside, _close, offset: number) => `\${${offset}}`)
   return new Set(Array.from(withoutRequestSecrets(marked).matchAll(/\$\{(\d+)\}/g), ([, offset]) => Number(offset)))
 }
 

@@ -1,4 +1,4 @@
-import { withoutRequestSecrets } from '../../lib/text/secret-words.js'
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { LineMap } from '../../lib/syntax/line-map.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { referenceCodes } from './expand.js'
@@ -34,6 +34,8 @@ export function maskDiagnostics(
       return secretsIn(text.slice(Math.max(offset - searchRadius, 0), offset + searchRadius), {
         uuids: code === 'syntax',
         values: code === 'syntax' || /\bvalue$/i.test(key ?? ''),
+        // A header's value may contain a word such as "check", which other diagnostics must still show.
+        headers: code === 'syntax' || /\bheaders?\b/i.test(key ?? ''),
       })
     })
     const secrets = [...written, ...forms]

@@ -3,9 +3,9 @@
 import { lookupSecretWords, secretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
 import { secretShapes } from '../text/secret-shapes.js'
-
-/** Start and end offset of a secret. */
-type Span = readonly [number, number]
+import { requestSecrets } from '../text/request-secrets.js'
+import type { Span } from '../text/spans.js'
+import { headerSpans } from './header-spans.js'
 
 /** Unanchored regular expression source for `word` with one character inserted, removed, replaced or swapped. */
 const misspelled = (word: string): string =>
@@ -122,7 +122,8 @@ function matchAt(source: string, pattern: RegExp, at: number): RegExpExecArray |
   return pattern.exec(source)
 }
 
-function secretSpans(source: string, keys = secretKeys): readonly Span[] {
+function secretSpans(source: string, { values = false, headers = true }): readonly Span[] {
+  const keys = values ? secretAndValueKeys : secretKeys
   const spans: Span[] = []
   // Each kind of terminator is searched for once per stretch of text, which keeps the scan linear.
   const lastEnds = new Map<string, number>()
@@ -145,7 +146,13 @@ function secretSpans(source: string, keys = secretKeys): readonly Span[] {
     spans.push([kind === 'bare' || kind === '<' ? start : start + 1, end])
   }
   for (const { indices } of source.matchAll(embedded)) if (indices?.[1] !== undefined) spans.push(indices[1])
-  return [...spans, ...lookupSpans(source), ...urlPasswords(source)]
+  return [
+    ...spans,
+    ...lookupSpans(source),
+    ...urlPasswords(source),
+    ...requestSecrets(source),
+    ...(headers ? headerSpans(source) : []),
+  ]
 }
 
 /** Also matches the values of declared keys, with or without a separator. */
@@ -153,13 +160,13 @@ const secretAndValueKeys = [...secretKeys, /\bvalue["']?\s*(?:[:=]\s*)?/gi]
 
 /**
  * Returns the secrets in a piece of a configuration file. With `uuids`, every UUID and encryption key counts as one,
- * and with `values` whatever follows the key `value`.
+ * with `values` whatever follows the key `value`, and with `headers` also the headers that have an ordinary name.
  */
 export const secretsIn = (
   source: string,
-  { uuids, values = false }: { readonly uuids: boolean; readonly values?: boolean },
+  { uuids, values, headers }: Readonly<Record<'uuids' | 'values' | 'headers', boolean>>,
 ): readonly string[] => [
-  ...secretSpans(source, values ? secretAndValueKeys : secretKeys).map(span => source.slice(...span)),
+  ...secretSpans(source, { values, headers }).map(span => source.slice(...span)),
   ...(uuids ? (source.match(secretShapes) ?? []) : []),
 ]
 
@@ -176,9 +183,7 @@ const stars = (secret: string): string =>
  */
 export function withoutSecretValues(source: string, { values = false } = {}): string {
   let masked = ''
-  for (const [start, end] of secretSpans(source, values ? secretAndValueKeys : secretKeys).toSorted(
-    ([a], [b]) => a - b,
-  )) {
+  for (const [start, end] of secretSpans(source, { values }).toSorted(([a], [b]) => a - b)) {
     if (start > masked.length) masked += source.slice(masked.length, start)
     masked += stars(source.slice(masked.length, end))
   }

@@ -1,6 +1,7 @@
 import { errorCode } from '../errors.js'
 import { noSecrets, type SecretMask } from '../text/secret-values.js'
-import { secretWords, withoutRequestSecrets } from '../text/secret-words.js'
+import { withoutRequestSecrets } from '../text/request-secrets.js'
+import { secretWords } from '../text/secret-words.js'
 
 /** Replaces secrets in the log. */
 const hidden = '<hidden>'

@@ -1,7 +1,7 @@
 import { evictOldest } from '../data/evict-oldest.js'
 import { isObject } from '../data/plain-data.js'
 import { base64Forms, textForms } from './secret-forms.js'
-import { withoutJoinTokens } from './secret-words.js'
+import { withoutJoinTokens } from './request-secrets.js'
 
 const hidden = '<hidden>'
 /** A shorter secret is masked only where it is a whole value, since it occurs by chance in any text. */

@@ -1,4 +1,4 @@
-import { withoutUrlPasswords } from './url-passwords.js'
+// The names that mark a value as a secret. docs/reference/masking.md states the same rule for users.
 
 /** Regular expression source for the names of keys and fields that hold secrets. Match it case-insensitively. */
 export const secretWords = 'token|secret|passw|encrypt|credential|authorization|cookie|private.?key|api.?key'
@@ -6,27 +6,16 @@ export const secretWords = 'token|secret|passw|encrypt|credential|authorization|
 /** The same for the keys and arguments of an auto-join entry. */
 export const lookupSecretWords = `${secretWords}|access.?key`
 
-const hidden = '<hidden>'
+/**
+ * The same for the end of a name that another program defines, such as a URL parameter or a header. It does not apply
+ * to muster's config keys and log fields, where `key` names a KV key.
+ */
+export const secretName = String.raw`(?:(?:${lookupSecretWords})[\w-]{0,32}(?<!file|path|ttl)|(?<![a-z])(?:key|pass|pwd|auth|sig|signature|jwt))`
 
-/** A slash in a URL path, also when the path is itself a query parameter. */
-const slash = '(?:/|%2f)+'
+const endsInSecretName = new RegExp(`${secretName}$`, 'i')
+const publicHeader = /^(?:accept(?:-\w+)?|cache-control|connection|content-type|host|user-agent|x-forwarded-\w+)$/i
 
-/** Routes whose last path segment is a token's secret, or an accessor that callers confuse with one. */
-const tokenPath = new RegExp(
-  `(v1${slash}acl${slash}(?:clone|destroy|info|update|token|join-token|rules${slash}translate)${slash})(?!self\\b|<hidden>)[^\\s"'?&]+`,
-  'gi',
-)
-/** An auto-join entry that was sent to the join route, which rejects it. */
-const joinPath = new RegExp(`(v1${slash}agent${slash}join${slash}[^\\s"?=]{0,64}?(?:=|%3d)).+`, 'is')
-const parameter = new RegExp(`([?&;][\\w-]{0,32}(?:${secretWords})(?:ord|d|s|_?id)?=)[^&\\s"']+`, 'gi')
-const header = /(\b(?:x-consul-token|authorization)["']?\s*[:=]\s*["']?(?:(?:bearer|basic)\s+)?)[^\s"',}]+/gi
-const joinToken = /(muster\d+_(?:server|client)_)[\w-]+/g
+export const isSecretName = (name: string): boolean => endsInSecretName.test(name)
 
-export const withoutJoinTokens = (message: string): string => message.replace(joinToken, `$1${hidden}`)
-
-/** Replaces join tokens, and the secrets in URLs (path, query, password) and HTTP headers, that a message quotes. */
-export const withoutRequestSecrets = (message: string): string =>
-  [tokenPath, joinPath, parameter, header, joinToken].reduce(
-    (text, pattern) => text.replace(pattern, `$1${hidden}`),
-    withoutUrlPasswords(message, hidden),
-  )
+/** A header that a check or a watch sends is a secret unless it is known to be public. */
+export const isSecretRequestHeader = (name: string): boolean => isSecretName(name) || !publicHeader.test(name)

@@ -1,3 +1,5 @@
+import { replaceSpans, type Span } from './spans.js'
+
 /** A scheme's end, a user, a colon, and the rest of the URL up to a blank or its closing quote. */
 const candidate = /(:\/\/[^\s/:["]*:)([^\s/@]*(?:[^\s"'\\]+|\\\S?|'(?=[^\s,}\]]))*)/g
 /** A port, or a reference that may yield one, before a path. */
@@ -7,7 +9,7 @@ const port = /^(?:\d{2,5}|\$\{[^}]*\})[/?#]/
  * Returns the start and end of each URL password in a text. A password may contain `@` and `/`, so it reaches to the
  * last `@` of its URL, even if that hides the host. Only `host:port/a@b` is taken for a path.
  */
-export function urlPasswords(text: string): readonly (readonly [start: number, end: number])[] {
+export function urlPasswords(text: string): readonly Span[] {
   const spans: [number, number][] = []
   candidate.lastIndex = 0
   for (let match = candidate.exec(text); match !== null; match = candidate.exec(text)) {
@@ -21,8 +23,5 @@ export function urlPasswords(text: string): readonly (readonly [start: number, e
   return spans
 }
 
-export function withoutUrlPasswords(text: string, replacement: string): string {
-  let [masked, at] = ['', 0]
-  for (const [start, end] of urlPasswords(text)) [masked, at] = [masked + text.slice(at, start) + replacement, end]
-  return masked + text.slice(at)
-}
+export const withoutUrlPasswords = (text: string, replacement: string): string =>
+  replaceSpans(text, urlPasswords(text), replacement)

@@ -1,7 +1,7 @@
 import { isObject, sameData, tryParseJson } from '../../../lib/data/plain-data.js'
 import { compileRegex, type Regex } from '../../../lib/text/regex.js'
 import { noSecrets, type SecretMask } from '../../../lib/text/secret-values.js'
-import { secretWords } from '../../../lib/text/secret-words.js'
+import { isSecretName, secretWords } from '../../../lib/text/secret-words.js'
 import { formatDuration, milliseconds } from '../../../lib/time/duration.js'
 import type { Expectations } from '../../schema/index.js'
 
@@ -60,7 +60,7 @@ function headerMismatch(expect: Expectations, { headers }: ReceivedResponse, sec
     const regex = regexOf(expect, pattern)
     const lengthPerValue = searchLength(regex) / values.length
     if (values.some(value => value === pattern || regex.test(value.slice(0, lengthPerValue)))) continue
-    return new RegExp(secretWords, 'i').test(name)
+    return isSecretName(name) || new RegExp(secretWords, 'i').test(name)
       ? `expected header ${name} to match, found another value`
       : `expected header ${name} to match ${quoted(pattern, secrets)}, found ${quoted(values.join(', '), secrets)}`
   }
