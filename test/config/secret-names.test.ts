@@ -64,8 +64,13 @@ void t.test('all outputs mask the same URL parameters', async t => {
 void t.test('all outputs mask every request header that is not public', async t => {
   const publicNames = ['Accept', 'Host', 'content-type', 'X-Forwarded-For']
   for (const name of [...secretNames, 'X-Auth-Key', 'X-Custom', 'Session', 'X-Forwarded-Key', ...publicNames]) {
-    const outputs = await outputsOf({ http: 'http://a/', header: { First: ['a]}, "'], [name]: ['b', value] } })
+    const { environment, ...outputs } = await outputsOf({
+      http: 'http://a/',
+      header: { First: ['a]}, "'], [name]: ['b', value] },
+    })
     t.strictSame(wrongOutputs(outputs, !publicNames.includes(name)), [], name)
+    const isOrdinary = ['X-Custom', 'Session', ...publicNames].includes(name)
+    t.equal(environment === value, isOrdinary, `a variable in ${name} is masked elsewhere only for a secret name`)
   }
 })
 

@@ -8,7 +8,7 @@ import { decodeLeniently } from '../../lib/text/decode-text.js'
 import { parseBool } from '../../lib/text/parse-bool.js'
 import type { SecretValues } from '../../lib/text/secret-values.js'
 import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
-import { isSecretName, isSecretRequestHeader, secretWords } from '../../lib/text/secret-words.js'
+import { isSecretName, secretWords } from '../../lib/text/secret-words.js'
 import { quote, type KeyDiagnostic } from './key-diagnostic.js'
 import { nodeAt, valueAt, type Path } from './keys.js'
 import { sizeLimit } from './syntax/index.js'
@@ -110,10 +110,9 @@ function expandText(text: string, path: Path, context: Context, previous: unknow
 
 function holdsSecret(path: Path): boolean {
   const keys = path.filter(step => typeof step === 'string').slice(-2)
-  const [parent, name = ''] = keys
-  if (parent === 'header' && isSecretRequestHeader(name)) return true
-  if ((parent === 'headers' || parent === 'response_headers') && isSecretName(name)) return true
-  return secretKey.test(keys.join('.'))
+  const [parent = '', name = ''] = keys
+  const isHeader = ['header', 'headers', 'response_headers'].includes(parent)
+  return (isHeader && isSecretName(name)) || secretKey.test(keys.join('.'))
 }
 
 /** The offsets of the references that are not in the password or a secret parameter of a URL, or in a secret header. */
