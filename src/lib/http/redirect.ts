@@ -1,4 +1,5 @@
 import { errorCode } from '../errors.js'
+import { isSecretName, lookupSecretWords } from '../text/secret-words.js'
 import { urlPasswords } from '../text/url-passwords.js'
 import { isSameOrigin, readHttpUrl, type HttpUrl } from './http-url.js'
 
@@ -13,13 +14,8 @@ export interface Hop {
 /** The same limit as in Go's client. */
 export const maxRedirects = 10
 
-/**
- * Headers that must not be sent to another origin. This also applies to any header whose name suggests a secret, such
- * as `X-Consul-Token`.
- */
-const confidential = new Set(['authorization', 'cookie', 'cookie2', 'www-authenticate', 'proxy-authorization'])
-const secretHeaderPattern =
-  /auth|cookie|credential|jwt|pass(?:word|wd|phrase)|secret|session|signature|token|api-?key|access-?key/
+/** Besides those with a secret name, these headers are not sent to another origin, since they belong to a login. */
+const loginHeader = new RegExp(`${lookupSecretWords}|auth|jwt|passphrase|session|signature`)
 
 /** Headers that are dropped along with the body. */
 const describesBody = new Set([
@@ -58,7 +54,7 @@ export function afterRedirect(hop: Hop, status: number, location: string | undef
   return { url, method: repeat || hop.method === 'HEAD' ? hop.method : 'GET', headers, body: repeat ? hop.body : '' }
 }
 
-const isConfidential = (name: string): boolean => confidential.has(name) || secretHeaderPattern.test(name)
+const isConfidential = (name: string): boolean => isSecretName(name) || loginHeader.test(name)
 
 /** Parses an http or https URL, relative to `base` if given. Throws a user-facing error if it is invalid. */
 export function target(text: string, base?: HttpUrl): HttpUrl {

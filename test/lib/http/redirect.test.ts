@@ -7,6 +7,8 @@ const secrets = {
   'proxy-authorization': 'c',
   'x-consul-token': 'd',
   'x-api-key': 'e',
+  'subscription-key': 'g',
+  'x-sig': 'h',
 }
 const headers = { ...secrets, 'x-kept': 'f', 'host': 'named', 'content-type': 'text/x', 'content-length': '4' }
 const post: Hop = { url: target('http://me:pw@a.test:9102/old'), method: 'POST', headers, body: 'data' }
