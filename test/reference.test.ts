@@ -84,8 +84,8 @@ t.test('the HTTP reference lists exactly the query parameters that the code read
       [...rows.matchAll(/^\| `([^`]+)`/gm)].map(([, name]) => name),
     ),
   )
-  // `dc` and `node`, which forward a request, are described in prose instead of a table.
-  t.strictSame([...new Set([...listed, 'dc', 'node'])].sort(), [...new Set(read)].sort())
+  // `dc`, `datacenter` and `node`, which forward a request, are described in prose instead of a table.
+  t.strictSame([...new Set([...listed, 'dc', 'datacenter', 'node'])].sort(), [...new Set(read)].sort())
 })
 
 /** Endpoints without an example: they stop the agent, stream, take seconds, need other servers or return too much. */

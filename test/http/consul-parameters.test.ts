@@ -111,10 +111,10 @@ void t.test('each query parameter that Consul documents is supported, known to b
   for (const [route, names] of Object.entries(documented)) {
     const [method = '', path = ''] = route.split(' ')
     t.ok(table.has(route), route)
-    for (const name of names.split(' ')) {
+    for (const name of names.replace(/\bdc\b/, 'dc datacenter').split(' ')) {
       if (table.get(route)?.parameters?.[name] !== undefined || hasNoEffect(route, name)) continue
       const expected =
-        name === 'dc'
+        name === 'dc' || name === 'datacenter'
           ? { status: 500, body: 'No path to datacenter' }
           : { status: 400, body: `Invalid query parameter: "${name}"` }
       t.match(await call(method, `${path.replace('*', 'web')}?${name}=other`), expected, `${route}?${name}`)

@@ -7,6 +7,8 @@ import { systemClock } from '../../src/lib/async/clock.js'
 import { milliseconds, seconds } from '../../src/lib/time/duration.js'
 import type { Settings } from '../../src/config/index.js'
 import type { Forwarding } from '../../src/http/index.js'
+import { forwardedTarget } from '../../src/http/middleware/forwarding.js'
+import { RequestQuery } from '../../src/http/request/query.js'
 import { testRpcServer } from '../support/rpc-server.js'
 import { until } from '../support/until.js'
 import { sendRequest } from './support/send-request.js'
@@ -226,6 +228,49 @@ void t.test('a request with ?dc is served by that datacenter', async t => {
   }
   t.ok(away.catalog.nodes.find('m8'), 'registered in the Datacenter of the body')
   t.equal(here.catalog.nodes.find('m8'), undefined)
+})
+
+void t.test('?datacenter selects the datacenter, and takes precedence over ?dc', async t => {
+  const away = await server(t, { datacenter: 'dc2', nodeName: 'm1' })
+  const rpc = calls(t)
+  const here = await server(t, {}, { forward: { datacenter: () => to(rpc, away.address) } })
+  const client = await serve(
+    t,
+    { ...clientSettings, consulVersion: '1.21' },
+    { forward: { servers: to(rpc, here.address) } },
+  )
+  for (const agent of [here, client])
+    for (const [search, expected, other] of [
+      ['datacenter=dc2', away, here],
+      ['dc=dc1&datacenter=dc2', away, here],
+      ['dc=dc2&datacenter=dc1', here, away],
+      ['datacenter=&dc=dc2', away, here],
+      ['datacenter=dc2&datacenter=dc1', away, here],
+      ['datacenter=', here, away],
+    ] as const) {
+      await expected.put('/v1/kv/a', 'expected')
+      await other.put('/v1/kv/a', 'other')
+      t.equal((await agent.get(`/v1/kv/a?raw&${search}`)).body, 'expected', search)
+      await agent.get(`/v1/kv/a?${search}`, { method: 'DELETE' })
+      t.notOk(expected.catalog.kv.get('a'), search)
+      t.ok(other.catalog.kv.get('a'), search)
+    }
+})
+
+void t.test('a forwarded target names its datacenter only as ?dc, and resolves ?near=_agent', t => {
+  for (const [search, expected, home] of [
+    ['dc=dc2&stale', 'dc=dc2&stale'],
+    ['datacenter=dc2&filter=a+b?', 'filter=a+b?&dc=dc2'],
+    ['dc=dc3&%64atacenter=dc2', 'dc=dc2'],
+    ['datacenter=a%26recurse', 'dc=a%26recurse'],
+    ['datacenter=dc2&%64c=dc2', 'dc=primary', 'primary'],
+    ['stale', 'stale', 'primary'],
+    ['near=%5Fagent', 'near=n1'],
+  ] as const) {
+    const request = { url: `/a?${search}`, query: new RequestQuery(search) }
+    t.equal(forwardedTarget(request, settingsWith(), false, home), `/a?${expected}`)
+  }
+  t.end()
 })
 
 void t.test('translate_wan_addrs returns WAN addresses for entries of other datacenters', async t => {

@@ -56,6 +56,7 @@ const isForwarded = [
   '/v1/health/state/any',
   '/v1/health/service/',
   '/v1/health/service/web?dc=dc9',
+  '/v1/health/service/web?datacenter=dc9',
 ]
 
 const plus = (path: string, parameter: string): string => `${path}${path.includes('?') ? '&' : '?'}${parameter}`

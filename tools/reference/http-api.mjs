@@ -72,7 +72,7 @@ or a key. Request and response bodies are JSON unless noted, with field names su
 Send an ACL token in the \`X-Consul-Token\` header or as \`Authorization: Bearer\`. Permissions use the same notation as the CLI: \`service:read\` is the permission to
 read services, granted by [ACL rules](../acls.md). List endpoints omit entries that the token cannot read, and then set \`X-Consul-Results-Filtered-By-ACLs\`. A request without a token never gets that header. It gets \`X-Muster-Results-May-Be-Filtered\` whenever its rules do not cover every possible entry. Some endpoints under \`/v1/agent\` also accept the agent's [local credential](../operations.md#operate-an-agent-without-a-token) in \`X-Muster-Local-Credential\`.
 
-Endpoints that accept \`dc\` are served by the servers of that datacenter. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
+Endpoints that accept \`dc\` are served by the servers of that datacenter. They also accept the long form \`datacenter\`, which takes precedence. Endpoints that accept \`node\` apply to one agent and are forwarded to that node's agent.
 All other endpoints apply to the agent that receives the request.`,
     parameterTable(common),
     `With \`settled\`, a request never sees the catalog without the receiving agent's own services. It waits up to 5 seconds for a starting agent, and otherwise

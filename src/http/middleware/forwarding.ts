@@ -11,7 +11,7 @@ import { sameName } from '../../lib/text/same-name.js'
 import type { Settings } from '../../config/index.js'
 import type { DecisionVerifier, NodeAgent } from '../../cluster/index.js'
 import type { ProxyOptions, RequestRoute, RpcPort } from '../../cluster/rpc/index.js'
-import type { RequestQuery } from '../request/query.js'
+import { withoutParameters, withParameter, type RequestQuery } from '../request/query.js'
 import type { ApiRequest, Endpoint } from '../route.js'
 import { consulVersionName, consulVersions, type ConsulVersion } from '../../consul-version.js'
 
@@ -86,6 +86,9 @@ export interface ForwardingInput {
   readonly bodyDatacenter: string
 }
 
+/** Returns the datacenter that the query names, or ''. As in Consul, the long form takes precedence. */
+export const requestedDatacenter = (query: RequestQuery): string => query.first('datacenter') || query.first('dc')
+
 const noServers = (): MusterError => new MusterError('CLUSTER_NO_SERVERS', 'No known Consul servers', { status: 500 })
 
 /**
@@ -104,7 +107,7 @@ export function destination(
     if (isForwarded) throw noServers()
     return { upstreams: forwarding.servers, unreachable: noServers }
   }
-  return inDatacenter(query.first('dc') === '' ? bodyDatacenter : query.first('dc'), forwarding, settings)
+  return inDatacenter(requestedDatacenter(query) || bodyDatacenter, forwarding, settings)
 }
 
 /** Returns the servers of the request's home datacenter regardless of `?dc=`, or undefined if that is the local one. */
@@ -165,19 +168,17 @@ export const fromParameter = 'muster-from'
  * @param home the datacenter that must handle the request, overriding `?dc=`
  */
 export function forwardedTarget(
-  target: string,
+  { url, query }: Pick<ApiRequest, 'url' | 'query'>,
   { nodeName, datacenter, translateWanAddrs }: Settings,
   isForwarded: boolean,
   home?: string,
 ): string {
-  const withHome =
-    home === undefined ? target : target.replace(/([?&]dc=)[^&]*/g, (_match, before: string) => before + home)
-  const named = withHome.includes('near=_agent')
-    ? withHome.replace(/([?&]near=)_agent(?=&|$)/g, (_match, before: string) => before + encodeURIComponent(nodeName))
-    : withHome
-  return translateWanAddrs && !isForwarded
-    ? `${named}${named.includes('?') ? '&' : '?'}${fromParameter}=${encodeURIComponent(datacenter)}`
-    : named
+  let target = url
+  // Agents up to 0.5.0 read only `dc`.
+  if (query.has('datacenter') || (home !== undefined && query.has('dc')))
+    target = withParameter(withoutParameters(target, ['datacenter', 'dc']), 'dc', home ?? requestedDatacenter(query))
+  if (query.first('near') === '_agent') target = withParameter(withoutParameters(target, ['near']), 'near', nodeName)
+  return translateWanAddrs && !isForwarded ? withParameter(target, fromParameter, datacenter) : target
 }
 
 /** The error for a request that is not allowed on the cluster port where it arrived. */

@@ -47,3 +47,15 @@ export class RequestQuery {
     return value
   }
 }
+
+/** Appends a parameter to a request target. */
+export const withParameter = (target: string, name: string, value: string): string =>
+  `${target}${target.includes('?') ? '&' : '?'}${name}=${encodeURIComponent(value)}`
+
+/** Removes parameters from a request target, however their names are encoded. The others keep their encoding. */
+export function withoutParameters(target: string, names: readonly string[]): string {
+  const [path = '', ...search] = target.split('?')
+  const pairs = search.join('?').split('&')
+  const others = pairs.filter(pair => !names.some(name => new RequestQuery(pair).has(name))).join('&')
+  return others === '' ? path : `${path}?${others}`
+}

@@ -323,7 +323,7 @@ export class Endpoints {
     const own = isFirstHop ? this.#callers.defaultToken : ''
     const token = own !== '' && secretOf(query, exchange.header) === '' ? own : ''
     const options = {
-      target: forwardedTarget(url, settings, !isFirstHop, home),
+      target: forwardedTarget(parsed, settings, !isFirstHop, home),
       mayDefer: upstreams === this.#deps.forwarding.servers && exchange.method === 'GET' && !isEssential(parsed.path),
       requestHeaders: [
         ...(isFirstHop

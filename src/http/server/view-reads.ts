@@ -9,7 +9,7 @@ import { HttpReads, type ReadsDeps } from '../reads/reads.js'
 import type { ApiRequest, RouteHandler, Route } from '../route.js'
 import { catalogReads } from '../routes/catalog.js'
 import { healthRoutes } from '../routes/health.js'
-import type { LocalViews } from '../middleware/forwarding.js'
+import { requestedDatacenter, type LocalViews } from '../middleware/forwarding.js'
 import { isBlockingQuery } from '../../cluster/rpc/index.js'
 
 /**
@@ -113,7 +113,7 @@ export class ViewReads {
     const { datacenter } = this.#deps.settings()
     if (view === undefined || view.except.some(name => query.has(name))) return undefined
     if (route?.path.endsWith('*') === true && rest === '') return undefined
-    if (query.first('dc') !== '' && !sameName(query.first('dc'), datacenter)) return undefined
+    if (!sameName(requestedDatacenter(query) || datacenter, datacenter)) return undefined
     return this.#canUseView(request) ? { kind: view.kind, name: rest } : undefined
   }
 

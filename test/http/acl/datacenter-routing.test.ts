@@ -76,7 +76,7 @@ void t.test('a secondary datacenter forwards global ACL writes to the primary, a
     const [method = '', path = '', body = ''] = request.split(' ')
     t.equal(await send(request), `dc1 was asked: ${method} /v1/acl/${path} ${body}`.trimEnd())
   }
-  t.equal(await send('DELETE policy/x?dc=dc2&a=b'), 'dc1 was asked: DELETE /v1/acl/policy/x?dc=dc1&a=b')
+  t.equal(await send('DELETE policy/x?dc=dc2&a=b'), 'dc1 was asked: DELETE /v1/acl/policy/x?a=b&dc=dc1')
   const here: readonly (readonly [string, RegExp])[] = [
     ['GET policies', /"ops"/],
     ['GET tokens', new RegExp(global)],
