@@ -142,3 +142,29 @@ void t.test('the API accepts empty ?peer and ?sg, ?ns=default on tokens and ?par
   ])
     await ok('GET', path)
 })
+
+void t.test(
+  'a namespace or partition is rejected on the routes where Consul reads it without documenting it',
+  async t => {
+    const { get } = await serveAcl(t)
+    const headerNames = { ns: 'X-Consul-Namespace', partition: 'X-Consul-Partition' }
+    for (const [method, path, names] of [
+      ['GET', '/v1/internal/ui/nodes', ['ns', 'partition']],
+      ['GET', '/v1/internal/ui/node/a', ['ns', 'partition']],
+      ['GET', '/v1/internal/ui/services', ['ns', 'partition']],
+      ['GET', '/v1/operator/usage', ['ns', 'partition']],
+      ['PUT', '/v1/coordinate/update', ['ns']],
+      ['POST', '/v1/operator/raft/transfer-leader', ['partition']],
+      ['DELETE', '/v1/acl/policy/a', ['partition']],
+    ] as const)
+      for (const name of names) {
+        const send = (parameter: string, header: string) =>
+          get(`${path}?${name}=${parameter}`, { method, headers: { [headerNames[name]]: header } })
+        for (const accepted of ['', 'default']) {
+          t.match(await send('other', accepted), { status: 400, body: `Invalid query parameter: "${name}"` }, path)
+          t.match(await send(accepted, 'other'), { status: 400, body: `Invalid header: "${headerNames[name]}"` }, path)
+          t.notMatch((await send(accepted, accepted)).body, 'Enterprise', path)
+        }
+      }
+  },
+)

@@ -4,7 +4,8 @@ import type { RequestQuery } from '../request/query.js'
 const entries = 'kv|session|txn|catalog|health|agent/(?:services?|checks?|health)'
 const aclObjects =
   'acl/(?:tokens?(?!/self)|polic(?:y|ies)|roles?|auth-methods?|binding-rules?|templated-polic(?:y|ies)|login)'
-const members = 'coordinate|agent/(?:members|force-leave|join)'
+const members = 'coordinate|agent/(?:members|force-leave|join)|operator/raft/transfer-leader'
+const summaries = 'internal/ui/(?:nodes?|services)|operator/usage'
 
 const under = (...areas: readonly string[]): RegExp => new RegExp(`^/v1/(?:${areas.join('|')})(?:/|$)`)
 
@@ -18,14 +19,14 @@ const kinds = [
     parameter: 'ns',
     header: 'x-consul-namespace',
     displayName: 'X-Consul-Namespace',
-    paths: under(entries, aclObjects),
+    paths: under(entries, aclObjects, summaries, 'coordinate/update'),
   },
   {
     name: 'Partitions',
     parameter: 'partition',
     header: 'x-consul-partition',
     displayName: 'X-Consul-Partition',
-    paths: under(entries, aclObjects, members),
+    paths: under(entries, aclObjects, summaries, members),
   },
 ] as const
 
@@ -39,15 +40,17 @@ export const tenancyHeaders: ReadonlySet<string> = new Set(kinds.map(({ header }
  */
 export function rejectTenancy(path: string, query: RequestQuery, header: (name: string) => string | undefined): void {
   for (const kind of kinds) {
-    const inHeader = (header(kind.header) ?? '') !== ''
-    const name = inHeader ? header(kind.header) : query.first(kind.parameter)
-    if (name === '' || !(name === 'default' ? entryPaths : kind.paths).test(path)) continue
+    const inHeader = isRejected(header(kind.header) ?? '', path, kind.paths)
+    if (!inHeader && !isRejected(query.first(kind.parameter), path, kind.paths)) continue
     const where = inHeader ? `header: "${kind.displayName}"` : `query parameter: "${kind.parameter}"`
     throw new MusterError('HTTP_TENANCY', `Invalid ${where} - ${kind.name} are a Consul Enterprise feature`, {
       status: 400,
     })
   }
 }
+
+const isRejected = (name: string, path: string, scopedPaths: RegExp): boolean =>
+  name !== '' && (name === 'default' ? entryPaths : scopedPaths).test(path)
 
 const samenessGroups = 'Sameness groups are a Consul Enterprise feature'
 
