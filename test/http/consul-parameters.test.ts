@@ -1,5 +1,7 @@
+import { generateKeyPairSync } from 'node:crypto'
+import { SignJWT } from 'jose'
 import t from 'tap'
-import { serveAcl } from './acl/served.js'
+import { master, serveAcl } from './acl/served.js'
 import { operations } from './support/registered.js'
 
 /** The query parameters in Consul 1.21's API documentation, other than those of blocking queries and consistency. */
@@ -168,3 +170,64 @@ void t.test(
       }
   },
 )
+
+void t.test('a join with ?wan joins the WAN unless the value is empty or false', async t => {
+  const { call, membership } = await serveAcl(t)
+  for (const [values, expected] of [
+    [['1', 'true', 'True', 'yes'], 'join a wan'],
+    [['', '0', 'false'], 'join a'],
+  ] as const)
+    for (const value of values) {
+      await call('PUT', `/v1/agent/join/a?wan=${value}`)
+      t.equal(membership.calls.pop(), expected, value)
+    }
+})
+
+void t.test('a bearer token is the first word after the scheme', async t => {
+  const { get } = await serveAcl(t)
+  for (const [Authorization, status] of [
+    [`Bearer ${master} more`, 200],
+    [`Bearer more ${master}`, 403],
+    [`Basic ${master}`, 403],
+  ] as const)
+    t.equal((await get('/v1/acl/token/self', { headers: { Authorization } })).status, status, Authorization)
+})
+
+void t.test('the Accept values that select the Prometheus format in Consul select it here', async t => {
+  const { get } = await serveAcl(t)
+  for (const [Accept, type] of [
+    ['text/plain; version=0.4.0', 'text/plain'],
+    ['text/plain;version=0.0.4', 'text/plain'],
+    ['text/html, Application/OpenMetrics-Text', 'text/plain'],
+    ['text/plain', 'application/json'],
+  ] as const) {
+    const { headers } = await get(`/v1/agent/metrics?token=${master}`, { headers: { Accept } })
+    t.match(headers['content-type'], type, Accept)
+  }
+})
+
+void t.test('?authmethod is case-insensitive', async t => {
+  const { ok } = await serveAcl(t)
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const Config = {
+    JWTSupportedAlgs: ['ES256'],
+    JWTValidationPubKeys: [publicKey.export({ type: 'spki', format: 'pem' })],
+  }
+  await ok('PUT', '/v1/acl/auth-method', { Name: 'Ci', Type: 'jwt', Config })
+  await ok('PUT', '/v1/acl/binding-rule', { AuthMethod: 'Ci', BindType: 'service', BindName: 'web' })
+  const jwt = new SignJWT({ sub: 'a' }).setProtectedHeader({ alg: 'ES256' }).setIssuedAt().setExpirationTime('1h')
+  await ok('POST', '/v1/acl/login', { AuthMethod: 'Ci', BearerToken: await jwt.sign(privateKey) }, '')
+  for (const list of ['tokens', 'binding-rules'])
+    for (const [name, count] of Object.entries({ Ci: 1, cI: 1, other: 0 }))
+      t.equal(
+        (await ok<readonly unknown[]>('GET', `/v1/acl/${list}?authmethod=${name}`)).length,
+        count,
+        `${list} of ${name}`,
+      )
+})
+
+void t.test('without ?dc, the Datacenter of the body selects the datacenter', async t => {
+  const { call } = await serveAcl(t)
+  for (const path of ['/v1/catalog/register', '/v1/catalog/deregister', '/v1/coordinate/update'])
+    t.match(await call('PUT', path, { Datacenter: 'other', Node: 'a' }), { body: 'No path to datacenter' }, path)
+})

@@ -194,7 +194,7 @@ export const secretOf = (query: RequestQuery, header: (name: string) => string |
   query.first('token') || tokenFromHeader((header(tokenHeader) ?? '') || bearerIn(header('authorization') ?? ''))
 
 const bearerIn = (authorization: string): string =>
-  authorization === '' ? '' : detached(/^bearer[ \t]+(\S+)[ \t]*$/i.exec(authorization)?.[1] ?? '', authorization)
+  authorization === '' ? '' : detached(/^bearer[ \t]+(\S+)/i.exec(authorization)?.[1] ?? '', authorization)
 
 /** Returns the token from raw headers; undefined if a token header is duplicated. */
 export function secretIn(headers: HeaderList): string | undefined {

@@ -4,6 +4,7 @@ import { startCoordinate } from '../../model/catalog/coordinate.js'
 import { empty, json, type ApiResponse } from '../response/api-response.js'
 import { waiting } from '../parameters.js'
 import { readCoordinateUpdate } from '../request/coordinate-body.js'
+import { namedDatacenter } from '../request/registration-body.js'
 import type { RouteDeps } from '../deps.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
@@ -58,6 +59,7 @@ export const coordinateRoutes = (deps: RouteDeps): readonly Route[] => [
       handler: request => update(deps, request),
     },
     bodyLimit,
+    datacenterOf: namedDatacenter,
   },
 ]
 

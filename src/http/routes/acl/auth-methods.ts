@@ -13,6 +13,7 @@ import { invalidAcl } from '../../../catalog/index.js'
 import { isSecondary } from '../../../config/index.js'
 import { laterVersionHint, type ConsulVersion } from '../../../consul-version.js'
 import { MusterError } from '../../../lib/errors.js'
+import { sameName } from '../../../lib/text/same-name.js'
 import { compareText } from '../../../lib/text/text-order.js'
 import { assertSelector } from '../../../acl/auth/index.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
@@ -169,7 +170,7 @@ async function removeMethod({ catalog }: RouteDeps, { rest, consul, cause }: Api
 function listRules({ catalog, reads }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const method = request.query.first('authmethod')
   return reads.respondUncached(request, catalog.bindingRules.topics.all(), () => {
-    const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || authMethod === method)
+    const found = catalog.bindingRules.all().filter(({ authMethod }) => method === '' || sameName(authMethod, method))
     return mappedJsonList(found, rule => bindingRuleJson(rule, catalog, request.consul))
   })
 }

@@ -115,7 +115,7 @@ function tokenFilter({ query }: AclCall['request']): (token: Token) => boolean {
   return ({ policies, roles, login }) =>
     (policy === '' || policies.includes(policy.toLowerCase()))
     && (role === '' || roles.includes(role.toLowerCase()))
-    && (method === '' || login?.method === method)
+    && (method === '' || sameName(login?.method ?? '', method))
 }
 
 async function create({ catalog, clock, settings }: RouteDeps, { request }: AclCall): Promise<ApiResponse> {

@@ -1,5 +1,6 @@
 import { withLegacyFields } from '../../../compat/lower-case-reports.js'
 import { MusterError } from '../../../lib/errors.js'
+import { parseBool } from '../../../lib/text/parse-bool.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import { decodeBody, object, string } from '../../request/decode.js'
 import { decodedAs } from '../../request/json-body.js'
@@ -69,7 +70,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'local',
     PUT: {
       summary: 'Join other agents',
-      parameters: { wan: '`1` joins servers of another datacenter.' },
+      parameters: { wan: 'Join servers of another datacenter, unless the value is empty, `0` or `false`.' },
       requires: agentWrite(deps),
       filtersBy: 'nothing',
       handler: request => join(deps, request),
@@ -153,7 +154,8 @@ const settingsRoutes = (deps: RouteDeps): readonly Route[] => [
 ]
 
 async function join({ membership }: RouteDeps, { rest, query }: ApiRequest): Promise<ApiResponse> {
-  await membership.join([required(rest, 'Missing address to join')], query.first('wan') === '1')
+  const wan = query.first('wan')
+  await membership.join([required(rest, 'Missing address to join')], parseBool(wan) ?? wan !== '')
   return empty()
 }
 

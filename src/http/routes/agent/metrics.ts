@@ -117,5 +117,6 @@ function wantsPrometheus(request: ApiRequest): boolean {
   const format = request.query.first('format')
   if (format !== '') return format === 'prometheus'
   const accept = request.header('accept') ?? ''
-  return accept.includes('application/openmetrics-text') || /text\/plain[^,]*version=0\.0\.4/.test(accept)
+  // Prometheus sends 0.0.4, and Consul expects 0.4.0.
+  return /application\/openmetrics-text|text\/plain[^,]*version=0\.(?:0\.4|4\.0)/i.test(accept)
 }
