@@ -163,19 +163,21 @@ export interface ServerHealth {
   readonly stableSince: number
 }
 
+export interface OperatorReadOptions {
+  /** Use what this server knows, even without a leader. */
+  readonly stale?: boolean
+}
+
 /**
  * Operator queries and actions on the servers. Those that need a leader reject with STORE_NO_LEADER if there is none.
  */
 export interface ClusterOperator {
-  /** With `stale`, returns this server's last known configuration, even without a leader. */
-  raft(options?: {
-    readonly stale?: boolean
-  }): Promise<{ readonly index: number; readonly servers: readonly RaftServer[] }>
+  raft(options?: OperatorReadOptions): Promise<{ readonly index: number; readonly servers: readonly RaftServer[] }>
   /** Rejects with CLUSTER_UNKNOWN_PEER: `id "x" was not found in the Raft configuration`. */
   removePeer(by: { readonly id: string } | { readonly address: string }, cause?: Cause): Promise<void>
   /** Transfers leadership to the given server, or to the best candidate. */
   transferLeader(id: string | undefined): Promise<void>
-  autopilot(): Promise<{
+  autopilot(options?: OperatorReadOptions): Promise<{
     readonly configuration: AutopilotConfiguration
     readonly created: Revision
     readonly modified: Revision
@@ -185,7 +187,7 @@ export interface ClusterOperator {
    * written.
    */
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean>
-  health(): Promise<{
+  health(options?: OperatorReadOptions): Promise<{
     readonly healthy: boolean
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]

@@ -214,3 +214,29 @@ t.test('/v1/operator/usage counts the registered nodes, services and instances',
     ConsistencyLevel: 'leader',
   })
 })
+
+t.test('the operator reads and snapshots follow the requested consistency', async t => {
+  const { get, membership, catalog } = await serve(t, {}, { lastContact: () => 5000 })
+  const operator = (membership.operator = new FakeOperator())
+  const barriers = t.capture(catalog, 'barrier', () => Promise.resolve())
+  const health = t.capture(operator, 'health', operator.health.bind(operator))
+  for (const [path, reads] of [
+    ['operator/raft/configuration', t.capture(operator, 'raft', operator.raft.bind(operator))],
+    ['operator/autopilot/configuration', t.capture(operator, 'autopilot', operator.autopilot.bind(operator))],
+    ['operator/autopilot/health', health],
+    ['operator/autopilot/state', health],
+    ['snapshot', t.capture(catalog, 'save', catalog.save.bind(catalog))],
+  ] as const)
+    for (const [search, stale] of [
+      ['', false],
+      ['stale', true],
+      ['max_stale=10s', true],
+      ['max_stale=1s', false],
+      ['consistent', false],
+    ] as const) {
+      const target = `/v1/${path}?${search}`
+      await get(target)
+      t.strictSame(reads.args(), [[{ stale }]], target)
+      t.equal(JSON.stringify(barriers.args()).includes('"requireQuorum":true'), search === 'consistent', target)
+    }
+})

@@ -8,8 +8,8 @@ import type { AutopilotConfiguration } from '../types.js'
  */
 export const catalogAutopilotStore = (catalog: Catalog, initial: AutopilotConfiguration): ConfigurationStore => ({
   initial,
-  read: async () => {
-    await catalog.barrier()
+  read: async ({ stale = false } = {}) => {
+    if (!stale) await catalog.barrier()
     return catalog.autopilot.get()
   },
   write: async (configuration, cas) =>

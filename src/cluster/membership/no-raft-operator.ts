@@ -7,6 +7,7 @@ import type {
   AutopilotConfiguration,
   ClusterOperator,
   MemberStatus,
+  OperatorReadOptions,
   RaftServer,
   ServerHealth,
   ServerInfo,
@@ -35,7 +36,7 @@ export class NoRaftOperator implements ClusterOperator {
   }
 
   /** Returns the servers as a Raft configuration in which all are voters. `stale` skips the consistent read. */
-  async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{
+  async raft({ stale = false }: OperatorReadOptions = {}): Promise<{
     readonly index: number
     readonly servers: readonly RaftServer[]
   }> {
@@ -66,8 +67,8 @@ export class NoRaftOperator implements ClusterOperator {
   }
 
   /** Returns the autopilot configuration. */
-  autopilot() {
-    return effectiveConfiguration(this.#deps.configuration)
+  autopilot(options?: OperatorReadOptions) {
+    return effectiveConfiguration(this.#deps.configuration, options)
   }
 
   async setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean> {
@@ -76,12 +77,12 @@ export class NoRaftOperator implements ClusterOperator {
     return this.#deps.configuration.write(configuration, cas)
   }
 
-  async health(): Promise<{
+  async health({ stale = false }: OperatorReadOptions = {}): Promise<{
     readonly healthy: boolean
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]
   }> {
-    await this.#deps.catalog.barrier()
+    if (!stale) await this.#deps.catalog.barrier()
     const { catalog, since, leader } = this.#deps
     const servers = this.#deps.servers().map(({ info, status }): ServerHealth => ({
       id: info.id,

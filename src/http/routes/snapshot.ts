@@ -20,7 +20,7 @@ import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
 import { empty, type ApiResponse } from '../response/api-response.js'
 import type { RouteDeps } from '../deps.js'
-import { readOptions } from '../reads/read-options.js'
+import { applyConsistency } from '../reads/consistency.js'
 import type { ApiRequest, Route } from '../route.js'
 import { warningHeader } from '../middleware/registration-warnings.js'
 import { withUpload } from '../request/upload-file.js'
@@ -78,12 +78,9 @@ class Saves {
   }
 }
 
-async function save(
-  { catalog, membership, settings, clock, lastContact }: RouteDeps,
-  request: ApiRequest,
-): Promise<ApiResponse> {
-  const { consistency } = readOptions(request.query, request.header('cache-control'), settings())
-  const stale = consistency === 'stale'
+async function save(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { catalog, membership, settings, clock, lastContact } = deps
+  const { stale } = await applyConsistency(deps, request)
   const { raft } = await membership.stats()
   const saved = await catalog.save({ stale })
   const term = Number(raft?.term ?? 1)

@@ -61,12 +61,14 @@ void t.test('after a leadership transfer, every server lists the new leader and 
   t.strictSame(await listed(world, leader), expected(next, leader, other))
 })
 
-void t.test('without a quorum, only a stale read lists the Raft servers', async t => {
+void t.test('without a quorum, only a stale read lists the Raft servers and their health', async t => {
   const [world, leader, follower, other] = await calmCluster()
   await Promise.all([follower.kill(), other.kill()])
   const { operator } = leader.formation
   await t.rejects(world.settle(operator.raft({})), { code: 'STORE_NO_LEADER', message: 'No cluster leader' })
   t.equal((await operator.raft({ stale: true })).servers.length, 3)
+  await t.rejects(world.settle(operator.health()), { code: 'STORE_NO_LEADER' })
+  t.match(await world.settle(operator.health({ stale: true })), { healthy: false, servers: { length: 3 } })
 })
 
 void t.test('neither the only voter nor one that the remaining majority needs is removed from Raft', async t => {

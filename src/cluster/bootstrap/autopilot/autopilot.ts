@@ -145,7 +145,9 @@ export class Autopilot {
     const { clock, configurationStore, servers, raftStatus } = this.#options
     this.#lastCheckAt = clock.monotonic()
     try {
-      this.#configuration = (await effectiveConfiguration(configurationStore)).configuration
+      // A follower only reports health, so it must not wait for a leader.
+      const stale = this.#leadingSince === undefined
+      this.#configuration = (await effectiveConfiguration(configurationStore, { stale })).configuration
     } catch (error) {
       this.#options.log.debug('failed to read the autopilot configuration', {
         reason: errorMessage(error),

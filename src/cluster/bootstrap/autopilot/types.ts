@@ -1,5 +1,5 @@
 import type { Revision } from '../../../store/index.js'
-import type { AutopilotConfiguration } from '../../types.js'
+import type { AutopilotConfiguration, OperatorReadOptions } from '../../types.js'
 
 /** The autopilot configuration, with the store revisions at which it was created and last modified. */
 export interface StoredConfiguration {
@@ -13,7 +13,7 @@ export interface ConfigurationStore {
   /** The configuration from the settings: written when the cluster has none yet, and used until then. */
   readonly initial: AutopilotConfiguration
   /** Returns undefined if none was ever written. */
-  read(): Promise<StoredConfiguration | undefined>
+  read(options?: OperatorReadOptions): Promise<StoredConfiguration | undefined>
   /**
    * With `cas`, writes only if that is the last modified revision (0: only if none exists). Resolves with whether it
    * wrote.

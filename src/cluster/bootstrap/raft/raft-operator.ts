@@ -10,7 +10,13 @@ import {
   type StoredConfiguration,
 } from '../autopilot/index.js'
 import { isUnreachable, MessageReader, type RpcClient } from '../../rpc/index.js'
-import type { AutopilotConfiguration, ClusterOperator, RaftServer, ServerHealth } from '../../types.js'
+import type {
+  AutopilotConfiguration,
+  ClusterOperator,
+  OperatorReadOptions,
+  RaftServer,
+  ServerHealth,
+} from '../../types.js'
 import { lanAddress } from '../../addresses.js'
 import type { KnownLanServers } from '../discovery/known-servers.js'
 import { methods, maxServers } from '../../server-messages.js'
@@ -45,7 +51,7 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /** Returns the Raft configuration. With `stale`, returns the cached one, even without a leader. */
-  async raft({ stale = false }: { readonly stale?: boolean } = {}): Promise<{
+  async raft({ stale = false }: OperatorReadOptions = {}): Promise<{
     readonly index: number
     readonly servers: readonly RaftServer[]
   }> {
@@ -117,23 +123,23 @@ export class RaftOperator implements ClusterOperator {
   }
 
   /** Returns the autopilot configuration, storing the initial one if there is none. */
-  autopilot(): Promise<StoredConfiguration> {
-    return effectiveConfiguration(this.#options.autopilotStore)
+  autopilot(options?: OperatorReadOptions): Promise<StoredConfiguration> {
+    return effectiveConfiguration(this.#options.autopilotStore, options)
   }
 
   setAutopilot(configuration: AutopilotConfiguration, cas?: number): Promise<boolean> {
     return this.#options.autopilotStore.write(configuration, cas)
   }
 
-  /** Returns autopilot's health report from the leader, or from this server if the leader's agent is unreachable. */
-  async health(): Promise<{
+  /** Returns the leader's health report, or this server's with `stale` or if the leader's agent is unreachable. */
+  async health({ stale = false }: OperatorReadOptions = {}): Promise<{
     readonly healthy: boolean
     readonly failureTolerance: number
     readonly servers: readonly ServerHealth[]
   }> {
-    await this.#catchUp()
+    if (!stale) await this.#catchUp()
     const { autopilot, member } = this.#options
-    if (member.leader.isSelf) return autopilot.health()
+    if (stale || member.leader.isSelf) return autopilot.health()
     try {
       return readHealth(await this.#callLeader(methods.health, {}))
     } catch (error) {

@@ -6,6 +6,8 @@ import type { RequestRequirement } from '../../access/requirements.js'
 import { json, type ApiResponse } from '../../response/api-response.js'
 import { boolean, decodeBody, integer, object, string, type BodyReader } from '../../request/decode.js'
 import type { RouteDeps } from '../../deps.js'
+import { freshness } from '../../parameters.js'
+import { applyConsistency } from '../../reads/consistency.js'
 import { decodedAs, decodeFailed, invalidDuration } from '../../request/json-body.js'
 import type { RequestQuery } from '../../request/query.js'
 import type { ApiRequest, Route } from '../../route.js'
@@ -29,9 +31,10 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot configuration',
+      parameters: freshness,
       requires: autopilotRead,
       filtersBy: 'nothing',
-      handler: () => configuration(deps),
+      handler: request => configuration(deps, request),
     },
     PUT: {
       summary: 'Update the autopilot configuration',
@@ -47,9 +50,10 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the health of the servers',
+      parameters: freshness,
       requires: autopilotRead,
       filtersBy: 'nothing',
-      handler: () => health(deps),
+      handler: request => health(deps, request),
     },
   },
   {
@@ -57,15 +61,17 @@ export const operatorAutopilotRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Show the autopilot state',
+      parameters: freshness,
       requires: autopilotRead,
       filtersBy: 'nothing',
-      handler: () => state(deps),
+      handler: request => state(deps, request),
     },
   },
 ]
 
-async function configuration({ membership }: RouteDeps): Promise<ApiResponse> {
-  const { configuration: now, created, modified } = await operatorOf(membership).autopilot()
+async function configuration(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const options = await applyConsistency(deps, request)
+  const { configuration: now, created, modified } = await operatorOf(deps.membership).autopilot(options)
   return json({
     CleanupDeadServers: now.cleanupDeadServers,
     LastContactThreshold: formatDuration(now.lastContactThreshold),
@@ -151,8 +157,9 @@ const lastContact = ({ lastContact: age }: ServerHealth): string =>
 /** RFC 3339, which Go clients expect. */
 const time = (at: number): string => new Date(at).toISOString()
 
-async function health({ membership }: RouteDeps): Promise<ApiResponse> {
-  const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
+async function health(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const options = await applyConsistency(deps, request)
+  const { healthy, failureTolerance, servers } = await operatorOf(deps.membership).health(options)
   return json(
     {
       Healthy: healthy,
@@ -176,8 +183,9 @@ async function health({ membership }: RouteDeps): Promise<ApiResponse> {
   )
 }
 
-async function state({ membership }: RouteDeps): Promise<ApiResponse> {
-  const { healthy, failureTolerance, servers } = await operatorOf(membership).health()
+async function state(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const options = await applyConsistency(deps, request)
+  const { healthy, failureTolerance, servers } = await operatorOf(deps.membership).health(options)
   return json({
     Healthy: healthy,
     FailureTolerance: failureTolerance,

@@ -4,7 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { empty, json, type ApiResponse } from '../../response/api-response.js'
 import type { RouteDeps } from '../../deps.js'
 import { freshness } from '../../parameters.js'
-import { readOptions } from '../../reads/read-options.js'
+import { applyConsistency } from '../../reads/consistency.js'
 import type { ApiRequest, Route } from '../../route.js'
 
 /** `/v1/operator/raft/*`: reads and changes the Raft configuration. */
@@ -58,14 +58,11 @@ export function operatorOf({ operator }: Membership): ClusterOperator {
   return operator
 }
 
-async function configuration(
-  { membership, settings, clock }: RouteDeps,
-  { query, header, consul }: ApiRequest,
-): Promise<ApiResponse> {
-  const { consistency } = readOptions(query, header('cache-control'), settings())
-  const stale = consistency === 'stale'
+async function configuration(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { membership, clock } = deps
+  const { stale } = await applyConsistency(deps, request)
   const { index, servers } = await operatorOf(membership).raft({ stale })
-  const reading = consul.hasRaftIndexes ? lastIndexes(membership) : undefined
+  const reading = request.consul.hasRaftIndexes ? lastIndexes(membership) : undefined
   const indexes = await (stale && reading ? waitAtMost(clock, staleWaitMs, reading) : reading)
   return json({
     Servers: servers.map(({ id, node, address, leader, voter }) => ({
