@@ -2,6 +2,7 @@ import t from 'tap'
 import { deferred } from '../../src/lib/async/deferred.js'
 import { FakeClock } from '../support/fake-clock.js'
 import { MusterError } from '../../src/lib/errors.js'
+import { until } from '../support/until.js'
 import { sendRequest } from './support/send-request.js'
 import { operatorIds as ids, FakeOperator } from './support/fake-operator.js'
 import { serve } from './support/serve.js'
@@ -239,4 +240,25 @@ t.test('the operator reads and snapshots follow the requested consistency', asyn
       t.strictSame(reads.args(), [[{ stale }]], target)
       t.equal(JSON.stringify(barriers.args()).includes('"requireQuorum":true'), search === 'consistent', target)
     }
+})
+
+t.test('/v1/operator/usage?index blocks until a node or service changes', async t => {
+  const { get, put, catalog } = await serve(t)
+  await put('/v1/catalog/register', { Node: 'first', Address: '192.0.2.1' })
+  const waits = t.capture(catalog, 'wait', catalog.wait.bind(catalog))
+  const node = { Node: 'a', Address: '192.0.2.2' }
+  for (const [action, body, counts] of [
+    ['register', node, { Nodes: 2 }],
+    ['register', { ...node, Service: { Service: 'web' } }, { Services: 1 }],
+    ['deregister', { Node: 'a', ServiceID: 'web' }, { Services: 0 }],
+    ['deregister', { Node: 'a' }, { Nodes: 1 }],
+  ] as const) {
+    const { headers } = await get('/v1/operator/usage')
+    const before = waits.calls.length
+    const blocked = get(`/v1/operator/usage?index=${String(headers['x-consul-index'])}`)
+    await until('the query blocks', () => waits.calls.length > before)
+    await put('/v1/kv/unrelated', JSON.stringify(body))
+    await put(`/v1/catalog/${action}`, body)
+    t.match((await blocked).json(), { Usage: { dc1: counts } })
+  }
 })

@@ -1,3 +1,4 @@
+import type { Topic } from '../../catalog/index.js'
 import { builtResponse, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import type { RouteDeps } from '../deps.js'
@@ -14,23 +15,28 @@ export interface FreshBody {
 }
 
 /**
- * Handles a read whose result differs each time, so it is neither cached nor blocking. Waits for the requested
+ * Handles a read whose result differs each time, so it is not cached. Waits for the requested
  * consistency, builds the response and appends the query metadata to its members.
+ * @param topic what `?index` blocks on; without it, the read never blocks
  * @throws MusterError 400 for invalid parameters, and whatever `build` throws
  */
 export async function freshRead(
   { catalog, settings, membership, lastContact, reads }: RouteDeps,
   request: ApiRequest,
   build: () => FreshBody | Promise<FreshBody>,
+  topic?: Topic,
 ): Promise<ApiResponse> {
-  const { consistency, cached } = readOptions(request.query, request.header('cache-control'), settings(), {
+  const options = readOptions(request.query, request.header('cache-control'), settings(), {
     path: request.path,
     age: lastContact(),
   })
+  const { consistency, cached } = options
   if (consistency !== 'stale') await catalog.barrier({ requireQuorum: consistency === 'consistent' })
+  if (topic !== undefined && options.index > 0) await reads.block(request, topic, options)
+  const index = topic && Math.max(1, topic.index)
   const { members, headers: extraHeaders = [] } = await build()
   const queryMeta = {
-    Index: catalog.revision,
+    Index: index ?? catalog.revision,
     LastContact: lastContact(),
     KnownLeader: membership.leader() !== '' && lastContact() === 0,
     ConsistencyLevel: consistency,

@@ -153,12 +153,17 @@ export class HttpReads {
     const options = readOptions(request.query, request.header('cache-control'), settings(), view)
     if (options.consistency !== 'stale' && !alwaysCurrent)
       await catalog.barrier?.({ requireQuorum: options.consistency === 'consistent' })
-    if (options.index > 0)
-      await this.#waitForChange(request, { topic, varyBy: [], build: () => build(request.caller) }, options)
-    const caller = options.index > 0 ? await resolveCallerAgain(request) : request.caller
+    const caller = options.index > 0 ? await this.block(request, topic, options) : request.caller
     const { index } = topic
     const body = new PreparedBody(await this.serialize(request, build(caller)), topic, index)
     return { kind: 'prepared', body, headers: this.#headers(options, body, caller, request) }
+  }
+
+  /** Blocks until the topic changes or the wait ends, and then authorizes the caller again. */
+  async block(request: ApiRequest, topic: Topic, options: HttpReadOptions): Promise<Caller> {
+    // Only a coarse read is built while it waits.
+    await this.#waitForChange(request, { topic, varyBy: [], build: () => notFoundBody }, options)
+    return resolveCallerAgain(request)
   }
 
   /** Handles a read of this agent's local state, serialized once per change. */

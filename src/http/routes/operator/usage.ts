@@ -3,7 +3,7 @@ import { anonymousSecret, type CatalogReads } from '../../../catalog/index.js'
 import { fieldsOf, tryParseObject, type Fields } from '../../../lib/data/plain-data.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { RouteDeps } from '../../deps.js'
-import { freshness } from '../../parameters.js'
+import { waiting } from '../../parameters.js'
 import { freshRead } from '../../reads/fresh-read.js'
 import type { ApiRequest, Route } from '../../route.js'
 
@@ -14,13 +14,21 @@ export const operatorUsageRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'forwarded',
     GET: {
       summary: 'Count nodes and services and their instances',
-      parameters: { ...freshness, global: 'Count in every known datacenter.' },
+      parameters: {
+        ...waiting,
+        global: 'Count in every known datacenter. A blocking query wakes only for changes in this one.',
+      },
       requires: { resource: 'operator', access: 'read' },
       filtersBy: 'nothing',
       handler: request =>
-        freshRead(deps, request, async () => ({
-          members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,
-        })),
+        freshRead(
+          deps,
+          request,
+          async () => ({
+            members: `"Usage":${JSON.stringify({ ...(await remoteUsage(deps, request)), [deps.settings().datacenter]: usage(deps.catalog) })}`,
+          }),
+          deps.catalog.services.topics.instances(),
+        ),
     },
   },
 ]
