@@ -79,7 +79,7 @@ export const endpointNotes = {
   '/v1/event/fire/*': "name, payload and filters can total 512 bytes; Consul's limit also counts the encoding overhead",
   '/v1/event/list':
     'servers distribute events, so each agent receives an event at least once instead of at most once; `node`, `service` and `tag` have no effect, as in Consul',
-  '/v1/query/*/execute': '`connect` has no effect',
+  '/v1/query/*/execute': '`connect=true` returns no instances, since muster has no service mesh',
   '/v1/operator/raft/peer': 'rejected if the cluster would lose quorum',
   '/v1/operator/keyring': keyring,
   '/v1/acl/create':

@@ -13,6 +13,8 @@ muster supports the endpoints, commands and configuration keys of Consul 1.10 th
 **Not supported:** the service mesh (Connect, intentions, proxies, gateways, config entries), cluster peering, and the \`aws-iam\` auth method. Consul Enterprise keys (namespaces, partitions, segments, audit, read
 replicas) are accepted but have no effect. Requests that specify a namespace, a partition, a peer or a sameness group are rejected.
 
+**Query parameters:** \`datacenter\` is the long form of \`dc\` under both values of \`consul_version\`. Both also select the datacenter on endpoints of the servers where Consul ignores them, such as \`/v1/catalog/register\`, where they override the body. \`0\` and \`false\` disable \`global\`, \`logjson\` and the \`wan\` of a join, whereas Consul treats them as true. \`replace-existing-checks=1\` is true, whereas Consul treats it as false. If \`node-meta\` gives one key two values, no node matches; Consul uses the last value.
+
 **Unknown fields** in a request body are ignored if they are empty (\`null\`, \`""\`, \`0\`, \`false\`, \`[]\`, or an object of such values), so that newer clients keep working. Consul rejects them. In the \`Definition\` of a catalog check, both ignore any unknown field, except that muster rejects its own \`Expect\` there.
 
 **Web proxies:** Consul follows \`HTTP_PROXY\`, \`HTTPS_PROXY\` and \`NO_PROXY\` in HTTP and gRPC checks and in most of its HTTP clients. muster [follows them](connections.md#web-proxies) only in HTTP checks, only with \`enable_proxy_for_checks\`, and not to a SOCKS proxy.

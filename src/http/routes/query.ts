@@ -94,7 +94,7 @@ function suffixesOf(deps: RouteDeps): NonNullable<Route['suffixes']> {
           ...cached,
           near: 'Sort by distance from this node, nearest first; `_agent` is the node of the agent, `_ip` that of the client.',
           limit: 'Maximum number of instances. Those with the best priority come first.',
-          connect: 'Has no effect, since muster has no service mesh.',
+          connect: '`true` returns no instances, since muster has no service mesh.',
         },
         requires: 'nothing',
         filtersBy: ['node', 'service'],
