@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import http from 'node:http'
 import t from 'tap'
 import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
@@ -199,14 +201,15 @@ void t.test('/v1/agent/metrics/stream sends its headers at once and a JSON objec
   const { port, metrics } = await serve(t, {}, { clock })
   let reports = 0
   metrics.json = () => Promise.resolve({ Report: ++reports })
-  const response = await fetch(`http://127.0.0.1:${port}/v1/agent/metrics/stream`)
-  const reader = response.body?.getReader()
+  const request = http.get(`http://127.0.0.1:${port}/v1/agent/metrics/stream`)
+  const [response] = (await once(request, 'response')) as [http.IncomingMessage]
+  const chunks = response[Symbol.asyncIterator]()
   for (const Report of [1, 2]) {
     await clock.advance(10_000)
-    t.strictSame(JSON.parse(Buffer.from((await reader?.read())?.value as Uint8Array).toString()), { Report })
+    t.strictSame(JSON.parse(String((await chunks.next()).value)), { Report })
   }
   const waiting = clock.pending
-  await reader?.cancel()
+  response.destroy()
   await until('the stream has stopped', () => clock.pending < waiting)
 })
 
