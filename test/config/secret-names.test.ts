@@ -134,3 +134,10 @@ void t.test('the names of KV keys and the text around headers stay visible', asy
   const { diagnostics } = validateText('a', '{check: {header: {From: ["interval-check"]}, intervall: "1s"}}', 'json')
   t.match(diagnostics, [{ key: 'check.intervall', hint: /"interval"/ }])
 })
+
+void t.test('a parameter is masked if it was pasted with a space or with quotes', async t => {
+  for (const pasted of [` ${value}`, `\u00a0${value}`, `'${value}'`, `"${value}"`]) {
+    const http = `http://a/?key=${pasted}`
+    t.strictSame(wrongOutputs({ ...(await outputsOf({ http })), log: scrub(http) }, true), [], http)
+  }
+})

@@ -1,6 +1,6 @@
 // Finds the secrets in the strings of a service. The result goes into git, so a doubtful value counts as a secret.
 import { secretShapes } from '../../lib/text/secret-shapes.js'
-import { isSecretName, isSecretRequestHeader, secretName } from '../../lib/text/secret-words.js'
+import { isSecretName, isSecretRequestHeader, parameterValue, secretName } from '../../lib/text/secret-words.js'
 import { merged, spansOf, type Span } from '../../lib/text/spans.js'
 import { urlPasswords } from '../../lib/text/url-passwords.js'
 import type { Path } from '../read/keys.js'
@@ -13,7 +13,7 @@ const word = quotedOr(String.raw`[^\s"']+`)
 /** In each pattern, the group that matches is the secret. */
 const patterns = [
   // A URL parameter, and a token in place of a URL's user.
-  String.raw`[?&][\w.-]{0,64}${secretName}=([^&\s"']+)`,
+  String.raw`[?&][\w.-]{0,64}${secretName}=${parameterValue}`,
   String.raw`https?://([^\s/:@]+):?@`,
   // NAME=VALUE and --NAME VALUE in a command, a header in an argument, and a member of a JSON body.
   String.raw`${secretName}(?<![?&][\w.-]{1,96})=${word}`,

@@ -1,5 +1,5 @@
 // Finds the secrets of the HTTP requests that a text quotes.
-import { secretName } from './secret-words.js'
+import { parameterValue, secretName } from './secret-words.js'
 import { replaceSpans, spansOf, type Span } from './spans.js'
 import { withoutUrlPasswords } from './url-passwords.js'
 
@@ -21,7 +21,7 @@ const joinToken = /(muster\d+_(?:server|client)_)[\w-]+/g
 const ownUrl = String.raw`(?:^|[\s"'\x60=(]|:850[01])/(?:v1/(?:changes|agent/stream)|ui/#/kv)\?`
 const kvKeyParameter = String.raw`key=(?<=${ownUrl}(?:[^\s"'?]{0,256}&)?key=)`
 const parameter = new RegExp(
-  String.raw`(?:[?&;]|\\u0026)(?!${kvKeyParameter})[^\s"'?&;=\\]*?${secretName}(?:=|\\u003d)([^&\s"']+)`,
+  String.raw`(?:[?&;]|\\u0026)(?!${kvKeyParameter})[^\s"'?&;=\\]*?${secretName}(?:=|\\u003d)${parameterValue}`,
   'dgi',
 )
 

@@ -12,6 +12,9 @@ export const lookupSecretWords = `${secretWords}|access.?key`
  */
 export const secretName = String.raw`(?:(?:${lookupSecretWords})[\w-]{0,32}(?<!file|path|ttl)|(?<![a-z])(?:key|pass|pwd|auth|sig|signature|jwt))`
 
+/** Regular expression source for the value of a URL parameter, also if it was pasted after a space or in quotes. */
+export const parameterValue = String.raw`(?:(?:[ \u00a0]|\\?["'])(?=[\w$]))?([^&\s"']+)`
+
 const endsInSecretName = new RegExp(`${secretName}$`, 'i')
 const publicHeader = /^(?:accept(?:-\w+)?|cache-control|connection|content-type|host|user-agent|x-forwarded-\w+)$/i
 
