@@ -16,6 +16,7 @@ import { tryReadFile } from '../../lib/fs/try-read-file.js'
 import { count } from '../../lib/text/count.js'
 import { formatDuration, milliseconds } from '../../lib/time/duration.js'
 import type { CliCommand } from '../command.js'
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import type { Io } from '../output/io.js'
 import { statusLayout, table } from '../output/table.js'
@@ -125,7 +126,7 @@ function print(results: readonly CheckRunRow[], io: Io): void {
     return
   }
   const rows = results.map(({ Status, ServiceID, CheckID, Tag, Took, Output }) => {
-    const reason = Output.replace(/\s+/g, ' ').trim()
+    const reason = withoutRequestSecrets(Output).replace(/\s+/g, ' ').trim()
     return [
       Status,
       ServiceID || '-',

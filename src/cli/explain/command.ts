@@ -1,5 +1,6 @@
 import { anonymousAccessor } from '../../model/acl/access.js'
 import { MusterError } from '../../lib/errors.js'
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { firstLine } from '../../lib/text/first-line.js'
 import { printable } from '../../lib/text/printable.js'
 import { ApiClient } from '../api/client.js'
@@ -83,7 +84,7 @@ function instanceText(
 ): string {
   const { ID, Node, Address, Port, Origin, OriginUnknown, Synced, SyncProblem = '', Maintenance, ACL } = instance
   const result = ({ Status, StatusSince, Output }: TagCheckRow): string =>
-    `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(Output)}`}`
+    `${Status}${StatusSince === undefined ? '' : ` for ${age(StatusSince, now)}`}${Output === '' ? '' : `: ${firstLine(withoutRequestSecrets(Output))}`}`
   const token = DNSToken === '' || DNSToken === anonymousAccessor ? 'the anonymous token' : `token ${DNSToken}`
   const sections: readonly (readonly [string, readonly string[]])[] = [
     ['Because', instance.LastResort ? [lastResortReason] : instance.Reasons],

@@ -1,3 +1,4 @@
+import { withoutRequestSecrets } from '../../lib/text/request-secrets.js'
 import { isMaintenanceCheck } from '../../model/catalog/health.js'
 
 /** The check fields common to `/v1/health/state` and `/v1/agent/checks`. */
@@ -16,9 +17,9 @@ export interface CheckRow {
 
 export const isMaintenance = ({ CheckID }: Pick<CheckRow, 'CheckID'>): boolean => isMaintenanceCheck(CheckID)
 
-/** Returns the reason for a maintenance marker, or the output for any other check. */
+/** Returns the reason for a maintenance marker, or the masked output for any other check. */
 export const checkText = (check: Pick<CheckRow, 'CheckID' | 'Notes' | 'Output'>): string =>
-  isMaintenance(check) ? check.Notes : check.Output
+  isMaintenance(check) ? check.Notes : withoutRequestSecrets(check.Output)
 
 const units = [
   ['d', 86_400],
