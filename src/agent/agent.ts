@@ -46,8 +46,6 @@ export class Agent implements AgentApi {
   readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
-  readonly #closed = deferred()
-  readonly closed = this.#closed.promise
   readonly #leaveListeners: (() => void)[] = []
   #sources: ServiceSources | undefined
   #isSettled = false
@@ -311,7 +309,7 @@ export class Agent implements AgentApi {
     this.#components.aliases.close()
     this.#components.firstFailures.close()
     this.#components.overrides.close()
-    await this.#deps.persistence.close().finally(this.#closed.resolve)
+    await this.#deps.persistence.close()
   }
 
   /** Changes the registrations, and waits for the write to disk and the sync together. */

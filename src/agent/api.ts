@@ -215,6 +215,4 @@ export interface AgentApi extends LocalReads {
   onLeave(listener: () => void): void
   /** Deregisters this node, then stops the daemon. Resolves when the node has been removed from the catalog. */
   leave(): Promise<void>
-  /** Resolves when the agent has stopped. The daemon closes its ports next. */
-  readonly closed: Promise<void>
 }

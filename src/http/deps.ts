@@ -197,4 +197,6 @@ export interface RouteDeps {
   readonly webUi: WebUi | undefined
   /** Aborted when the server closes, to end all waits. */
   readonly closing: AbortSignal
+  /** Resolves once the server accepts no more connections. A request in progress can still respond. */
+  readonly portsClosed: Promise<void>
 }

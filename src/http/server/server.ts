@@ -2,6 +2,7 @@ import { PermissionWatch } from '../../acl/store/index.js'
 import { EventLog, catalogFeed, type ReadinessSource } from '../../cluster/index.js'
 import type { InternalResponse, ApiListener } from '../../cluster/rpc/index.js'
 import { closingController } from '../../lib/async/closing-controller.js'
+import { deferred } from '../../lib/async/deferred.js'
 import type { Caller } from '../../model/acl/access.js'
 import { clientCertificateError } from '../../lib/net/certificates/certificate-errors.js'
 import { isSecondary, type Settings } from '../../config/index.js'
@@ -59,6 +60,7 @@ class AgentHttpServer implements HttpServer {
   readonly #deps: RouteDeps
   readonly #cache = new ResponseCache()
   readonly #closing = closingController()
+  readonly #portsClosed = deferred()
   readonly #connections = new ClientConnections(() => this.#prepared.settings.limits.httpMaxConnsPerClient)
   readonly #fastPath: FastPath
   readonly #endpoints: Endpoints
@@ -101,6 +103,7 @@ class AgentHttpServer implements HttpServer {
       filterWork: createFilterWork(),
       fragmentsFor: createFragments(() => this.#prepared.settings),
       closing: this.#closing.signal,
+      portsClosed: options.portsClosed ?? this.#portsClosed.promise,
       forwarding: options.forward ?? {},
       lastContact,
       readiness: options.readiness ?? alwaysWritable,
@@ -217,7 +220,7 @@ class AgentHttpServer implements HttpServer {
     const drainTimer = this.#options.clock.after(drainTime, () => {
       for (const { server } of this.#listeners) server.closeAllConnections()
     })
-    await Promise.all(
+    const drained = Promise.all(
       this.#listeners.map(
         ({ server }) =>
           new Promise<void>(resolve => {
@@ -228,6 +231,8 @@ class AgentHttpServer implements HttpServer {
           }),
       ),
     )
+    this.#portsClosed.resolve()
+    await drained
     drainTimer.cancel()
   }
 

@@ -72,6 +72,8 @@ export interface HttpServerOptions {
   readonly problems?: RouteDeps['problems']
   /** Absent if the web UI is disabled. */
   readonly webUi?: WebUi | undefined
+  /** Overrides what a request that stops the agent waits for before it responds. */
+  readonly portsClosed?: RouteDeps['portsClosed']
   /** Overrides the limit on forwarded blocking queries. */
   readonly maxWatches?: number | undefined
   /** Overrides the default limits on large responses that clients have not read yet. */

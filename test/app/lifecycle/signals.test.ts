@@ -13,12 +13,15 @@ void t.test('a second SIGTERM stops the agent without waiting for leave_drain_ti
   t.equal(await agent.stop('SIGTERM'), 1)
 })
 
-void t.test('once /v1/agent/leave has responded, the HTTP port is closed and the agent exits with code 0', async t => {
-  const agent = await startAgent(t, { conf: { 'agent.json': { performance: { leave_drain_time: '500ms' } } } })
-  t.equal((await agent.api('/v1/agent/leave', { method: 'PUT' })).status, 200)
-  await t.rejects(agent.api('/v1/status/leader'))
-  await until('the agent has exited', () => agent.child.exitCode === 0)
-})
+for (const path of ['/v1/agent/leave', '/v1/agent/stop'])
+  void t.test(`once ${path} has responded, the HTTP port is closed and the agent exits with code 0`, async t => {
+    const agent = await startAgent(t, { conf: { 'agent.json': { performance: { leave_drain_time: '500ms' } } } })
+    const { status, headers } = await agent.api(path, { method: 'PUT' })
+    t.equal(status, 200)
+    t.equal(headers.get('connection'), 'close', 'the server was already closing when it responded')
+    await t.rejects(agent.api('/v1/status/leader'))
+    await until('the agent has exited', () => agent.child.exitCode === 0)
+  })
 
 void t.test('with MUSTER_SUPERVISED, an agent that has left exits with 0 only if a command stopped it', async t => {
   const conf = { 'agent.json': { leave_on_terminate: true, performance: { leave_drain_time: '0s' } } }

@@ -50,7 +50,6 @@ export class FakeAgentApi implements AgentApi {
   }
   readonly reloads = []
   readonly automaticReloads = []
-  readonly closed = Promise.resolve()
   readonly history = new Map<string, readonly StatusChange[]>()
   readonly expansion = { expandsEnv: false, secrets: new SecretValues() }
   sources(): readonly never[] {

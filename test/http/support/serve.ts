@@ -78,6 +78,7 @@ export async function serve(
     },
     fleet: () => Promise.resolve({ responses: new Map(), voters: undefined }),
     stopAgent: () => Promise.resolve(undefined),
+    portsClosed: Promise.resolve(),
     enroll: () => Promise.resolve(false),
     settings,
     agent,

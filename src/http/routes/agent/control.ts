@@ -55,7 +55,7 @@ const stopRoute = (deps: RouteDeps): Route => ({
     filtersBy: 'nothing',
     handler: async ({ query }) => {
       const failure = await deps.stopAgent(query.has('restart') && query.first('restart') !== 'false')
-      await deps.agent.closed
+      await deps.portsClosed
       if (failure === undefined) return empty()
       throw new MusterError('AGENT_STOPPING', `the agent has stopped, but could not notify the cluster: ${failure}`, {
         hint: 'its node fails unless it starts again; "muster force-leave" removes it',
@@ -87,7 +87,7 @@ const membershipRoutes = (deps: RouteDeps): readonly Route[] => [
       filtersBy: 'nothing',
       handler: async () => {
         await deps.agent.leave()
-        await deps.agent.closed
+        await deps.portsClosed
         return empty()
       },
     },

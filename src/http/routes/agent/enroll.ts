@@ -25,7 +25,7 @@ export const agentEnrollRoutes = (deps: RouteDeps): readonly Route[] => [
         if (Addresses.length > maxAddresses)
           throw new MusterError('HTTP_PARAMETER', `at most ${maxAddresses} addresses are allowed`, { status: 400 })
         const restarts = await deps.enroll(Token, Addresses)
-        if (restarts) await deps.agent.closed
+        if (restarts) await deps.portsClosed
         return json({ Restarts: restarts })
       },
     },
