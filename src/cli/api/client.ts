@@ -220,11 +220,8 @@ export class ApiClient {
     throw otherProgramError(this.endpoint, describeResponse(response))
   }
 
-  async #dial(
-    method: string,
-    path: string,
-    { body, signal, local, saved }: DialOptions,
-  ): Promise<http.IncomingMessage> {
+  async #dial(method: string, path: string, dialOptions: DialOptions): Promise<http.IncomingMessage> {
+    const { body, signal, local, saved } = dialOptions
     const { auth } = this.#settings
     const { token } = saved ?? this.#settings
     const { target } = local ?? saved ?? this.#settings
@@ -246,6 +243,10 @@ export class ApiClient {
     const address = target.kind === 'unix' ? { socketPath: target.path } : { host: target.host, port: target.port }
     const request = dialRequest({ ...address, tls: secure ? await dialTls(tls) : undefined }, options)
     return responseTo(request, body).catch((error: unknown) => {
+      // The agent may have closed the idle connection just now. Only a new connection shows whether it still listens.
+      const wasClosed = request.reusedSocket && ['ECONNRESET', 'EPIPE'].includes(errorCode(error) ?? '')
+      // Another process may have the port by now, and must not get a credential that is meant for this agent alone.
+      if (wasClosed && method === 'GET' && (local ?? saved) === undefined) return this.#dial(method, path, dialOptions)
       throw this.#unreachable(error)
     })
   }

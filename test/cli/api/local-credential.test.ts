@@ -8,8 +8,10 @@ import { forwardedHeaders } from '../../../src/cluster/rpc/forwarded-headers.js'
 import {
   acceptsLocalCredential,
   localConnectionName,
+  localCredentialHeader,
   localCredentialProof,
 } from '../../../src/model/acl/local-credential.js'
+import { commandLine } from '../../support/command-line.js'
 import { needsSymlinks } from '../../support/needs.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 
@@ -83,4 +85,23 @@ t.test('the CLI ignores a credential file whose content is short enough to be gu
   const File = path.join(temporaryDirectory(t), 'local-credential')
   fs.writeFileSync(File, 'a')
   t.equal(await lookUp(t, proof => ({ File, Proofs: [proof] }), 200, 'a'), undefined)
+})
+
+t.test('the CLI does not send the credential again after the agent has closed the connection', async t => {
+  const File = path.join(temporaryDirectory(t), 'local-credential')
+  fs.writeFileSync(File, secret)
+  let received = 0
+  const server = http.createServer(({ url = '', socket, headers }, response) => {
+    if (headers[localCredentialHeader] === secret) {
+      received++
+      socket.destroy()
+    } else {
+      const proof = localCredentialProof(secret, url.split('=')[1] ?? '', localConnectionName(socket) ?? '')
+      response.end(JSON.stringify({ File, Proofs: [proof] }))
+    }
+  })
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  t.teardown(() => void server.close())
+  t.match(await commandLine(['info'], server.address() as AddressInfo), { code: 1, err: /cannot be reached/ })
+  t.equal(received, 1)
 })
