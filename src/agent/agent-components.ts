@@ -17,6 +17,8 @@ import { Registrations } from './registrations.js'
 import { Reloader, type ReloadSource, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
 import { ApiSource } from './sources/api/source.js'
 import { DockerSource } from './sources/docker/source.js'
+import type { DockerEngine } from './sources/docker/engine.js'
+import type { watchDirectory } from './sources/files/directory-watch.js'
 import { fileEntriesOf } from './sources/files/file-entries.js'
 import { fileKind } from './sources/files/kind.js'
 import { OverrideGuard } from './sources/files/override-guard.js'
@@ -53,6 +55,12 @@ export interface AgentDependencies {
   readonly log: Logger
   readonly metrics: Metrics
   readonly readNamedFiles?: NamedFiles | undefined
+  /** Differs after each boot of the machine. */
+  readonly bootId?: string | undefined
+  /** The file system's notifications by default. */
+  readonly watchDirectory?: typeof watchDirectory | undefined
+  /** A connection to Docker or Podman by default. */
+  readonly connectEngine?: typeof DockerEngine.connect | undefined
   /** Stops the process after the agent has left the cluster. */
   readonly stop: () => void
 }

@@ -121,6 +121,10 @@ export class Agent implements AgentApi {
   services(): CountedReads<string, LocalService> {
     return this.#components.local.services()
   }
+  /** The IDs of the services that a check in a file may refer to without a file that declares them. */
+  knownServices(): Iterable<string> {
+    return this.services().keys()
+  }
   checks(): CountedReads<string, LocalCheck> {
     return this.#components.local.checks()
   }

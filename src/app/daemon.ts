@@ -191,7 +191,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     stop: options.stop,
   })
   running = agent
-  config.setKnownServices(() => agent.services().keys())
+  config.setKnownServices(() => agent.knownServices())
 
   // DNS and HTTP. Templates and remote execution use the HTTP API, which in turn reports on or notifies them.
   const httpAcl = openHttpAcl(role, deps)

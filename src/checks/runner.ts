@@ -35,7 +35,7 @@ class Runner implements CheckRunner {
     this.#secrets = deps.secrets ?? noSecrets
     this.#shortage = new DescriptorShortage(deps)
     const ignoresFailure = (checkId: string): boolean => this.#shortage.shouldIgnore(checkId)
-    this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report)
+    this.#polled = new PolledChecks({ ...deps, ignoresFailure }, report, deps.runCheck)
     this.#ttl = new TtlChecks(deps.clock, report, ignoresFailure)
     this.#alias = new AliasChecks(deps.clock, deps.aliases, report)
     this.#reaper = new Reaper(deps.clock, (serviceId, checkId) => {

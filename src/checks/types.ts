@@ -110,6 +110,8 @@ export interface RunnerDependencies {
   readonly tls: CheckTls
   readonly proxies?: WebProxies | undefined
   readonly concurrency: number
+  /** Runs a polled check once. By default, it contacts the check's target. */
+  readonly runCheck?: (options: PolledOptions, context: RunContext) => Promise<CheckResult>
   readonly log?: Logger
   /** Masked in every output. */
   readonly secrets?: SecretMask

@@ -83,7 +83,7 @@ export async function startNode(
     hostname: 'host',
     ...(options.env && { expandFrom: options.env }),
     lastGood: persistence.lastGood,
-    knownServices: () => known.agent?.services().keys() ?? knownServices,
+    knownServices: () => known.agent?.knownServices() ?? knownServices,
   })
   const at = Date.now()
   const load = source.load()

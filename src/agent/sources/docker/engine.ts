@@ -29,7 +29,7 @@ export class DockerEngine {
     readonly signal: AbortSignal,
   ) {}
 
-  static async connect(endpoint: DockerEndpoint, signal: AbortSignal): Promise<DockerEngine> {
+  static async connect(this: void, endpoint: DockerEndpoint, signal: AbortSignal): Promise<DockerEngine> {
     return new DockerEngine(endpoint, versionPrefix(await get(endpoint, '/version', signal)), signal)
   }
 

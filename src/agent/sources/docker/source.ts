@@ -9,6 +9,7 @@ import type { ServiceSource, SourceStatus, ApplyDeclarations } from '../source.j
 import { resolveConflicts, type AcceptedDeclarations } from './conflicts.js'
 import { networkOwnerOf, type Container } from './container.js'
 import { declareContainer, originOf, type ContainerDeclarations } from './declare.js'
+import type { DockerEngine } from './engine.js'
 import { containerKind } from './kind.js'
 import { ContainerWatcher } from './watcher.js'
 
@@ -20,6 +21,7 @@ interface DockerSourceDeps {
   readonly settings: () => Settings
   /** The value of DOCKER_HOST. */
   readonly dockerHost: string | undefined
+  readonly connectEngine?: typeof DockerEngine.connect | undefined
   readonly local: LocalState
   readonly maintenance: RetainedMaintenance
   readonly clock: Clock
@@ -116,7 +118,7 @@ export class DockerSource implements ServiceSource {
 
   /** Starts, replaces or stops the watcher. Known containers stay until a new engine has responded. */
   #configure(): void {
-    const { settings, maintenance, clock, log } = this.#deps
+    const { settings, maintenance, connectEngine, clock, log } = this.#deps
     const { enabled, host: configured } = settings().sources.docker
     const host = enabled ? dockerHost(configured, this.#deps.dockerHost) : undefined
     if (host === this.#watcher?.host) return
@@ -126,7 +128,7 @@ export class DockerSource implements ServiceSource {
       this.#schedule()
     }
     const containers = this.#containers
-    const deps = { containers, onChange, stopped: maintenance, clock, log }
+    const deps = { containers, onChange, stopped: maintenance, connectEngine, clock, log }
     this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, ...deps }, this.#watcher)
     if (host === undefined) containers.clear()
   }

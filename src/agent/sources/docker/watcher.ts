@@ -29,6 +29,7 @@ interface WatcherDeps {
   readonly onChange: (id: string) => void
   /** Containers that need not run, but whose removal is of interest. */
   readonly stopped?: { containers(): readonly string[]; containerRemoved(id: string): void }
+  readonly connectEngine?: typeof DockerEngine.connect | undefined
   readonly clock: Clock
   readonly log: Logger
 }
@@ -116,7 +117,7 @@ export class ContainerWatcher {
     this.#closing.signal.throwIfAborted()
     this.#closing.signal.addEventListener('abort', abort)
     try {
-      const engine = await DockerEngine.connect(dockerEndpoint(this.host), session.signal)
+      const engine = await (this.#deps.connectEngine ?? DockerEngine.connect)(dockerEndpoint(this.host), session.signal)
       const events = engine.events()
       await Promise.race([events, pause(this.#deps.clock, subscribeWaitMs, session.signal)])
       this.#engine = engine

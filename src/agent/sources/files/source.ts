@@ -3,14 +3,14 @@ import { isConfigFile, isNotTemporaryFile, mayWarnAbout, type WatchTargets } fro
 import type { Logger } from '../../../lib/telemetry/index.js'
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { InitialLoad, Reloader } from './reload.js'
-import { ConfigWatcher, type WatchTarget } from './watcher.js'
+import { ConfigWatcher, type WatcherDependencies, type WatchTarget } from './watcher.js'
 import type { ServiceSource, ApplyDeclarations } from '../source.js'
 import { fileKind } from './kind.js'
 
 /** Milliseconds after which files are watched even if the first sync has not finished. */
 const watchAfterMs = 2000
 
-interface FileSourceDeps {
+interface FileSourceDeps extends Pick<WatcherDependencies, 'watchDirectory'> {
   readonly reloader: Reloader
   readonly initial: InitialLoad
   readonly source: { readonly watchTargets: WatchTargets }
@@ -55,6 +55,7 @@ export class FileSource implements ServiceSource {
       targets: configPaths.map((path): WatchTarget => ({ path, kind: folders.has(path) ? 'directory' : 'file' })),
       isConfigFile: readsAnyName ? isNotTemporaryFile : isConfigFile,
       mayWarnAbout,
+      watchDirectory: this.#deps.watchDirectory,
       clock,
       log,
       onChange: changed => {

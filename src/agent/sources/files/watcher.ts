@@ -24,6 +24,7 @@ export interface WatcherDependencies {
   readonly mayWarnAbout?: (name: string) => boolean
   /** Called with the paths (directory as given, joined with the name) that were added, changed or removed. */
   readonly onChange: (changed: ReadonlySet<string>) => void
+  readonly watchDirectory?: typeof watchDirectory | undefined
   readonly clock: Clock
   readonly log: Logger
 }
@@ -196,7 +197,7 @@ export class ConfigWatcher {
 
   #watch(directory: string): void {
     const { log } = this.#deps
-    const watch = watchDirectory(
+    const watch = (this.#deps.watchDirectory ?? watchDirectory)(
       directory,
       name => {
         if (name === basename(directory)) this.#staleWatches.add(directory)
