@@ -6,7 +6,7 @@ import { keySourceOf, listKeyFiles } from './key-files.js'
 import { readKeyFile } from './read-key-file.js'
 import { maskExpanded } from './read/mask-diagnostics.js'
 import { byReload, changedSettings, maskedRestarts } from './setting-keys.js'
-import type { ConfigLoad } from './source.js'
+import type { ConfigLoad } from './config-load.js'
 import type { ConfigPlan, Declared, DeclaredChange, DeclaredObject, Diagnostic, NeedsRestart } from './types.js'
 import { loadOnce, type ConfigLoadOptions } from './validate.js'
 

@@ -15,23 +15,23 @@ import { FileSet, type WatchTargets } from './fallback/file-set.js'
 import { flagSettings, type FlagSettings } from './read/flag-settings.js'
 import { withoutNamedFiles, type NamingContent } from './named-files.js'
 import { configFilesOf } from './private/config-files.js'
-import { reportFiles, type LoadedFile } from './load-report.js'
+import { reportFiles } from './load-report.js'
 import type { Merged } from './combine/merge.js'
 import type { Combination } from './combine/recombine.js'
 import type { InterfaceAddress } from './resolve/interface-address.js'
 import type { AgentHistory } from './resolve/mode.js'
-import type { Settings } from './settings.js'
 import { previousSettingsKey, readPreviousSettings } from './fallback/previous-settings.js'
 import { SettingsLoader, type LoadedSettings } from './settings-loader.js'
 import {
   conflictDiagnostics,
   initialChoices,
   resolveConflicts,
+  undeclaredServices,
   type VersionChoice,
 } from './fallback/choose-versions.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { TrackedFile, type LoadTiming } from './fallback/tracked-file.js'
-import type { Declared, Diagnostic, Origin } from './types.js'
+import type { ConfigLoad } from './config-load.js'
 
 export interface LastGood {
   readonly path: string
@@ -70,39 +70,6 @@ export interface SourceInput {
    * while an agent runs. Omitted if no role is known, as for `validate`.
    */
   readonly history?: (dataDir: string) => AgentHistory
-}
-
-export interface ConfigLoad {
-  /**
-   * The runtime settings; the same object while they are unchanged. Undefined if the files have no complete, valid
-   * settings and the previous ones cannot be used.
-   */
-  readonly settings: Settings | undefined
-  /** Entries of unchanged files are the same objects as before. */
-  readonly declared: Declared
-  readonly files: readonly LoadedFile[]
-  /** All diagnostics, including those in `files`, sorted by file and line. */
-  readonly diagnostics: readonly Diagnostic[]
-  /**
-   * Deleted files, and changed HCL files that dropped running entries. A load at `at` (monotonic ms) removes the
-   * entries that no file declares by then.
-   */
-  readonly waiting: readonly { readonly path: string; readonly at: number }[]
-  /** No file has changed since the previous load, and none was requested. */
-  readonly isDelayed: boolean
-  /** Returns the position that sets a dotted key in `settings`; undefined for defaults and flags. */
-  readonly settingOrigin: (key: string) => Origin | undefined
-  readonly expandsEnv: boolean
-  /** The secrets that references have yielded; the same object for all loads. Diagnostics are already masked. */
-  readonly secrets: SecretValues
-  /** The configured settings are invalid or incomplete, and none of them were applied. */
-  readonly settingsRejected: boolean
-  /**
-   * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
-   * and no file is rejected. Rejected files are tolerated on a restart (when last good contents exist), so that what
-   * ran before runs again.
-   */
-  readonly mayStart: boolean
 }
 
 interface Evaluation {
@@ -213,7 +180,8 @@ export class ConfigSource {
 
   #evaluate(changed: ReadonlySet<string> | undefined, timing: LoadTiming, now: number): Evaluation {
     const skipped = this.#files.refresh(changed, timing)
-    const { deleted, isDelayed } = this.#removals.recordChanges(timing, now)
+    const saved = timing === 'preview' ? [] : this.#files.drainChanged()
+    const { deleted, isDelayed } = this.#removals.recordChanges(saved, timing, now)
     const files = [...this.#files.files, ...this.#fragments]
     if (changed === undefined) for (const file of files) file.refreshReferences()
     for (const file of files) file.chooseCandidate(timing, anyLimits)
@@ -265,6 +233,8 @@ export class ConfigSource {
         settingsRejected: loadedSettings.isRejected,
         mayStart,
         isDelayed,
+        savedFiles: new Set(saved.flatMap(({ path, signature }) => (signature === undefined ? [] : path))),
+        undeclaredServices: undeclaredServices(choices, limits, combined),
         waiting: waitingFiles(files, removals),
         settingOrigin: originsOf(merged),
       },

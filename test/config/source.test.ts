@@ -188,14 +188,16 @@ t.test('top-level checks and service checks share one ID namespace', t => {
   t.end()
 })
 
-t.test("a config file's check is removed with an error if its service disappears, and returns with it", t => {
+t.test("a config file's check stays declared, with an error, while its service is gone", t => {
   const bound = { check: { name: 'x', ttl: '5s', service_id: 'web' } }
   const conf = openConf(t, { 'a.json': web(1), 'b.json': bound })
   t.strictSame(findings(conf.source.load()), [])
   const load = conf.change({ 'a.json': undefined })
   t.strictSame(findings(load), ['b.json:1:46 error unknown-service'])
-  t.strictSame([...load.declared.checks.keys()], [], 'the check is removed with its service')
-  t.strictSame([...conf.change({ 'a.json': web(1) }).declared.checks.keys()], ['x'], 'the check is restored')
+  t.strictSame([...load.declared.checks.keys()], ['x'])
+  t.strictSame([...load.undeclaredServices], ['web'])
+  const back = conf.change({ 'a.json': web(1) })
+  t.strictSame([findings(back), [...back.savedFiles], back.undeclaredServices.size], [[], [conf.path('a.json')], 0])
   const registered = openConf(t, { 'b.json': bound }, [], { knownServices: () => ['web'] })
   t.strictSame(findings(registered.source.load()), [], 'a service registered over the API counts too')
   t.end()

@@ -52,7 +52,7 @@ export interface Combined {
 
 /**
  * Combines the declarations of all files. For a duplicate ID only the owner's entry is used, and checks of unknown
- * services are dropped. Disallowed scripts are reported but left for the caller to handle.
+ * services and disallowed scripts are reported but left for the caller to handle.
  */
 export function combine(contributions: readonly Contribution[], rules: CombineRules): Combined {
   const combiner = new Combiner(rules)
@@ -134,9 +134,8 @@ class Combiner {
         this.#report(claim, 'unknown-service', () =>
           this.#downgradeIfPartial(unknownService(claim, serviceId, this.#suggestible())),
         )
-        if (this.#rules.partial === true && this.#claim('check', this.checkClaims, claim))
-          this.checks.set(claim.id, declared)
-      } else if (this.#claim('check', this.checkClaims, claim)) this.checks.set(claim.id, declared)
+      }
+      if (this.#claim('check', this.checkClaims, claim)) this.checks.set(claim.id, declared)
       if (claim.script) this.#checkScriptAllowed(claim)
     }
   }

@@ -3,7 +3,7 @@ import type { ConfigContent } from '../read/content.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { EntryLimits } from '../complete/entries.js'
 import { recombine, type Combination } from '../combine/recombine.js'
-import type { Diagnostic } from '../types.js'
+import type { DeclaredCheck, Diagnostic } from '../types.js'
 import type { TrackedFile } from './tracked-file.js'
 
 /** The version of a file that is used; undefined if it was never valid. */
@@ -94,4 +94,21 @@ export function conflictDiagnostics(
   if (!demoted && problems.length === 0 && choices.every(({ file, content }) => content === file.candidate)) return []
   const newest = choices.map(({ file }) => file.contribution(file.candidate, limits))
   return [...problems, ...combine(newest, rules).problems].map(({ diagnostic }) => diagnostic)
+}
+
+/** Returns the services that the checks in the chosen or newest contents refer to, and no chosen content declares. */
+export function undeclaredServices(
+  choices: readonly VersionChoice[],
+  limits: EntryLimits,
+  { declared }: Combination,
+): Set<string> {
+  const ids = new Set<string>()
+  const add = ({ definition: { serviceId } }: DeclaredCheck): void => {
+    if (serviceId !== '' && !declared.services.has(serviceId)) ids.add(serviceId)
+  }
+  declared.checks.forEach(add)
+  for (const { file, content } of choices)
+    if (content !== file.candidate)
+      for (const check of file.contribution(file.candidate, limits).checks) add(check.declared)
+  return ids
 }

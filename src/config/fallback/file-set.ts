@@ -103,6 +103,7 @@ export class FileSet {
    * directory, unless `timing` is `at once`. Returns warnings for skipped file names.
    */
   refresh(changed: ReadonlySet<string> | undefined, timing: LoadTiming): readonly Diagnostic[] {
+    if (changed?.size === 0 && this.#listed) return [...this.#skipped.values()]
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))
     const isIncremental = changed !== undefined && this.#listIncrementally(resolved)
     if (!isIncremental) this.#list(timing)

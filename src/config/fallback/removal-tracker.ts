@@ -52,12 +52,12 @@ export class RemovalTracker {
 
   /** Call it at the start of a load, once the files have been read. Returns the deleted files that still count. */
   recordChanges(
+    changed: readonly TrackedFile[],
     timing: LoadTiming,
     now: number,
   ): { readonly deleted: readonly TrackedFile[]; readonly isDelayed: boolean } {
     if (timing === 'preview') return { deleted: [], isDelayed: false }
     const before = this.#deleted
-    const changed = this.#files.drainChanged()
     for (const { path } of changed) this.#deployments.recordChange(path, now)
     this.#deleted = new Map()
     if (timing === 'at once') return { deleted: [], isDelayed: false }

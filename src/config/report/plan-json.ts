@@ -4,7 +4,7 @@ import { changeDetails } from '../change-details.js'
 import { originOfChange } from '../difference.js'
 import { fileAndLine } from '../file-and-line.js'
 import { diagnosticFields } from './json.js'
-import type { ConfigLoad } from '../source.js'
+import type { ConfigLoad } from '../config-load.js'
 import type { ConfigPlan, DeclaredChange, Diagnostic, NeedsRestart, Origin } from '../types.js'
 
 /** `conf/web.json:4:7` */

@@ -1,9 +1,6 @@
-import { statSync } from 'node:fs'
-import type { Clock, Timer } from '../../../lib/async/clock.js'
+import type { Clock } from '../../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../../lib/async/deferred.js'
 import { errorMessage } from '../../../lib/errors.js'
-import { readSmallFile } from '../../../lib/fs/small-files.js'
-import { platform } from '../../../lib/platform/index.js'
 import {
   maskedRestarts,
   maskExpanded,
@@ -15,25 +12,19 @@ import {
   type Settings,
 } from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
-import { pause } from '../../../lib/async/pause.js'
 import type { AgentApi, AutomaticReload, ReloadReport, ReloadSummary } from '../../api.js'
 import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
 import type { LocalState } from '../../local-state.js'
 import { ReloadLog, type LoadTotals } from './reload-log.js'
+import { ConfigReader, type ReloadSource } from './config-reader.js'
 import { FileLog } from './file-log.js'
 import { RecentReloads } from './recent-reloads.js'
 import { fileKind } from './kind.js'
 import type { ApplyDeclarations } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
 
-/** The part of `ConfigSource` that reloads use. */
-export interface ReloadSource {
-  /** `now` is in monotonic milliseconds. With `changed`, some removals are delayed; see {@link ConfigLoad.waiting}. */
-  load(changed?: ReadonlySet<string>, now?: number): ConfigLoad
-  /** Like `load`, but does not update the last valid content of any file. */
-  preview(now: number): ConfigLoad
-}
+export type { ReloadSource }
 
 /** The load at startup. `at` is its start time in Unix milliseconds and `took` its duration in milliseconds. */
 export interface InitialLoad {
@@ -75,19 +66,13 @@ interface ReloadRequest {
   readonly done: Deferred<ReloadReport>
 }
 
-/** An invalid file modified within this many milliseconds may be partially written. */
-const partialWriteMs = 100
-/** Maximum reads of a file that keeps changing before its errors are reported. */
-const maxReadAttempts = 10
-/** Milliseconds between attempts to read a file that has been reported as unreadable. */
-const unreadableRetryMs = 1000
-
 /**
  * Reloads the configuration: reads the changed files and applies only the difference. An invalid file never removes
  * anything, since the source falls back to its last valid content.
  */
 export class Reloader {
   readonly #deps: ReloaderDependencies
+  readonly #reader: ConfigReader
   readonly #log: ReloadLog
   readonly #fileLog: FileLog
   #update: ApplyDeclarations = () => []
@@ -103,12 +88,17 @@ export class Reloader {
   #working: Promise<unknown> = Promise.resolve()
   #busy = false
   #closed = false
-  /** Timer for delayed removals. */
-  #removalTimer: Timer | undefined
-  #retryTimer: Timer | undefined
 
   constructor(deps: ReloaderDependencies) {
     this.#deps = deps
+    this.#reader = new ConfigReader({
+      source: deps.source,
+      clock: deps.clock,
+      autoReloads: () => this.#settings.autoReloadConfig,
+      onDue: changed => {
+        this.reloadInBackground(changed)
+      },
+    })
     this.#log = new ReloadLog(deps.log, deps.metrics, deps.clock)
     this.#fileLog = new FileLog(deps.log, deps.clock)
     this.#recent = new RecentReloads(deps.clock)
@@ -145,7 +135,7 @@ export class Reloader {
     this.#update = update
     this.#fileLog.record({ ...this.#last, changes: update(this.#load.declared) })
     this.#log.record(this.#last, totalsOf(this.#load))
-    this.#retryUnreadableFiles()
+    this.#reader.schedule(this.#load)
   }
 
   /**
@@ -196,8 +186,7 @@ export class Reloader {
   /** Stops starting reloads and resolves when the current one has finished. */
   async close(): Promise<void> {
     this.#closed = true
-    this.#retryTimer?.cancel()
-    this.#removalTimer?.cancel()
+    this.#reader.close()
     this.#waiting?.done.resolve(Promise.resolve(this.#last))
     this.#waiting = undefined
     await this.#working
@@ -225,7 +214,7 @@ export class Reloader {
     const at = clock.now()
     const started = clock.monotonic()
     const paths = changed === 'everything' ? undefined : changed
-    const load = paths === undefined ? this.#deps.source.load(undefined, started) : await this.#loadChanged(paths)
+    const load = await this.#reader.read(paths)
     const update = this.#settingsUpdate(load)
     const restoresAll =
       paths === undefined || (update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides)
@@ -237,12 +226,11 @@ export class Reloader {
       paths?.has(file) === true || (invalidBefore.has(file) && !invalid.has(file))
     const changes = this.#update(load.declared, file => restoresAll || (isRead(file) && !waiting.has(file)))
     this.#load = load
-    this.#schedulePendingRemovals(load)
     if (update.settings !== this.#settings) {
       this.#settings = update.settings
       this.#deps.onSettings(update.settings)
     }
-    this.#retryUnreadableFiles()
+    this.#reader.schedule(load)
     const extraDiagnostics = this.#deps.readNamedFiles?.(update.settings, key => load.settingOrigin(key)) ?? []
     const took = clock.monotonic() - started
     const report = this.#report(this.#last.number + 1, cause, at, took, load, changes, update, extraDiagnostics)
@@ -254,50 +242,6 @@ export class Reloader {
     // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
     if (cause !== 'file') await pushed()
     return report
-  }
-
-  /**
-   * Reads changed files. An invalid file may be partially written, so it is read again until it stays the same,
-   * before its error is reported.
-   */
-  async #loadChanged(paths: ReadonlySet<string>): Promise<ConfigLoad> {
-    let before = new Map<string, number | undefined>()
-    for (let attempt = 1; ; attempt++) {
-      const load = this.#deps.source.load(paths, this.#deps.clock.monotonic())
-      const errors = load.diagnostics.flatMap(({ severity, code, at }) =>
-        severity === 'error' && at !== undefined && paths.has(at.file) ? { code, file: at.file } : [],
-      )
-      const mayBeInUse = platform.files.inUseCodes.length > 0 && errors.some(({ code }) => code === 'unreadable')
-      const written = new Map(errors.map(({ file }) => [file, modifiedAt(file)]))
-      const hasChanged = [...written].some(([file, time]) => time !== before.get(file))
-      if (!(mayBeInUse || hasChanged) || attempt >= maxReadAttempts || this.#closed)
-        return attempt === 1 ? load : { ...load, isDelayed: false }
-      before = written
-      await pause(this.#deps.clock, partialWriteMs)
-    }
-  }
-
-  /** Schedules another reload for when the pending removals are due. */
-  #schedulePendingRemovals({ waiting }: ConfigLoad): void {
-    const { clock } = this.#deps
-    this.#removalTimer?.cancel()
-    this.#removalTimer = undefined
-    if (waiting.length === 0 || this.#closed) return
-    const due = Math.min(...waiting.map(({ at }) => at))
-    this.#removalTimer = clock.after(Math.max(due - clock.monotonic(), 1), () => {
-      this.reloadInBackground(new Set(waiting.map(({ path }) => path)))
-    })
-  }
-
-  /** No event tells that another program has released a file, so this reloads once a read succeeds. */
-  #retryUnreadableFiles(): void {
-    this.#retryTimer?.cancel()
-    const paths = this.#load.files.filter(isUnreadable).map(({ path }) => path)
-    if (paths.length === 0 || this.#closed || !this.#settings.autoReloadConfig) return
-    this.#retryTimer = this.#deps.clock.after(unreadableRetryMs, () => {
-      if (paths.some(isReadableOrGone)) this.reloadInBackground(new Set(paths))
-      else this.#retryUnreadableFiles()
-    })
   }
 
   #settingsUpdate(load: ConfigLoad): SettingsUpdate {
@@ -338,18 +282,6 @@ export class Reloader {
 const invalidPaths = ({ diagnostics }: Pick<ConfigLoad, 'diagnostics'>): ReadonlySet<string> =>
   new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
 
-const isUnreadable = ({ hash, diagnostics }: LoadedFile): boolean =>
-  hash === '' && diagnostics.some(({ code }) => code === 'unreadable')
-
-function isReadableOrGone(path: string): boolean {
-  try {
-    readSmallFile(path)
-    return true
-  } catch {
-    return false
-  }
-}
-
 const totalsOf = ({ files }: ConfigLoad): LoadTotals => ({
   files,
   services: files.reduce((sum, { services }) => sum + services, 0),
@@ -368,12 +300,4 @@ function measureBrokenFiles(metrics: Metrics, clock: Clock, last: () => ReloadRe
     const now = clock.now()
     return Math.max(0, ...errors().map(({ since }) => (now - (since ?? now)) / 1000))
   })
-}
-
-function modifiedAt(file: string): number | undefined {
-  try {
-    return statSync(file).mtimeMs
-  } catch {
-    return undefined
-  }
 }

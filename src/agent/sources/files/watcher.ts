@@ -5,6 +5,8 @@ import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
+import { isConfigFile, isNotTemporaryFile, mayWarnAbout, type ConfigLoad } from '../../../config/index.js'
+import type { ReloadSource } from './config-reader.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
 import { FileSignatures } from './file-signatures.js'
@@ -18,12 +20,11 @@ export interface WatchTarget {
 }
 
 export interface WatcherDependencies {
-  readonly targets: readonly WatchTarget[]
-  readonly isConfigFile: (name: string) => boolean
-  /** Whether a load may warn about a name that it cannot read. Such a name is reported when it appears or goes. */
-  readonly mayWarnAbout?: (name: string) => boolean
-  /** Called with the paths (directory as given, joined with the name) that were added, changed or removed. */
-  readonly onChange: (changed: ReadonlySet<string>) => void
+  readonly source: ReloadSource
+  readonly initial: { readonly load: ConfigLoad; readonly at: number }
+  readonly configPaths: readonly string[]
+  /** Whether `-config-format` makes every name a config file. */
+  readonly readsAnyName: boolean
   readonly watchDirectory?: typeof watchDirectory | undefined
   readonly clock: Clock
   readonly log: Logger
@@ -41,6 +42,8 @@ const maxLinkDirectories = 128
  */
 export class ConfigWatcher {
   readonly #deps: WatcherDependencies
+  readonly #targets: readonly WatchTarget[]
+  readonly #isConfigFile: (name: string) => boolean
   readonly #signatures = new FileSignatures()
   readonly #debouncer: ChangeDebouncer
   readonly #watches = new Map<string, DirectoryWatch>()
@@ -57,22 +60,24 @@ export class ConfigWatcher {
   #started = false
   #closed = false
 
-  constructor(deps: WatcherDependencies) {
+  /** `onChange` receives the paths (directory as given, joined with the name) that were added, changed or removed. */
+  constructor(deps: WatcherDependencies, onChange: (changed: ReadonlySet<string>) => void) {
     this.#deps = deps
-    this.#debouncer = new ChangeDebouncer(deps.clock, path => this.#signatures.has(path), deps.onChange)
+    const folders = new Set(deps.source.watchTargets.folders)
+    this.#targets = deps.configPaths.map(path => ({ path, kind: folders.has(path) ? 'directory' : 'file' }))
+    this.#isConfigFile = deps.readsAnyName ? isNotTemporaryFile : isConfigFile
+    this.#debouncer = new ChangeDebouncer(deps.clock, path => this.#signatures.has(path), onChange)
   }
 
-  /**
-   * Resolves when the watches are established. `read` lists the files present when the configuration was read, starting
-   * at `since` (Unix milliseconds). Changes made since then are reported.
-   */
-  async start(read: Iterable<string>, since: number): Promise<void> {
+  /** Resolves when the watches are established. Changes made since the files were loaded are reported. */
+  async start(): Promise<void> {
+    const { load, at: since } = this.#deps.initial
     await this.#inSlices(this.#everyFile(), path => {
       this.#signatures.check(path)
     })
     this.#updateWatches()
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
-    const before = new Set(read)
+    const before = new Set(load.files.map(({ path }) => path))
     await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
       // File timestamps have a granularity of up to 10 ms.
       const moved = (this.#signatures.changedAt(path) ?? 0) >= since - 10
@@ -118,7 +123,7 @@ export class ConfigWatcher {
     if (this.#closed) return
     const targets = this.#directories.get(directory) ?? []
     const isLinkEntry = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
-    if (name !== undefined && this.#deps.isConfigFile(name))
+    if (name !== undefined && this.#isConfigFile(name))
       for (const target of targets) this.#checkFile(join(target, name))
     // inotify reports the directory's own name when it is deleted or moved.
     if (isLinkEntry || name === basename(directory)) this.#recheckSoon()
@@ -147,8 +152,7 @@ export class ConfigWatcher {
     const before = this.#chains
     const renewed = this.#staleWatches.size > 0
     this.#updateWatches()
-    const moved =
-      renewed || this.#deps.targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
+    const moved = renewed || this.#targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
     if (moved) this.#checkAllFiles()
     else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#checkFile(path)
   }
@@ -159,8 +163,8 @@ export class ConfigWatcher {
     const memo = new Map<string, LinkChain>()
     this.#linkEntries = new Map()
     this.#directories = new Map()
-    this.#chains = new Map(this.#deps.targets.map(({ path }) => [path, followLinks(path, memo)]))
-    for (const { path, kind } of this.#deps.targets) {
+    this.#chains = new Map(this.#targets.map(({ path }) => [path, followLinks(path, memo)]))
+    for (const { path, kind } of this.#targets) {
       const chain = this.#chains.get(path)
       if (chain === undefined) continue
       this.#addLinkEntries(chain, kind)
@@ -227,7 +231,7 @@ export class ConfigWatcher {
    */
   #recheckMoved(): void {
     const memo = new Map<string, LinkChain>()
-    const moved = this.#deps.targets.some(({ path }) => followLinks(path, memo).real !== this.#chains.get(path)?.real)
+    const moved = this.#targets.some(({ path }) => followLinks(path, memo).real !== this.#chains.get(path)?.real)
     if (moved) this.#recheck()
   }
 
@@ -235,7 +239,7 @@ export class ConfigWatcher {
   #checkUnknownPaths(): void {
     const named = this.#targetFiles()
     const isNewFile = (path: string): boolean =>
-      (named.includes(path) || this.#deps.isConfigFile(basename(path))) && this.#checkFile(path)
+      (named.includes(path) || this.#isConfigFile(basename(path))) && this.#checkFile(path)
     const before = this.#skipped
     this.#skipped = new Set(this.#unknownPaths().filter(path => !isNewFile(path)))
     for (const path of [...before, ...this.#skipped])
@@ -244,11 +248,11 @@ export class ConfigWatcher {
   }
 
   #unknownPaths(): readonly string[] {
-    return this.#everyFile(this.#deps.mayWarnAbout).filter(path => !this.#signatures.has(path))
+    return this.#everyFile(mayWarnAbout).filter(path => !this.#signatures.has(path))
   }
 
-  #everyFile(isIncluded = this.#deps.isConfigFile): readonly string[] {
-    return this.#deps.targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : filesIn(path, isIncluded)))
+  #everyFile(isIncluded = this.#isConfigFile): readonly string[] {
+    return this.#targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : filesIn(path, isIncluded)))
   }
 
   #linkedFiles(): readonly string[] {
@@ -256,7 +260,7 @@ export class ConfigWatcher {
   }
 
   #targetFiles(): readonly string[] {
-    return this.#deps.targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : []))
+    return this.#targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : []))
   }
 }
 

@@ -4,6 +4,7 @@ import path from 'node:path'
 import { execFileSync } from 'node:child_process'
 import t, { type Test } from 'tap'
 import { ConfigWatcher, type WatchTarget } from '../../../../src/agent/sources/files/watcher.js'
+import { ConfigSource } from '../../../../src/config/index.js'
 import { systemClock } from '../../../../src/lib/async/clock.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
@@ -33,29 +34,14 @@ async function watching(
   const batches: (readonly string[])[] = []
   let wake: () => void = () => undefined
   const log = new RecordingLog()
-  const at = targets.map(({ name, kind }) => ({ path: path.join(directory, name), kind }))
-  // Later than anything that `prepare` did: only edits are to be reported.
-  const since = Date.now() + 1000
-  const read = at.flatMap(({ path: target, kind }) =>
-    kind === 'file'
-      ? [target]
-      : fs
-          .readdirSync(target)
-          .filter(isConfig)
-          .map(name => path.join(target, name)),
-  )
-  const watcher = new ConfigWatcher({
-    targets: at,
-    isConfigFile: isConfig,
-    clock: systemClock,
-    log,
-    onChange: changed => {
-      batches.push([...changed].map(file => path.relative(directory, file)).sort())
-      for (const file of changed) reported.add(path.relative(directory, file))
-      wake()
-    },
+  const deps = loaded(targets.map(({ name }) => path.join(directory, name)))
+  const watcher = new ConfigWatcher({ ...deps, log, initial: { ...deps.initial, at: Date.now() + 1000 } }, changed => {
+    deps.source.load(changed, 0)
+    batches.push([...changed].map(file => path.relative(directory, file)).sort())
+    for (const file of changed) reported.add(path.relative(directory, file))
+    wake()
   })
-  await watcher.start(read, since)
+  await watcher.start()
   t.teardown(() => watcher.close())
   const seen = async (edit: () => void, ...files: string[]): Promise<void> => {
     for (const file of files) reported.delete(file)
@@ -75,7 +61,13 @@ async function watching(
   return { directory, log, seen, reported, batches }
 }
 
-const isConfig = (name: string): boolean => /\.(json|hcl)$/.test(name)
+/** Loads the paths, and returns what a watcher of them depends on. */
+function loaded(paths: readonly string[]) {
+  const flags = { values: new Map(), positional: [] }
+  const source = new ConfigSource({ paths, flags, hostname: 'h', lastGood: { all: () => [], set: () => undefined } })
+  const initial = { at: Date.now(), load: source.load() }
+  return { source, initial, configPaths: paths, readsAnyName: false, clock: systemClock, log: new RecordingLog() }
+}
 
 /** A directory `conf` with one file in it. */
 const oneFile = (directory: string): void => {
@@ -367,20 +359,16 @@ t.test('changes made between loading the config and starting the watcher are rep
   fs.utimesSync(at('web.json'), old, old)
   fs.writeFileSync(at('untouched.json'), '{}')
   await new Promise(resolve => setTimeout(resolve, 30))
-  const since = Date.now()
+  fs.writeFileSync(at('removed.json'), '{}')
+  const deps = loaded([path.join(directory, 'conf')])
+  fs.rmSync(at('removed.json'))
   fs.writeFileSync(at('born.json'), '{}')
   fs.writeFileSync(at('web.json'), '{"a": 2}')
-  const watcher = new ConfigWatcher({
-    targets: [{ path: path.join(directory, 'conf'), kind: 'directory' }],
-    isConfigFile: isConfig,
-    clock: systemClock,
-    log: new RecordingLog(),
-    onChange: changed => {
-      for (const file of changed) reported.add(path.basename(file))
-    },
+  const watcher = new ConfigWatcher(deps, changed => {
+    for (const file of changed) reported.add(path.basename(file))
   })
   t.teardown(() => watcher.close())
-  await watcher.start([at('web.json'), at('untouched.json'), at('removed.json')], since)
+  await watcher.start()
   await new Promise<void>(resolve => {
     const poll = (): void => {
       if (reported.size >= 3) resolve()

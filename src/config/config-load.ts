@@ -1,0 +1,45 @@
+import type { SecretValues } from '../lib/text/secret-values.js'
+import type { LoadedFile } from './load-report.js'
+import type { Settings } from './settings.js'
+import type { Declared, Diagnostic, Origin } from './types.js'
+
+/** The result of loading the config files: what should run, and what is wrong. */
+export interface ConfigLoad {
+  /**
+   * The runtime settings; the same object while they are unchanged. Undefined if the files have no complete, valid
+   * settings and the previous ones cannot be used.
+   */
+  readonly settings: Settings | undefined
+  /** Entries of unchanged files are the same objects as before. */
+  readonly declared: Declared
+  readonly files: readonly LoadedFile[]
+  /** All diagnostics, including those in `files`, sorted by file and line. */
+  readonly diagnostics: readonly Diagnostic[]
+  /**
+   * Deleted files, and changed HCL files that dropped running entries. A load at `at` (monotonic ms) removes the
+   * entries that no file declares by then.
+   */
+  readonly waiting: readonly { readonly path: string; readonly at: number }[]
+  /** The existing files whose signature or content differs from what the previous load had read. */
+  readonly savedFiles: ReadonlySet<string>
+  /**
+   * The service IDs that top-level checks refer to, also in rejected files, and that no running file declares. When
+   * such a service appears or disappears in `knownServices`, call `load(new Set(), now)`.
+   */
+  readonly undeclaredServices: ReadonlySet<string>
+  /** No file has changed since the previous load, and none was requested. */
+  readonly isDelayed: boolean
+  /** Returns the position that sets a dotted key in `settings`; undefined for defaults and flags. */
+  readonly settingOrigin: (key: string) => Origin | undefined
+  readonly expandsEnv: boolean
+  /** The secrets that references have yielded; the same object for all loads. Diagnostics are already masked. */
+  readonly secrets: SecretValues
+  /** The configured settings are invalid or incomplete, and none of them were applied. */
+  readonly settingsRejected: boolean
+  /**
+   * Whether an agent may start: the settings are complete, every path exists, no file has a disallowed script check,
+   * and no file is rejected. Rejected files are tolerated on a restart (when last good contents exist), so that what
+   * ran before runs again.
+   */
+  readonly mayStart: boolean
+}
