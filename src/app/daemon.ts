@@ -172,6 +172,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const agent = new Agent({
     settings,
     nodeId,
+    bootId: deps.machine.bootId,
     initial: config.initial,
     source: config.source,
     configPaths: config.paths,

@@ -32,6 +32,9 @@ function alignedTime(at: number, interval: number): number {
   return step < 2 ? at : Math.round(at / step) * step
 }
 
+/** Decides how soon a check first runs. */
+export type StartReason = 'new' | 'restored' | 'urgent'
+
 /** One scheduled check. Kept small, since there are thousands. */
 class PolledCheck implements Scheduled {
   due = 0
@@ -91,14 +94,13 @@ export class PolledChecks {
     this.#shared = new RunQueue(deps.concurrency)
   }
 
-  /** The first run of a check with a restored status is not urgent. */
-  start(definition: CheckDefinition, options: PolledOptions, hasRestoredStatus: boolean, counts = initialCounts): void {
+  start(definition: CheckDefinition, options: PolledOptions, reason: StartReason, counts = initialCounts): void {
     const check = new PolledCheck(definition, options)
     check.counts = counts
     this.#checks.set(definition.id, check)
     this.#schedule.set(
       check,
-      this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, hasRestoredStatus),
+      this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, reason),
     )
     this.#awaitingFirstRun++
   }
@@ -129,11 +131,11 @@ export class PolledChecks {
     await this.#drained.promise
   }
 
-  #firstDelay({ status }: CheckDefinition, interval: number, hasRestoredStatus: boolean): number {
+  #firstDelay({ status }: CheckDefinition, interval: number, reason: StartReason): number {
     // A declared initial status holds until the first regular run, as in Consul.
-    if (!hasRestoredStatus && status !== 'critical') return this.#deps.random() * interval
+    if (reason === 'new' && status !== 'critical') return this.#deps.random() * interval
     const maxDelay = Math.min(interval, maxStagger)
-    if (hasRestoredStatus) return this.#deps.random() * maxDelay
+    if (reason === 'restored') return this.#deps.random() * maxDelay
     return (this.#awaitingFirstRun * spreadPerCheck + this.#deps.random() * firstRunWindowMs) % maxDelay
   }
 

@@ -6,7 +6,7 @@ import { noSecrets, type SecretMask } from '../lib/text/secret-values.js'
 import type { CheckDefinition } from './schema/index.js'
 import { AliasChecks } from './kinds/alias/runner.js'
 import { DescriptorShortage } from './descriptor-shortage.js'
-import { PolledChecks } from './polled-checks.js'
+import { PolledChecks, type StartReason } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
 import { countsAt } from './thresholds.js'
@@ -67,12 +67,11 @@ class Runner implements CheckRunner {
       case 'alias':
         this.#alias.start(definition, definition.kind)
         break
-      // A changed check (`before` is set) runs soon, so that its author sees the result.
       default:
         this.#polled.start(
           definition,
           definition.kind,
-          resume !== undefined && before === undefined,
+          startReason(before !== undefined, resume),
           resume?.isConfirmed === true ? countsAt(resume.status) : undefined,
         )
     }
@@ -130,6 +129,12 @@ class Runner implements CheckRunner {
     this.#reaper.observe(definition.id, status)
     this.#reports.report(definition.id, status, this.#secrets.mask(output))
   }
+}
+
+/** An edited check is urgent, because its status is the result of the previous definition. */
+function startReason(isEdited: boolean, resume: ResumedState | undefined): StartReason {
+  if (isEdited || resume?.isUrgent === true) return 'urgent'
+  return resume === undefined ? 'new' : 'restored'
 }
 
 /** Whether two definitions run the same way. Name, notes, token and similar fields may differ. */

@@ -78,6 +78,8 @@ export interface ResumedState {
   readonly output?: string
   /** The status counts as established, so the first results must reach the thresholds to change it. */
   readonly isConfirmed?: boolean
+  /** A polled check runs at once, whatever its declared initial status. */
+  readonly isUrgent?: boolean
 }
 
 /** Runs checks, each on its own timer, with bounded concurrency. */
@@ -85,7 +87,8 @@ export interface CheckRunner {
   /**
    * Starts a check, or replaces the one with the same ID. An equivalent definition is a no-op: timers, thresholds and
    * any run in progress continue. `resume` is the initial state, from disk or from the replaced check. With it, the
-   * first run may be delayed by up to 10 s; without it, the check runs almost immediately. Does nothing after `close`.
+   * first run may be delayed by up to 10 s; without it, the check runs almost immediately. A changed check always runs
+   * almost immediately. Does nothing after `close`.
    */
   start(definition: CheckDefinition, resume?: ResumedState): void
   stop(checkId: string): void

@@ -43,7 +43,7 @@ void t.test('a secret in the output of a check that a container declares is mask
     (_check, { output }) => void outputs.add(output),
     () => Promise.resolve({ status: 'passing', output: `got ${secret}` }),
   )
-  checks.start(definition(kind, { container: 'web' }), kind, false)
+  checks.start(definition(kind, { container: 'web' }), kind, 'new')
   await clock.advance(2000)
   t.strictSame([...outputs], ['got <hidden>'])
 })

@@ -54,7 +54,7 @@ function setup({ concurrency = 100, took = () => 0, random = () => 0 }: Setup = 
   const start = (id: string, interval: number, known = false, version = ''): CheckDefinition => {
     const kind = { ...someTcp(interval), address: `${id}/${version}` }
     const made = definition(kind, { id })
-    checks.start(made, kind, known)
+    checks.start(made, kind, known ? 'restored' : 'new')
     return made
   }
   return { clock, started, reports, checks, start, most: () => most, overlaps: () => overlaps }
@@ -106,7 +106,7 @@ void t.test('the first run of a check is staggered', t => {
   void t.test('a check with the initial status passing first runs at a random time within its interval', async t => {
     const { clock, started, checks } = setup({ random: () => 0.5 })
     const kind = { ...someTcp(3_600_000), address: 'a/' }
-    checks.start({ ...definition(kind, { id: 'a' }), status: 'passing' }, kind, false)
+    checks.start({ ...definition(kind, { id: 'a' }), status: 'passing' }, kind, 'new')
     await clock.advance(1_799_000)
     t.equal(started.length, 0)
     await clock.advance(1000)
@@ -181,7 +181,7 @@ void t.test('a check run that throws gives a critical result, and the check stay
     },
     () => Promise.reject(new Error('no luck')),
   )
-  checks.start(definition(someTcp(1000)), someTcp(1000), false)
+  checks.start(definition(someTcp(1000)), someTcp(1000), 'new')
   await clock.advance(1500)
   t.strictSame(reports, Array(2).fill({ status: 'critical', output: 'the check could not be run: no luck' }))
 })
@@ -198,7 +198,7 @@ void t.test('a check turns critical only after failures_before_critical failures
     },
     () => Promise.resolve({ status: statuses[run] ?? 'passing', output: String(run++) }),
   )
-  checks.start(definition(someTcp(1000), { failuresBeforeCritical: 3 }), someTcp(1000), false)
+  checks.start(definition(someTcp(1000), { failuresBeforeCritical: 3 }), someTcp(1000), 'new')
   await clock.advance(4500)
   t.strictSame(reports, ['passing 0', 'critical 3', 'passing 4'])
 })
@@ -255,7 +255,7 @@ void t.test('the output of a check defined by container labels is truncated to a
     (_, { output }) => outputs.push(output),
     (_, { isContainerCheck }) => Promise.resolve({ status: 'passing', output: `${isContainerCheck} `.repeat(1000) }),
   )
-  checks.start(definition(someTcp(1000), { container: 'a', outputMaxSize: 1 }), someTcp(1000), true)
+  checks.start(definition(someTcp(1000), { container: 'a', outputMaxSize: 1 }), someTcp(1000), 'restored')
   await clock.advance(1)
   t.strictSame(outputs, [`${'true '.repeat(205)} ... (captured 1025 of 5000 bytes)`])
   await checks.close()

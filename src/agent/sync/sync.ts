@@ -32,6 +32,8 @@ export interface SyncDependencies {
   readonly checkUpdateInterval: () => number
   /** Returns the cluster size. Large clusters run full syncs less often. */
   readonly members: () => number
+  /** Called at the start of each full sync, which includes the local changes that the call makes. */
+  readonly beforeFullSync?: () => void
   readonly clock: Clock
   /** In [0, 1). */
   readonly random: () => number
@@ -243,7 +245,10 @@ export class Sync {
   }
 
   async #attempt(full: boolean): Promise<'succeeded' | 'failed'> {
-    if (full) this.#queueDeniedRemovals()
+    if (full) {
+      this.#deps.beforeFullSync?.()
+      this.#queueDeniedRemovals()
+    }
     const services = this.#services
     const checks = this.#checks
     this.#services = new Set()
