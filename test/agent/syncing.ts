@@ -61,7 +61,7 @@ function throughCalls(catalog: Catalog, permissions: TokenPermissions | undefine
  * default policy deny. `onWrite` is called when a write starts.
  */
 export async function syncing(
-  t: Test,
+  t: Pick<Test, 'teardown'>,
   {
     interval = 300_000,
     tokens,
@@ -85,6 +85,7 @@ export async function syncing(
     ? throughCalls(catalog, permissions)
     : catalogTarget(catalog, permissions && { callerOf: token => permissions.of(token), onDenied: () => undefined })
   const target: SyncTarget = {
+    allowsAll: tokens === undefined,
     read: (name, token) => (outage.on ? Promise.reject(new Error('no leader')) : real.read(name, token)),
     write: async (changes, token) => {
       writes.push({ token, changes })
@@ -122,5 +123,5 @@ export async function syncing(
       ].join(' '),
     }))
   const written = () => sent().map(({ entries }) => entries)
-  return { catalog, clock, log, metrics, local, sync, sent, written, outage, node }
+  return { target, catalog, clock, log, metrics, local, sync, sent, written, outage, node }
 }

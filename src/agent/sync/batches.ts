@@ -1,6 +1,5 @@
 import type { CheckData, NodeData, ServiceData, DeniedSyncEntry, SyncRequest } from '../../catalog/index.js'
 import type { EntryTokens, TokenBatch } from './entry-tokens.js'
-import { entryName, type SyncDenials } from './denial-log.js'
 
 /** Batches that can be sent concurrently, by token. */
 class Wave {
@@ -30,8 +29,9 @@ class Wave {
 
 /**
  * Groups changes by token, in waves that must be sent in order: the node and its checks, then services with their
- * checks, then checks whose token differs from their service's, and finally removals, with the agent's token. If all
- * changes use the agent's token, as without ACLs, they form a single batch.
+ * checks, then the checks of other services, and finally removals, with the agent's token. A check that is written with
+ * its service uses the service's token, so that both are in one transaction. If all changes use the agent's token, as
+ * without ACLs, they form a single batch.
  * @param withNode whether the node's own entry has to be written
  */
 export function batchByToken(
@@ -54,8 +54,8 @@ export function batchByToken(
     ofServices.of(token).put.services.push(service)
   }
   for (const check of put.checks) {
-    const token = tokens.check(check.id)
-    const wave = check.serviceId === '' ? ofNode : used.get(check.serviceId) === token ? ofServices : others
+    const token = used.get(check.serviceId) ?? tokens.check(check.id)
+    const wave = check.serviceId === '' ? ofNode : used.has(check.serviceId) ? ofServices : others
     wave.of(token).put.checks.push(check)
   }
   for (const id of remove.services) removals.of(agent).remove.services.push(id)
@@ -63,29 +63,46 @@ export function batchByToken(
   return [ofNode, ofServices, others, removals].map(wave => wave.batches(node, agent)).filter(wave => wave.length > 0)
 }
 
+const deniedIds = (denied: readonly DeniedSyncEntry[], kind: DeniedSyncEntry['kind']): ReadonlySet<string> =>
+  new Set(denied.filter(one => one.kind === kind).map(one => one.id))
+
+/** If a service is denied, its checks must not vouch for the older definition that the catalog still has. */
+function retriableChecks({ checks }: SyncRequest['put'], denied: readonly DeniedSyncEntry[]): readonly CheckData[] {
+  const [serviceIds, checkIds] = [deniedIds(denied, 'service'), deniedIds(denied, 'check')]
+  return checks.filter(
+    ({ id, serviceId, status }) => checkIds.has(id) && (status === 'critical' || !serviceIds.has(serviceId)),
+  )
+}
+
+/** Another attempt at the checks that were denied with their service's token, and that have a token of their own. */
+export function ownTokenBatches(
+  { node, put }: SyncRequest,
+  tokens: Pick<EntryTokens, 'agent' | 'service' | 'check'>,
+  denied: readonly DeniedSyncEntry[],
+): readonly TokenBatch[] {
+  const written = new Set(put.services.map(({ id }) => id))
+  const wave = new Wave()
+  for (const check of retriableChecks(put, denied)) {
+    const token = tokens.check(check.id)
+    if (written.has(check.serviceId) && token !== tokens.service(check.serviceId)) wave.of(token).put.checks.push(check)
+  }
+  return wave.batches(node, tokens.agent)
+}
+
 /**
- * A second attempt at denied changes with another token. The agent's token reports the health of a service whose own
+ * The last attempt at denied changes with another token. The agent's token reports the health of a service whose own
  * token is gone. A removal falls back to the entry's token, for agents that have none of their own.
  */
 export function fallbackBatches(
   { node, put, remove }: SyncRequest,
   tokens: Pick<EntryTokens, 'agent' | 'check' | 'previous'>,
   denied: readonly DeniedSyncEntry[],
-  earlier: Pick<SyncDenials, 'has'>,
 ): readonly TokenBatch[] {
   const { agent } = tokens
-  const deniedIds = (kind: DeniedSyncEntry['kind']) =>
-    new Set(denied.filter(one => one.kind === kind).map(one => one.id))
-  const [services, checks] = [deniedIds('service'), deniedIds('check')]
-  const written = new Set(put.services.map(({ id }) => id))
-  const isDenied = (id: string): boolean =>
-    written.has(id) ? services.has(id) : earlier.has(entryName({ kind: 'service', id }))
+  const [services, checks] = [deniedIds(denied, 'service'), deniedIds(denied, 'check')]
   const wave = new Wave()
-  for (const check of put.checks) {
-    // A passing status must not vouch for an older definition of the service that the catalog still has.
-    const isOutdated = check.status === 'passing' && isDenied(check.serviceId)
-    if (checks.has(check.id) && !isOutdated && tokens.check(check.id) !== agent) wave.of(agent).put.checks.push(check)
-  }
+  for (const check of retriableChecks(put, denied))
+    if (tokens.check(check.id) !== agent) wave.of(agent).put.checks.push(check)
   for (const id of remove.services) {
     const token = tokens.previous('service', id)
     if (services.has(id) && token !== agent) wave.of(token).remove.services.push(id)

@@ -148,7 +148,7 @@ function hasOldTags(stored: Check, check: LocalCheck, local: LocalReads): boolea
   const service = local.services().get(check.serviceId)?.definition
   if (service === undefined || service.enableTagOverride) return false
   return (
-    stored.serviceName !== check.serviceName
+    stored.serviceName !== service.name
     || (sameData(check.serviceTags, service.tags) && !sameData(stored.serviceTags, service.tags))
   )
 }

@@ -51,7 +51,7 @@ export class EntryTokens {
 
   /** The token that a removed entry was registered with: the fallback when the agent's token is denied. */
   previous(kind: 'service' | 'check', id: string): string {
-    return this.#removedTokens.get(`${kind} ${id}`) ?? this.#tokens.agent
+    return this.#removedTokens.get(`${kind} ${id}`) ?? this[kind](id)
   }
 
   /** Returns a denial for each change in a batch whose token was deleted or has expired. */

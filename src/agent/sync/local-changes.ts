@@ -4,7 +4,7 @@ import type { LocalState } from '../local-state.js'
 import { checkData, serviceData } from './catalog-data.js'
 import type { ConsulService } from './compare.js'
 
-interface LocalChangesDeps {
+export interface LocalChangesDeps {
   readonly local: LocalState
   readonly node: () => NodeData
   readonly consulService: ConsulService

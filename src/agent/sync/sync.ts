@@ -1,4 +1,4 @@
-import type { NodeContents, NodeData, DeniedSyncEntry, SyncRequest, SyncTarget } from '../../catalog/index.js'
+import type { NodeData, SyncTarget } from '../../catalog/index.js'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { deferred, type Deferred } from '../../lib/async/deferred.js'
 import { retryDelay } from '../../lib/async/retry-delay.js'
@@ -13,10 +13,9 @@ import type { LocalChange, LocalState } from '../local-state.js'
 import { compare, isEmpty, removalsOfRenamed, sameNode, union, type Correction, type ConsulService } from './compare.js'
 import { describeDenial } from './denials.js'
 import { SyncLag } from '../../lib/async/sync-lag.js'
-import { SyncDenials } from './denial-log.js'
+import { entryName, SyncDenials } from './denial-log.js'
 import { isWorking, next, type SyncEvent, type AntiEntropyState } from './state.js'
-import { isUnknownToken, writeChanges } from './write.js'
-import { SyncCauses } from './causes.js'
+import { UnitWriter } from './unit-writer.js'
 
 export interface SyncDependencies {
   readonly local: LocalState
@@ -68,7 +67,7 @@ export class Sync {
   readonly #tokens: EntryTokens
   readonly #denials: SyncDenials
   readonly #lag: SyncLag
-  readonly #causes: SyncCauses
+  readonly #writer: UnitWriter
   #state: AntiEntropyState = 'idle'
   #services = new Set<string>()
   #checks = new Set<string>()
@@ -98,7 +97,7 @@ export class Sync {
     this.#tokens = new EntryTokens(deps.local, deps.tokens)
     this.#denials = new SyncDenials(deps.log)
     this.#lag = new SyncLag(deps.clock)
-    this.#causes = new SyncCauses(deps.local)
+    this.#writer = new UnitWriter({ ...deps, tokens: this.#tokens, denials: this.#denials })
     deps.metrics.gauge(
       'sync.lag_seconds',
       'age of the oldest local change that is not synced to the catalog',
@@ -274,9 +273,9 @@ export class Sync {
 
   /** Returns false if the catalog has lost the service of a changed check. */
   async #sendChanges(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<boolean> {
-    const changes = localChanges(this.#deps, services, checks)
+    const changes = await this.#writer.requestFor(services, checks)
     try {
-      if (!isEmpty(changes)) this.#denials.record(changes, await this.#write(changes, false))
+      if (!isEmpty(changes)) this.#denials.record(changes, await this.#writer.write(changes, false))
       return true
     } catch (error) {
       if (errorCode(error) === 'CATALOG_MISSING_SERVICE') return false
@@ -287,17 +286,17 @@ export class Sync {
   /** Retries denied removals, which the comparison would miss if the agent's token cannot read the entry. */
   #queueDeniedRemovals(): void {
     const { local } = this.#deps
-    for (const { kind, id } of this.#denials.all) {
+    for (const { kind, id } of [...this.#denials.all, ...this.#writer.retained]) {
       if (kind === 'service' && !local.services().has(id)) this.#services.add(id)
       if (kind === 'check' && !local.checks().has(id)) this.#checks.add(id)
     }
   }
 
   async #compareAll(services: ReadonlySet<string>, checks: ReadonlySet<string>): Promise<void> {
-    const { local, target, node, consulService, clock, random, members, log } = this.#deps
+    const { local, node, consulService, clock, random, members, log } = this.#deps
     const desired = node()
     const started = clock.monotonic()
-    const remote = await target.read(desired.node, this.#tokens.agent).catch(emptyIfUnknownToken)
+    const remote = await this.#writer.read()
     const { changes, corrections, tags } = compare(local, remote, desired, {
       ignoreOutput: this.#deps.checkUpdateInterval() > 0,
       consulService,
@@ -308,14 +307,15 @@ export class Sync {
     // A previously denied entry is not an external change.
     const isAllowed = (entry: string): boolean => !this.#denials.has(entry)
     const external = corrections.filter(({ entry }) => !isLocalChange(entry, services, checks) && isAllowed(entry))
-    this.#denials.record('all', await this.#write(all, !isNodeCurrent))
+    this.#denials.record('all', await this.#writer.write(all, !isNodeCurrent))
     const outdated = removalsOfRenamed(all, remote, id => !isAllowed(`service ${id}`))
-    if (!isEmpty(outdated)) await this.#write(outdated, false)
+    if (!isEmpty(outdated)) await this.#writer.write(outdated, false)
+    const retained = new Set(this.#writer.retained.map(entryName))
     this.#report(
       external.filter(
         ({ entry, reason }) =>
           // An entry that ACLs hide from this agent may still exist.
-          isAllowed(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
+          isAllowed(entry) && !retained.has(entry) && !(remote.leftOut === true && reason === 'missing in the catalog'),
       ),
     )
     log.debug('compared this node with the catalog', {
@@ -326,17 +326,6 @@ export class Sync {
     this.#syncedFully = true
     this.#resolveFirstSync?.()
     this.#resolveFirstSync = undefined
-  }
-
-  async #write(changes: SyncRequest, withNode: boolean): Promise<readonly DeniedSyncEntry[]> {
-    const context = { target: this.#deps.target, tokens: this.#tokens, denials: this.#denials }
-    const isNeeded = withNode || !isEmpty(changes)
-    const denied = await this.#causes.send(
-      async causes => (isNeeded ? writeChanges({ ...context, causes }, changes, withNode) : []),
-      this.#denials.notIn(changes),
-    )
-    this.#tokens.onRemovalsSent(changes.remove)
-    return denied
   }
 
   /** Logs corrections. During the first sync, additions are expected and only removals are logged. */
@@ -372,12 +361,6 @@ export class Sync {
         this.#fire('full-due')
       })
   }
-}
-
-/** Treats an invalid token as seeing nothing. Rethrows other errors. */
-function emptyIfUnknownToken(error: unknown): NodeContents {
-  if (!isUnknownToken(error)) throw error
-  return { node: undefined, services: [], checks: [], leftOut: true }
 }
 
 const isLocalChange = (entry: string, services: ReadonlySet<string>, checks: ReadonlySet<string>): boolean =>

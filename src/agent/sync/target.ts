@@ -25,6 +25,7 @@ interface SyncAcl {
  */
 export function catalogTarget(catalog: CatalogReads & CatalogWrites, acl?: SyncAcl): SyncTarget {
   return {
+    allowsAll: acl === undefined,
     read: async (node, token) => {
       await catalog.barrier()
       return nodeContents(catalog, node, await acl?.callerOf(token))

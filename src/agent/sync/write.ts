@@ -1,8 +1,10 @@
 import type { DeniedSyncEntry, EntryCauses, SyncRequest, SyncTarget } from '../../catalog/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { EntryTokens, TokenBatch } from './entry-tokens.js'
-import { fallbackBatches, batchByToken } from './batches.js'
-import { entryName, entryNames, type SyncDenials } from './denial-log.js'
+import { fallbackBatches, batchByToken, ownTokenBatches } from './batches.js'
+import { entryName, entryNames } from './denial-log.js'
+import { isEmpty } from './compare.js'
+import type { PublishedChecks } from './published-checks.js'
 
 /** An agent whose services each have a token may have thousands of batches. */
 const maxConcurrentBatches = 64
@@ -11,10 +13,10 @@ const maxConcurrentBatches = 64
 export const isUnknownToken = (error: unknown): boolean =>
   error instanceof MusterError && error.code === 'ACL_NOT_FOUND'
 
-interface WriteContext {
+export interface WriteContext {
   readonly target: SyncTarget
   readonly tokens: EntryTokens
-  readonly denials: SyncDenials
+  readonly published: PublishedChecks
   readonly causes: EntryCauses
 }
 
@@ -28,14 +30,24 @@ export async function writeChanges(
   changes: SyncRequest,
   withNode: boolean,
 ): Promise<readonly DeniedSyncEntry[]> {
-  const { tokens, denials } = context
-  const denied: DeniedSyncEntry[] = []
-  for (const wave of batchByToken(changes, tokens, withNode)) denied.push(...(await writeWave(context, wave)))
-  if (denied.length === 0) return denied
-  const fallback = fallbackBatches(changes, tokens, denied, denials)
-  const accepted = new Set(fallback.flatMap(batch => entryNames(batch.changes)))
-  for (const denial of await writeWave(context, fallback)) accepted.delete(entryName(denial))
-  return denied.filter(denial => !accepted.has(entryName(denial)))
+  if (!withNode && isEmpty(changes)) return []
+  const { tokens, published } = context
+  try {
+    let denied: DeniedSyncEntry[] = []
+    for (const wave of batchByToken(changes, tokens, withNode)) denied.push(...(await writeWave(context, wave)))
+    for (const retry of [ownTokenBatches, fallbackBatches]) {
+      if (denied.length === 0) break
+      const wave = retry(changes, tokens, denied)
+      const accepted = new Set(wave.flatMap(batch => entryNames(batch.changes)))
+      for (const denial of await writeWave(context, wave)) accepted.delete(entryName(denial))
+      denied = denied.filter(denial => !accepted.has(entryName(denial)))
+    }
+    published.onWritten(changes, new Set(denied.map(entryName)))
+    return denied
+  } catch (error) {
+    published.onFailed(changes)
+    throw error
+  }
 }
 
 async function writeWave(

@@ -61,7 +61,10 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     catalog,
     membership,
     readiness: membership,
-    syncTarget: remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
+    syncTarget: {
+      ...remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
+      allowsAll: !settings.acl.enabled,
+    },
     alwaysCurrent: true,
     clusterChange: pool.clusterChange,
     isSingleServer: false,

@@ -23,8 +23,8 @@ export interface DeniedSyncEntry {
 }
 
 /**
- * Authorizes each entry of a sync like an HTTP registration or deregistration. A denied entry does not block the
- * others.
+ * Authorizes each entry of a sync like an HTTP registration or deregistration. A denied entry does not block other
+ * services.
  */
 export class SyncAuthorizer {
   readonly denials: DeniedSyncEntry[] = []
@@ -40,12 +40,30 @@ export class SyncAuthorizer {
     return this.#mayRegister('node', node.node, () => node)
   }
 
-  service(node: string, service: ServiceData): boolean {
-    return this.#mayRegister('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
+  /**
+   * Returns what may be written of a service and its checks. If any of them is denied, that is only the critical checks
+   * of a service that is already registered.
+   */
+  unit(
+    node: string,
+    service: ServiceData,
+    checks: readonly CheckData[],
+  ): { readonly isWritten: boolean; readonly checks: readonly CheckData[] } {
+    const first = this.denials.length
+    const isAllowed = this.#mayRegister('service', service.id, () => ({ node, skipNodeUpdate: true, service }))
+    const allowed = checks.filter(check => this.check(node, check, service))
+    const denial = this.denials[first]
+    if (denial === undefined) return { isWritten: true, checks }
+    const exists = this.#state.services.get(node, service.id) !== undefined
+    const isSafe = ({ status }: CheckData): boolean => exists && status === 'critical'
+    const { denied: _reported, ...cause } = denial
+    if (isAllowed) this.denials.push({ ...cause, kind: 'service', id: service.id })
+    for (const check of allowed) if (!isSafe(check)) this.denials.push({ ...cause, kind: 'check', id: check.id })
+    return { isWritten: false, checks: allowed.filter(isSafe) }
   }
 
   /** @param service the service being synced with the check, if any */
-  check(node: string, check: CheckData, service: ServiceData | undefined): boolean {
+  check(node: string, check: CheckData, service?: ServiceData): boolean {
     if (this.#mayReportHealth(node, check, service)) return true
     return this.#mayRegister('check', check.id, () => ({
       node,

@@ -32,6 +32,8 @@ export interface SyncRequest {
  * ACL_NOT_FOUND for an unknown token. An empty token means none.
  */
 export interface SyncTarget {
+  /** Whether ACLs are disabled, so that no write is denied. */
+  readonly allowsAll?: boolean
   /** Omits entries that the token cannot read. */
   read(node: string, token: string): Promise<NodeContents>
   /** Resolves when the changes are committed and visible, to the changes that were denied. */
@@ -152,8 +154,8 @@ function* steps(
   node: string,
   authorizer: SyncAuthorizer,
 ): Iterable<() => void> {
-  const putChecks = (checks: readonly CheckData[] = [], service?: ServiceData): void => {
-    for (const check of checks) if (authorizer.check(node, check, service)) putCheck(draft, check, node)
+  const putChecks = (checks: readonly CheckData[]): void => {
+    for (const check of checks) if (authorizer.check(node, check)) putCheck(draft, check, node)
   }
   const checksByService = grouped(put.checks, check => check.serviceId)
   const putIds = new Set(put.checks.map(check => check.id))
@@ -164,9 +166,9 @@ function* steps(
     }
   for (const service of services.values()) {
     yield () => {
-      const isWritten = authorizer.service(node, service)
+      const { isWritten, checks } = authorizer.unit(node, service, checksByService.get(service.id) ?? [])
       if (isWritten) putService(draft, service, node)
-      putChecks(checksByService.get(service.id), service)
+      for (const check of checks) putCheck(draft, check, node)
       if (!isWritten) return
       for (const check of misnamedChecks(draft, service, node))
         if (!putIds.has(check.id)) draft.putCheck({ ...check, node })

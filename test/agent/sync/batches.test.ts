@@ -1,5 +1,5 @@
 import t from 'tap'
-import { batchByToken, fallbackBatches } from '../../../src/agent/sync/batches.js'
+import { batchByToken, fallbackBatches, ownTokenBatches } from '../../../src/agent/sync/batches.js'
 import type { TokenBatch } from '../../../src/agent/sync/entry-tokens.js'
 import type { CheckData, DeniedSyncEntry, ServiceData, SyncRequest } from '../../../src/catalog/index.js'
 import { own } from '../syncing.js'
@@ -31,17 +31,16 @@ t.test("anti-entropy groups changes by ACL token, and only the agent's token upd
   t.strictSame(waves(request(['web@w'], [check('up@w', 'web@w')])), [['w: web@w up@w']])
   t.strictSame(waves(request(['web@w'], [check('up@m', 'web@w')], { services: ['old@w'] }), true), [
     ['agent: node'],
-    ['w: web@w'],
-    ['m: up@m'],
+    ['w: web@w up@m'],
     ['agent: node -old@w'],
   ])
 })
 
 t.test('anti-entropy resends a change that ACLs denied only if there is another token to try for it', async t => {
-  const retried = (changes: SyncRequest, services: string[], checks: string[], earlier: string[] = []) => {
+  const retried = (changes: SyncRequest, services: string[], checks: string[]) => {
     const entries = (kind: DeniedSyncEntry['kind'], ids: string[]) => ids.map(id => ({ kind, id, reason: '' }))
     const denied = [...entries('service', services), ...entries('check', checks)]
-    return fallbackBatches(changes, tokens, denied, new Set(earlier)).map(summary)
+    return fallbackBatches(changes, tokens, denied).map(summary)
   }
   const checks = request([], [check('a'), check('b@x'), check('c@x')])
   t.strictSame(retried(checks, ['c@x'], ['a', 'b@x']), ['agent: node b@x'])
@@ -51,6 +50,12 @@ t.test('anti-entropy resends a change that ACLs denied only if there is another 
 
   const passing = [check('up@x', 'web@x', 'passing')]
   t.strictSame(retried(request(['web@x'], passing), ['web@x'], ['up@x']), [], 'its service is denied')
-  t.strictSame(retried(request([], passing), [], ['up@x'], ['service web@x']), [], 'its service was denied before')
-  t.strictSame(retried(request(['web@x'], passing), [], ['up@x'], ['service web@x']), ['agent: node up@x'])
+  t.strictSame(retried(request(['web@x'], passing), [], ['up@x']), ['agent: node up@x'])
+})
+
+t.test('a critical check of a denied service is sent again with its own token', async t => {
+  const checks = [check('a@w', 'web@w'), check('b@m', 'web@w'), check('c@m', 'web@w', 'warning')]
+  const denied = checks.map(({ id }): DeniedSyncEntry => ({ kind: 'check', id, reason: '' }))
+  denied.push({ kind: 'service', id: 'web@w', reason: '' })
+  t.strictSame(ownTokenBatches(request(['web@w'], checks), tokens, denied).map(summary), ['m: b@m'])
 })

@@ -179,9 +179,9 @@ t.test(
     tokens.agent = tokens.default = (await addToken(catalog, {})).secret
     local.removeService('web')
     await sync.pushed()
-    t.equal(metrics.now('sync.refused'), 2)
+    t.equal(metrics.now('sync.refused'), 1)
     written()
     t.equal(await fullSyncsWithin(agent, 1250), 1)
-    t.strictSame(written(), ['-web -up'])
+    t.strictSame(written(), ['-web'])
   },
 )

@@ -56,20 +56,18 @@ for (const [where, remote] of [
     t.strictSame(sent(), [
       { token: agent.secret, entries: 'disk' },
       { token: files.secret, entries: 'filed filed-up' },
-      { token: web.secret, entries: 'web web-up' },
-      { token: monitor.secret, entries: 'web-seen' },
+      { token: web.secret, entries: 'web web-up web-seen' },
     ])
+    local.setStatus('web-seen', 'passing', '')
+    await sync.pushed()
+    t.strictSame(sent(), [{ token: monitor.secret, entries: 'web-seen' }])
     t.strictSame(loggedDenials(tried), [])
     t.equal(catalog.checks.ofNode('n1').length, 4)
 
     local.removeService('web')
     local.removeService('filed')
     await sync.pushed()
-    t.strictSame(
-      sent(),
-      [{ token: agent.secret, entries: '-web -filed -web-up -web-seen -filed-up' }],
-      'removals use the token of the agent',
-    )
+    t.strictSame(sent(), [{ token: agent.secret, entries: '-web -filed' }], 'removals use the token of the agent')
     t.strictSame(loggedDenials(tried), [])
     t.strictSame(catalog.services.ofNode('n1'), [])
   })
