@@ -2,7 +2,6 @@ import type { CatalogReads, SyncTarget } from '../catalog/index.js'
 import type { CheckReports, CheckRunner, RunnerDependencies } from '../checks/index.js'
 import { consulService, datacenterSize, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
-import { errorMessage } from '../lib/errors.js'
 import { isSingleServer, type Settings, type WatchTargets } from '../config/index.js'
 import type { Logger, Metrics } from '../lib/telemetry/index.js'
 import { aliasSource } from './checks/alias-source.js'
@@ -15,17 +14,15 @@ import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
 import { Reloader, type ReloadSource, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
-import { ApiSource } from './sources/api/source.js'
+import { Reconciler } from './reconcile/reconciler.js'
+import { restoreRecords } from './reconcile/record-store.js'
 import { DockerSource } from './sources/docker/source.js'
 import type { DockerEngine } from './sources/docker/engine.js'
 import type { watchDirectory } from './sources/files/directory-watch.js'
-import { fileEntriesOf } from './sources/files/file-entries.js'
-import { fileKind } from './sources/files/kind.js'
 import { OverrideGuard } from './sources/files/override-guard.js'
 import { Overrides } from './sources/files/overrides.js'
-import { FileSource } from './sources/files/source.js'
-import { originText } from './sources/source.js'
-import { ServiceSources } from './sources/sources.js'
+import { AutoReload } from './sources/files/auto-reload.js'
+import type { ServiceSource } from './sources/source.js'
 import { FirstFailureLog, logStatusChanges } from './checks/status-log.js'
 import { Sync } from './sync/sync.js'
 import { TagChecks } from './checks/tag-checks.js'
@@ -82,11 +79,14 @@ export interface AgentComponents {
   readonly overrideGuard: OverrideGuard
   readonly sync: Sync
   readonly reloader: Reloader
+  readonly autoReload: AutoReload
+  readonly reconciler: Reconciler
+  readonly sources: readonly ServiceSource[]
 }
 
 export interface ReloadEvents {
   readonly onSettings: (settings: Settings) => void
-  readonly onReload: (report: ReloadReport) => void
+  readonly onReload: (report: ReloadReport, isRevalidation: boolean) => void
 }
 
 /** How long a reload waits for a sync, in ms. A server that hangs would take 15 s. */
@@ -95,7 +95,6 @@ export const maxReloadWaitMs = 3000
 /** Creates and wires the agent's components. Checks and syncing do not run until they are started. */
 export function createAgentComponents(deps: AgentDependencies, events: ReloadEvents): AgentComponents {
   const { settings, persistence, clock } = deps
-  const log = deps.log.child('agent')
   const local = new LocalState({ discardOutput: settings.discardCheckOutput, now: () => clock.now() })
   logStatusChanges(local, deps.log.child('checks'))
   const firstFailures = new FirstFailureLog(local, deps.log.child('checks'), clock)
@@ -112,8 +111,9 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
       reports: {
         report,
         reap: (serviceId, checkId) => {
-          reapService({ local, registrations, reloader, log, clock }, serviceId, checkId)
-          overrides.refresh()
+          local.because({ reason: `its check ${JSON.stringify(checkId)} was critical for too long` }, () => {
+            registrations.reap(serviceId, checkId)
+          })
         },
       },
     })
@@ -121,63 +121,73 @@ export function createAgentComponents(deps: AgentDependencies, events: ReloadEve
     firstFailures.record(id, status, reloader.settings.discardCheckOutput ? '' : output)
     local.setStatus(id, status, output)
   })
-  const tagChecks = new TagChecks({ local, createRunner, log: deps.log.child('checks') })
+  const tagChecks = new TagChecks({ local, createRunner, bootId: deps.bootId, log: deps.log.child('checks') })
   const states = createCheckStates(deps, { local, runner, restored })
-  const registrations = new Registrations({ local, runner, states, persistence, clock, log })
-  const sync = createSync(deps, local, () => reloader.settings)
-  const reloader = createReloader(deps, { local, sync }, events)
-  const files = () => fileEntriesOf(reloader.load.declared)
-  const overrides = new Overrides({ local, files, isReaped: id => registrations.reaped.has(id), clock, log })
-  const overrideGuard = new OverrideGuard({ local, registrations, files })
+  const reconciling = createReconciling(deps, { local, runner, states, restored }, events)
+  const { reloader, registrations } = reconciling
   registerGauges(deps, local)
-  return {
-    local,
-    restored,
-    aliases,
-    runner,
-    tagChecks,
-    states,
-    history,
-    firstFailures,
-    registrations,
-    overrides,
-    overrideGuard,
-    sync,
-    reloader,
-  }
+  return { local, restored, aliases, runner, tagChecks, states, history, firstFailures, ...reconciling }
 }
 
-/** The agent's sources in order of precedence. A new source is one more entry of this list. */
-export function createSources(
+/** Creates the reconciler, the components that give it its inputs, and those that report its results. */
+function createReconciling(
   deps: AgentDependencies,
-  { local, registrations, reloader, restored }: AgentComponents,
-  firstSync: Promise<void>,
-): ServiceSources {
+  { local, runner, states, restored }: Pick<AgentComponents, 'local' | 'runner' | 'states' | 'restored'>,
+  events: ReloadEvents,
+) {
+  const { persistence, clock } = deps
   const log = deps.log.child('agent')
-  const settings = () => reloader.settings
-  const sources = [
-    new FileSource({ ...deps, log, reloader, firstSync }),
-    new DockerSource({
-      ...deps,
-      log: deps.log.child('docker'),
-      local,
-      settings,
-      dockerHost: process.env.DOCKER_HOST,
-      maintenance: registrations.retainedMaintenance,
-    }),
-    new ApiSource(registrations, restored),
-  ]
-  return new ServiceSources(sources, { local, registrations, settings, log })
+  const settings = (): Settings => reloader.settings
+  const reconciler: Reconciler = new Reconciler({
+    records: restoreRecords(restored, clock),
+    files: () => reloader.load.declared,
+    sources: () => sources,
+    onReconciled: serviceIds => {
+      overrides.refresh(serviceIds)
+      reloader.revalidate(serviceIds)
+    },
+    secrets: deps.initial.load.secrets,
+    local,
+    runner,
+    states,
+    persistence,
+    clock,
+    log,
+  })
+  const registrations = new Registrations({ local, reconciler, persistence, clock, log })
+  const sync = createSync(deps, { local, reconciler }, settings)
+  const reloader = createReloader(deps, { reconciler, sync }, events)
+  const autoReload = new AutoReload({ ...deps, log, reloader })
+  const sources = createSources(deps, reconciler, settings)
+  const overrides = new Overrides({ local, reconciler, clock, log })
+  const overrideGuard = new OverrideGuard({ local, registrations, files: () => reconciler.files })
+  return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard }
 }
+
+/** The sources besides the files and the API, in order of precedence. A new source is one more entry of this list. */
+const createSources = (
+  deps: AgentDependencies,
+  reconciler: Reconciler,
+  settings: () => Settings,
+): readonly ServiceSource[] => [
+  new DockerSource({
+    ...deps,
+    log: deps.log.child('docker'),
+    settings,
+    dockerHost: process.env.DOCKER_HOST,
+    stopped: reconciler,
+  }),
+]
 
 function createCheckStates(
-  { clock, persistence }: AgentDependencies,
+  { clock, persistence, bootId }: AgentDependencies,
   { local, runner, restored }: Pick<AgentComponents, 'local' | 'runner' | 'restored'>,
 ): CheckStates {
   return new CheckStates(
     {
       local,
       clock,
+      bootId,
       save: (id, status) => {
         persistence.setStatus(id, status)
       },
@@ -188,12 +198,19 @@ function createCheckStates(
 }
 
 /** `current` returns the active settings, which reloads replace. */
-function createSync(deps: AgentDependencies, local: LocalState, current: () => Settings): Sync {
+function createSync(
+  deps: AgentDependencies,
+  { local, reconciler }: Pick<AgentComponents, 'local' | 'reconciler'>,
+  current: () => Settings,
+): Sync {
   const { settings, target, tokens, nodeId, membership, clock, random, metrics } = deps
   return new Sync({
     local,
     target,
     tokens,
+    beforeFullSync: () => {
+      reconciler.repair()
+    },
     node: () => nodeData(current(), nodeId),
     consulService: consulService({ server: settings.server, ports: { raft: settings.ports.server } }),
     checkUpdateInterval: () => current().checkUpdateInterval,
@@ -207,7 +224,7 @@ function createSync(deps: AgentDependencies, local: LocalState, current: () => S
 
 function createReloader(
   deps: AgentDependencies,
-  { local, sync }: Pick<AgentComponents, 'local' | 'sync'>,
+  { reconciler, sync }: Pick<AgentComponents, 'reconciler' | 'sync'>,
   events: ReloadEvents,
 ): Reloader {
   const { source, initial, settings, clock, metrics } = deps
@@ -216,7 +233,7 @@ function createReloader(
     initial,
     settings,
     readNamedFiles: deps.readNamedFiles,
-    local,
+    reconciler,
     clock,
     metrics,
     log: deps.log.child('config'),
@@ -231,42 +248,4 @@ function registerGauges({ metrics, persistence }: AgentDependencies, local: Loca
   metrics.gauge('agent.unsaved_entries', 'registrations that are not persisted yet and would be lost on restart', () =>
     persistence.unsaved(),
   )
-}
-
-/** Deregisters a service whose check has been critical for `DeregisterCriticalServiceAfter`. */
-function reapService(
-  {
-    local,
-    registrations,
-    reloader,
-    log,
-    clock,
-  }: Pick<AgentComponents, 'local' | 'registrations' | 'reloader'> & Pick<AgentDependencies, 'log' | 'clock'>,
-  serviceId: string,
-  checkId: string,
-): void {
-  const service = local.services().get(serviceId)
-  if (service === undefined) return
-  // A client may have registered a service that a file declares.
-  const inFile = reloader.load.declared.services.get(serviceId)
-  const origin = inFile === undefined ? service.origin : { source: fileKind, at: inFile.origin }
-  log.warn('deregistered a service that was critical for too long', {
-    service: serviceId,
-    check: checkId,
-    ...(origin.source.isDeclarative
-      ? { returns: `with the next reload, it is declared at ${originText(origin)}` }
-      : {}),
-  })
-  const { definition } = inFile ?? service
-  if (origin.source.isDeclarative)
-    registrations.reaped.set(serviceId, { id: serviceId, name: definition.name, origin, checkId, since: clock.now() })
-  const cause = { reason: `its check ${JSON.stringify(checkId)} was critical for too long` }
-  local
-    .because(cause, () => registrations.removeService(serviceId))
-    .catch((error: unknown) => {
-      log.error('failed to remove a deregistered service from disk', {
-        service: serviceId,
-        error: errorMessage(error),
-      })
-    })
 }

@@ -1,6 +1,5 @@
 import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
-import { deferred } from '../lib/async/deferred.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { MusterError } from '../lib/errors.js'
@@ -8,7 +7,6 @@ import type { CheckStatus } from '../model/catalog/health.js'
 import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
 import {
   createAgentComponents,
-  createSources,
   type AgentDependencies,
   type AgentComponents,
   maxReloadWaitMs,
@@ -29,7 +27,6 @@ import type { ReapedService } from './registrations.js'
 import { apiKind } from './sources/api/kind.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { SourceStatus } from './sources/source.js'
-import type { ServiceSources } from './sources/sources.js'
 import { allChecks, isSingleServer } from '../config/index.js'
 import type { Cause } from '../model/changes.js'
 
@@ -47,7 +44,6 @@ export class Agent implements AgentApi {
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
   readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
   readonly #leaveListeners: (() => void)[] = []
-  #sources: ServiceSources | undefined
   #isSettled = false
   #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
 
@@ -59,9 +55,8 @@ export class Agent implements AgentApi {
       onSettings: settings => {
         this.#settingsChanged(settings)
       },
-      onReload: report => {
-        this.#components.overrides.refresh()
-        this.#sources?.reloaded()
+      onReload: (report, isRevalidation) => {
+        if (!isRevalidation) for (const source of this.#components.sources) source.reloaded()
         for (const listener of this.#reloadListeners) listener(report)
       },
     })
@@ -110,10 +105,10 @@ export class Agent implements AgentApi {
     return this.#components.overrides.all
   }
   reapedServices(): readonly ReapedService[] {
-    return [...this.#components.registrations.reaped.values()]
+    return this.#components.registrations.reaped()
   }
   sources(): readonly SourceStatus[] {
-    return this.#sources?.statuses() ?? []
+    return this.#components.sources.flatMap(source => source.status() ?? [])
   }
   settingOrigin(key: string): Origin | undefined {
     return this.#components.reloader.load.settingOrigin(key)
@@ -123,7 +118,7 @@ export class Agent implements AgentApi {
   }
   /** The IDs of the services that a check in a file may refer to without a file that declares them. */
   knownServices(): Iterable<string> {
-    return this.services().keys()
+    return this.#components.reconciler.knownServices()
   }
   checks(): CountedReads<string, LocalCheck> {
     return this.#components.local.checks()
@@ -141,25 +136,23 @@ export class Agent implements AgentApi {
    * registrations.
    */
   async start(): Promise<void> {
-    const firstSync = deferred()
-    this.#sources = createSources(this.#deps, this.#components, firstSync.promise)
-    const preparing = this.#sources.prepare()
-    if (preparing !== undefined) await preparing
+    const { sources, reconciler, reloader, autoReload, tagChecks, restored, states, sync } = this.#components
+    const preparing = sources.flatMap(source => source.prepare() ?? [])
+    if (preparing.length > 0) await Promise.all(preparing)
     if (this.#phase === 'closed') return
-    const watching = this.#sources.start()
-    const { tagChecks, restored, states, sync } = this.#components
+    for (const source of sources) source.start(isRenewed => reconciler.reconcile(isRenewed))
+    reloader.start()
     const { clock } = this.#deps
     const tagsKnown = tagChecks.start(restored.statuses, clock.now())
     states.discardPersisted()
     this.#phase = 'syncing'
     const synced = sync.start().then(() => {
       if (this.#phase === 'syncing') this.#phase = 'ready'
-      firstSync.resolve()
       void waitAtMost(clock, maxSettleMs, tagsKnown)
         .then(() => sync.pushed())
         .then(() => (this.#isSettled = true))
     })
-    await Promise.all([watching, synced])
+    await Promise.all([autoReload.start(synced), synced])
   }
 
   readiness(): Readiness {
@@ -300,7 +293,8 @@ export class Agent implements AgentApi {
   /** Stops the agent and persists its state. The node stays in the catalog. */
   async close(): Promise<void> {
     this.#phase = 'closed'
-    await this.#sources?.close()
+    const { sources, autoReload, reloader } = this.#components
+    await Promise.all([...sources, autoReload, reloader].map(one => one.close()))
     // Close this while the checks still run, since it reads the deadlines of TTL checks.
     this.#components.states.close()
     const synced = this.#components.sync.stop()
@@ -318,9 +312,9 @@ export class Agent implements AgentApi {
 
   /** Changes the registrations, and waits for the write to disk and the sync together. */
   async #change<Result>(cause: Cause, change: (writes: ClientWrites) => Promise<Result>): Promise<Result> {
-    const { local, registrations, overrideGuard, overrides } = this.#components
+    const { local, registrations, overrideGuard } = this.#components
     const writes = this.settings.rejectApiOverrides ? overrideGuard : registrations
-    const work = local.because(cause, () => overrides.track(() => change(writes)))
+    const work = local.because(cause, () => change(writes))
     const pushed = this.#pushed()
     const result = await work
     await pushed

@@ -4,8 +4,9 @@ import { exportedFile, whyNotExportable, type ServiceDefinition } from '../confi
 import { mapInSlices } from '../lib/async/in-slices.js'
 import { MusterError } from '../lib/errors.js'
 import type { AgentApi } from './api.js'
+import { DeclaredIndex } from './reconcile/declared-index.js'
 import { apiKind } from './sources/api/kind.js'
-import { fileEntriesOf } from './sources/files/file-entries.js'
+import { fileKind } from './sources/files/kind.js'
 
 type ExportSource = Pick<AgentApi, 'services' | 'checks' | 'checksOfService' | 'declared' | 'settings' | 'expansion'>
 
@@ -27,9 +28,10 @@ interface ServiceExport {
 /** @throws MusterError AGENT_FILE_EMPTIED (409) */
 export async function exportServices(agent: ExportSource, tokens: FallbackTokens): Promise<ServiceExport> {
   await assertNoEmptiedFile(agent)
+  const files = new DeclaredIndex(fileKind, agent.declared)
   const candidates = await mapInSlices(apiServices(agent), service => ({
     service,
-    reason: whyDuplicate(agent, service) ?? whyNotExportable(service, agent.settings),
+    reason: whyDuplicate(files, service) ?? whyNotExportable(service, agent.settings),
   }))
   const services = candidates.filter(({ reason }) => reason === undefined).map(({ service }) => service)
   const skipped = candidates.flatMap(({ service, reason }) =>
@@ -72,9 +74,8 @@ const apiServices = (agent: ExportSource): readonly ServiceDefinition[] =>
     }))
     .sort((a, b) => (a.id < b.id ? -1 : 1))
 
-function whyDuplicate({ declared }: ExportSource, { id, checks }: ServiceDefinition): string | undefined {
-  const files = fileEntriesOf(declared)
-  if (!files.services.has(id) && !checks.some(check => files.checks.has(check.id))) return undefined
+function whyDuplicate(files: DeclaredIndex, { id, checks }: ServiceDefinition): string | undefined {
+  if (!files.service(id) && !checks.some(check => files.check(check.id))) return undefined
   return 'a file already declares the service or one of its checks; edit that file, and run "muster reload"'
 }
 

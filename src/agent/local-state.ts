@@ -5,9 +5,9 @@ import { sameData } from '../lib/data/plain-data.js'
 import type { CheckDefinition, ServiceDefinition } from '../config/index.js'
 import type { LocalCheck, LocalReads, LocalService } from './api.js'
 import type { EntryOrigin } from './sources/source.js'
-import { maintenanceCheckId, maintenanceMarker, maintenanceType } from './checks/maintenance.js'
+import { maintenanceCheckId, maintenanceMarker } from './checks/maintenance.js'
 import { ServiceWaits } from './service-waits.js'
-import { changedEntry, entryOf, type ServiceEntry } from './service-entry.js'
+import { changedEntry, entryOf, remainingTagStatuses, type ServiceEntry } from './service-entry.js'
 import type { Cause } from '../model/changes.js'
 
 /** A change to the local state. `output` means that only a check's output changed. */
@@ -34,14 +34,7 @@ export interface RestoredStatus {
   readonly old?: CheckStatus
 }
 
-/** The checks that a write affected, so that the caller can start and stop them. */
-export interface AffectedChecks {
-  readonly put: readonly LocalCheck[]
-  readonly gone: readonly string[]
-}
-
-/** Returns the saved status of a check that is not in the local state yet. */
-export type RestoreStatus = (definition: CheckDefinition) => RestoredStatus | undefined
+const noIds: ReadonlySet<string> = new Set()
 
 /**
  * This node's services and checks, in memory. Persistence and the catalog sync subscribe to its changes. Subscribers
@@ -73,7 +66,11 @@ export class LocalState implements LocalReads {
   }
 
   checksOfService(serviceId: string): readonly LocalCheck[] {
-    return [...(this.#checkIds.get(serviceId) ?? [])].flatMap(id => this.#checks.get(id) ?? [])
+    return [...this.checkIdsOf(serviceId)].flatMap(id => this.#checks.get(id) ?? [])
+  }
+
+  checkIdsOf(serviceId: string): ReadonlySet<string> {
+    return this.#checkIds.get(serviceId) ?? noIds
   }
 
   async waitForService(id: string, hash: string, ms: number, signal?: AbortSignalLike): Promise<boolean> {
@@ -120,50 +117,37 @@ export class LocalState implements LocalReads {
     return this.#services.get(serviceId)?.registered
   }
 
-  /**
-   * Registers a service and its checks. Existing check IDs keep their status and output. `replaceChecks` removes checks
-   * that the new definition lacks: `own` those from the previous definition, `all` every check of the service except
-   * maintenance markers.
-   */
-  putService(
-    definition: ServiceDefinition,
-    origin: EntryOrigin,
-    options: {
-      readonly replaceChecks: 'none' | 'own' | 'all'
-      readonly restore?: RestoreStatus
-      readonly withoutChecks?: boolean
-    },
-  ): AffectedChecks {
+  /** Adds or updates a service, without the checks in its definition. */
+  putService(definition: ServiceDefinition, origin: EntryOrigin): void {
     const before = this.#services.get(definition.id)
-    const same = before !== undefined && sameData(before.registered, definition)
-    const entry = same ? changedEntry(before, { origin }) : entryOf(definition, origin, before?.tagStatuses)
+    if (before !== undefined && sameData(before.registered, definition)) {
+      const effective = before.definition === before.registered ? definition : before.definition
+      this.#services.set(definition.id, changedEntry(before, { origin, registered: definition, definition: effective }))
+      return
+    }
+    const entry = entryOf(definition, origin, before && remainingTagStatuses(before, definition))
     this.#services.set(definition.id, entry)
-    if (!same) this.#notify({ kind: 'service', id: definition.id, op: 'put' })
-    const gone = this.#outdatedChecks(definition, before?.registered, options.replaceChecks)
-    for (const id of gone) this.removeCheck(id)
-    const put =
-      options.withoutChecks === true
-        ? []
-        : definition.checks.map(check => this.putCheck(check, origin, options.restore)).filter(one => one !== undefined)
-    return { put, gone }
+    this.#notify({ kind: 'service', id: definition.id, op: 'put' })
+    // As in Consul, a check from the API retains the tags that its service had when the check was registered.
+    this.#updateChecksOf(entry, check => check.origin.source.isDeclarative || check.serviceName !== definition.name)
   }
 
-  /** Removes a service and its checks. Returns undefined if it does not exist. */
-  removeService(id: string): AffectedChecks | undefined {
+  /** Removes a service and its checks. */
+  removeService(id: string): void {
     const service = this.#services.get(id)
-    if (service === undefined) return undefined
-    const gone = [...(this.#checkIds.get(id) ?? [])]
-    for (const checkId of gone) this.removeCheck(checkId)
+    if (service === undefined) return
+    for (const checkId of [...this.checkIdsOf(id)]) this.removeCheck(checkId)
     this.#services.delete(id)
     this.#notify({ kind: 'service', id, op: 'gone', ...tokenOf(service.definition) })
-    return { put: [], gone }
   }
 
-  /** Registers a check. Returns it if its definition is new or changed, and undefined otherwise. */
-  putCheck(definition: CheckDefinition, origin: EntryOrigin, restore?: RestoreStatus): LocalCheck | undefined {
+  /**
+   * Adds a check with the `restored` or its declared status, or updates a check, which retains its status. Returns the
+   * check if its definition is new or changed.
+   */
+  putCheck(definition: CheckDefinition, origin: EntryOrigin, restored?: RestoredStatus): LocalCheck | undefined {
     const before = this.#checks.get(definition.id)
     const service = this.#services.get(definition.serviceId)?.definition
-    const restored = before === undefined ? restore?.(definition) : undefined
     if (restored?.reported === true) this.#reported.add(definition.id)
     const known = before ?? restored
     const since = known === undefined ? this.#now() : known.since
@@ -264,26 +248,12 @@ export class LocalState implements LocalReads {
     if (entry === undefined || (before?.status === status && before.output === output)) return false
     const since = before?.status === status ? before.since : this.#now()
     const statuses = new Map(entry.tagStatuses).set(tag, { status, output, since })
-    this.#services.set(serviceId, entryOf(entry.registered, entry.origin, statuses))
+    const updated = entryOf(entry.registered, entry.origin, statuses)
+    this.#services.set(serviceId, updated)
     if ((before?.status === 'passing') === (status === 'passing')) return false
     this.#notify({ kind: 'service', id: serviceId, op: 'put' })
-    // Checks carry a copy of their service's tags.
-    for (const { definition, origin } of this.checksOfService(serviceId))
-      if (definition !== undefined) this.putCheck(definition, origin)
+    this.#updateChecksOf(updated, check => check.definition !== undefined)
     return true
-  }
-
-  /** Updates the position of an unchanged entry, for example after a line was added above it. */
-  moveOrigin(kind: 'service' | 'check', id: string, origin: EntryOrigin): void {
-    if (kind === 'check') {
-      const check = this.#checks.get(id)
-      if (check !== undefined) this.#checks.set(id, { ...check, origin })
-      return
-    }
-    const entry = this.#services.get(id)
-    if (entry === undefined) return
-    this.#services.set(id, changedEntry(entry, { origin }))
-    for (const check of entry.registered.checks) this.moveOrigin('check', check.id, origin)
   }
 
   /** Sets `discard_check_output`. Enabling it clears existing outputs immediately. */
@@ -293,22 +263,13 @@ export class LocalState implements LocalReads {
     for (const check of this.#checks.values()) if (check.output !== '') this.setStatus(check.id, check.status, '')
   }
 
-  #outdatedChecks(
-    definition: ServiceDefinition,
-    before: ServiceDefinition | undefined,
-    replace: 'none' | 'own' | 'all',
-  ): readonly string[] {
-    if (replace === 'none') return []
-    const declaredIds = new Set(definition.checks.map(check => check.id))
-    const candidates = replace === 'own' ? (before?.checks ?? []) : this.checksOfService(definition.id)
-    return candidates
-      .map(check => check.id)
-      .filter(
-        id =>
-          !declaredIds.has(id)
-          && this.#checks.get(id)?.serviceId === definition.id
-          && this.#checks.get(id)?.type !== maintenanceType,
-      )
+  /** Checks carry a copy of their service's name and tags. */
+  #updateChecksOf({ definition: { id, name, tags } }: ServiceEntry, isIncluded: (check: LocalCheck) => boolean): void {
+    for (const check of this.checksOfService(id)) {
+      if (!isIncluded(check) || (check.serviceName === name && sameData(check.serviceTags, tags))) continue
+      this.#checks.set(check.id, { ...check, serviceName: name, serviceTags: tags })
+      this.#notify({ kind: 'check', id: check.id, op: 'put' })
+    }
   }
 
   #store(check: LocalCheck, before: LocalCheck | undefined): void {

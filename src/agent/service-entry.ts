@@ -31,12 +31,18 @@ export const changedEntry = (entry: ServiceEntry, change: Partial<ServiceEntry>)
   return new ServiceEntry({ definition, origin, registered, tagStatuses, ...change })
 }
 
-/** Creates an entry with the tags whose checks pass. Drops the statuses of tags that the service no longer declares. */
-export function entryOf(registered: ServiceDefinition, origin: EntryOrigin, known = noTagStatuses): ServiceEntry {
+/** The statuses of the tags for which a new definition still has a check of the same kind. */
+export function remainingTagStatuses(before: ServiceEntry, next: ServiceDefinition): ReadonlyMap<string, TagStatus> {
+  const kindOf = ({ tagChecks }: ServiceDefinition, tag: string) =>
+    tagChecks?.find(one => one.tag === tag)?.check.kind.type
+  return new Map([...before.tagStatuses].filter(([tag]) => kindOf(before.registered, tag) === kindOf(next, tag)))
+}
+
+/** Creates an entry with the tags whose checks pass. */
+export function entryOf(registered: ServiceDefinition, origin: EntryOrigin, tagStatuses = noTagStatuses): ServiceEntry {
   if (registered.tagChecks === undefined)
     return new ServiceEntry({ definition: registered, origin, registered, tagStatuses: noTagStatuses })
   const declared = registered.tagChecks.map(({ tag }) => tag)
-  const tagStatuses = new Map([...known].filter(([tag]) => declared.includes(tag)))
   const tags = [...registered.tags, ...declared.filter(tag => tagStatuses.get(tag)?.status === 'passing')]
   return new ServiceEntry({ definition: { ...registered, tags }, origin, registered, tagStatuses })
 }

@@ -1,33 +1,18 @@
 import path from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { grouped } from '../lib/data/grouped.js'
-import type {
-  ChangeOf,
-  Declared,
-  DeclaredChange,
-  DeclaredCheck,
-  DeclaredService,
-  DeclaredWatch,
-  Origin,
-} from './types.js'
+import type { ChangeOf, Declared, DeclaredChange, DeclaredWatch, Origin } from './types.js'
 
 type Comparable = Pick<Declared, 'services' | 'checks'>
   & Partial<Pick<Declared, 'access' | 'templates' | 'watches' | 'objects'>>
 
 const none: ReadonlyMap<string, never> = new Map<string, never>()
 
-/** Callbacks for each unchanged entry, services first. */
-export interface SameEntries {
-  service(declared: DeclaredService, id: string): void
-  check(declared: DeclaredCheck, id: string): void
-}
-
 /**
  * Returns the changes from one set of declarations to another, ignoring positions in files. They can be applied in
- * order: checks are removed before their services and added after them. `unchanged` receives the unchanged entries of
- * `after` in the same pass.
+ * order: checks are removed before their services and added after them.
  */
-export function difference(before: Comparable, after: Comparable, unchanged?: SameEntries): readonly DeclaredChange[] {
+export function difference(before: Comparable, after: Comparable): readonly DeclaredChange[] {
   const changes: DeclaredChange[] = []
   if (before.checks !== after.checks) {
     for (const [id, old] of before.checks)
@@ -39,20 +24,18 @@ export function difference(before: Comparable, after: Comparable, unchanged?: Sa
       if (!after.services.has(id)) changes.push({ kind: 'service', op: 'remove', id, before: old })
     })
   }
-  if (before.services !== after.services || unchanged !== undefined) {
+  if (before.services !== after.services) {
     after.services.forEach((declared, id) => {
       const old = before.services.get(id)
       if (old === undefined) changes.push({ kind: 'service', op: 'add', id, declared })
       else if (!same(old, declared)) changes.push({ kind: 'service', op: 'change', id, declared, before: old })
-      else unchanged?.service(declared, id)
     })
   }
-  if (before.checks !== after.checks || unchanged !== undefined) {
+  if (before.checks !== after.checks) {
     after.checks.forEach((declared, id) => {
       const old = before.checks.get(id)
       if (old === undefined) changes.push({ kind: 'check', op: 'add', id, declared })
       else if (!same(old, declared)) changes.push({ kind: 'check', op: 'change', id, declared, before: old })
-      else unchanged?.check(declared, id)
     })
   }
   return [

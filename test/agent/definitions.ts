@@ -1,3 +1,5 @@
+import type { LocalState } from '../../src/agent/local-state.js'
+import type { EntryOrigin } from '../../src/agent/sources/source.js'
 import type { CheckDefinition, ServiceDefinition } from '../../src/config/index.js'
 
 /** A complete check definition: by default a TTL check of one hour. */
@@ -34,3 +36,11 @@ export const service = (id: string, over: Partial<ServiceDefinition> = {}): Serv
   ...over,
   checks: (over.checks ?? []).map(each => ({ ...each, serviceId: id })),
 })
+
+/** Puts a service into the local state with its checks, and removes those that only its previous definition had. */
+export function putWithChecks(local: LocalState, definition: ServiceDefinition, origin: EntryOrigin): void {
+  const before = local.registered(definition.id)?.checks ?? []
+  local.putService(definition, origin)
+  for (const { id } of before) if (!definition.checks.some(one => one.id === id)) local.removeCheck(id)
+  for (const one of definition.checks) local.putCheck(one, origin)
+}

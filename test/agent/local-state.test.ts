@@ -3,7 +3,7 @@ import { apiOrigin } from '../../src/agent/sources/api/kind.js'
 import { fileKind } from '../../src/agent/sources/files/kind.js'
 import { LocalState, type LocalChange } from '../../src/agent/local-state.js'
 import type { EntryOrigin } from '../../src/agent/sources/source.js'
-import { check, service } from './definitions.js'
+import { check, putWithChecks, service } from './definitions.js'
 
 const api: EntryOrigin = apiOrigin
 const file = (line: number): EntryOrigin => ({ source: fileKind, at: { file: 'web.json', line, column: 1 } })
@@ -21,28 +21,22 @@ function observed(discardOutput = false) {
 t.test('re-registering an unchanged service emits no change event and retains its check results', async t => {
   const { local, announced } = observed()
   const web = () => service('web', { port: 80, checks: [check('web-ttl')] })
-  t.strictSame(
-    local.putService(web(), api, { replaceChecks: 'none' }).put.map(put => put.id),
-    ['web-ttl'],
-  )
+  putWithChecks(local, web(), api)
   t.strictSame(announced(), ['service web put', 'check web-ttl put'])
   local.setStatus('web-ttl', 'passing', 'fine')
   announced()
-  const again = local.putService(web(), api, { replaceChecks: 'none' })
-  t.strictSame(again, { put: [], gone: [] })
+  putWithChecks(local, web(), api)
   t.strictSame(announced(), [])
   t.match(local.checks().get('web-ttl'), { status: 'passing', output: 'fine' })
 })
 
 t.test('re-registering a changed service retains the status and output of its existing checks', async t => {
   const { local, announced } = observed()
-  local.putService(service('one', { tags: ['a'], checks: [check('service:one')] }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('one', { tags: ['a'], checks: [check('service:one')] }), api)
   local.putCheck(check('extra', { serviceId: 'one' }), api)
   local.setStatus('service:one', 'passing', 'fine')
   announced()
-  local.putService(service('one', { tags: ['c'], checks: [check('service:one', { notes: 'new' })] }), api, {
-    replaceChecks: 'none',
-  })
+  putWithChecks(local, service('one', { tags: ['c'], checks: [check('service:one', { notes: 'new' })] }), api)
   t.match(local.checks().get('service:one'), { status: 'passing', output: 'fine', notes: 'new', serviceTags: ['c'] })
   t.strictSame(
     local.checks().get('extra')?.serviceTags,
@@ -52,27 +46,16 @@ t.test('re-registering a changed service retains the status and output of its ex
   t.strictSame(announced(), ['service one put', 'check service:one put'])
 })
 
-t.test('the replaceChecks option selects which old checks are removed when a service is re-registered', async t => {
-  const cases = [
-    { replaceChecks: 'none', left: ['_service_maintenance:s', 'a', 'b', 'c', 'extra'] },
-    { replaceChecks: 'own', left: ['_service_maintenance:s', 'b', 'c', 'extra'] },
-    { replaceChecks: 'all', left: ['_service_maintenance:s', 'b', 'c'] },
-  ] as const
-  for (const { replaceChecks, left } of cases) {
-    const { local } = observed()
-    local.putService(service('s', { checks: [check('a'), check('b')] }), api, { replaceChecks: 'none' })
-    local.putCheck(check('extra', { serviceId: 's' }), api)
-    local.mark('s', '')
-    local.putService(service('s', { checks: [check('b'), check('c')] }), api, { replaceChecks })
-    t.strictSame(
-      local
-        .checksOfService('s')
-        .map(each => each.id)
-        .sort(),
-      left,
-      replaceChecks,
-    )
-  }
+t.test('renaming a service updates all its checks, and new tags update the declared ones', async t => {
+  const { local } = observed()
+  local.putService(service('s', { name: 'db' }), file(1))
+  local.putCheck(check('declared', { serviceId: 's' }), file(2))
+  local.mark('s', '')
+  const copies = () => local.checksOfService('s').map(one => [one.serviceName, ...one.serviceTags].join())
+  local.putService(service('s', { name: 'web' }), file(1))
+  t.strictSame(copies(), ['web', 'web'])
+  local.putService(service('s', { name: 'web', tags: ['v2'] }), file(1))
+  t.strictSame(copies(), ['web,v2', 'web'])
 })
 
 t.test('a check result emits a change event only if the status or the output differs', async t => {
@@ -114,7 +97,7 @@ t.test('discard_check_output drops new check outputs and clears existing ones', 
 
 t.test('maintenance mode adds one critical check to the service or node', async t => {
   const { local, announced } = observed()
-  local.putService(service('web', { tags: ['x'] }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web', { tags: ['x'] }), api)
   announced()
   t.equal(local.mark('absent', ''), false)
   t.equal(local.mark('web', 'upgrade'), true)
@@ -142,10 +125,10 @@ t.test('maintenance mode adds one critical check to the service or node', async 
 
 t.test("moving a service's definition to another line of its config file emits no change event", async t => {
   const { local, announced } = observed()
-  local.putService(service('web', { checks: [check('c')] }), file(2), { replaceChecks: 'own' })
+  putWithChecks(local, service('web', { checks: [check('c')] }), file(2))
   announced()
   const [services, checks] = [local.services().changes, local.checks().changes]
-  local.moveOrigin('service', 'web', file(9))
+  putWithChecks(local, service('web', { checks: [check('c')] }), file(9))
   t.strictSame(announced(), [])
   t.ok(local.services().changes > services && local.checks().changes > checks, 'but the change counters advance')
   t.strictSame([local.services().get('web')?.origin, local.checks().get('c')?.origin], [file(9), file(9)])
@@ -153,9 +136,9 @@ t.test("moving a service's definition to another line of its config file emits n
 
 t.test('a check that moves to another service survives the removal of the first service', async t => {
   const { local } = observed()
-  local.putService(service('a', { checks: [check('c')] }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('a', { checks: [check('c')] }), api)
   local.setStatus('c', 'passing', 'fine')
-  local.putService(service('b', { checks: [check('c')] }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('b', { checks: [check('c')] }), api)
   local.removeService('a')
   t.match(local.checks().get('c'), { serviceId: 'b', status: 'passing' })
   t.strictSame(local.checksOfService('a'), [])
@@ -164,7 +147,7 @@ t.test('a check that moves to another service survives the removal of the first 
 t.test('waiting for a local service returns true when its hash changes, and false on timeout or abort', async t => {
   const { local } = observed()
   t.equal(await local.waitForService('absent', 'whatever', 1000), true, 'a missing service counts as changed')
-  local.putService(service('moving', { port: 1, meta: { a: '1', b: '2' } }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('moving', { port: 1, meta: { a: '1', b: '2' } }), api)
   const hash = local.services().get('moving')?.contentHash ?? ''
   t.match(hash, /^[0-9a-f]{16}$/)
   t.equal(await local.waitForService('moving', 'other', 1000), true)
@@ -174,9 +157,9 @@ t.test('waiting for a local service returns true when its hash changes, and fals
   abort.abort()
   t.equal(await aborted, false)
   const changed = local.waitForService('moving', hash, 60_000)
-  local.putService(service('moving', { port: 1, meta: { b: '2', a: '1' } }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('moving', { port: 1, meta: { b: '2', a: '1' } }), api)
   t.equal(local.services().get('moving')?.contentHash, hash, 'key order does not affect the hash')
-  local.putService(service('moving', { port: 2 }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('moving', { port: 2 }), api)
   t.equal(await changed, true)
   const gone = local.waitForService('moving', local.services().get('moving')?.contentHash ?? '', 60_000)
   local.removeService('moving')
@@ -186,11 +169,11 @@ t.test('waiting for a local service returns true when its hash changes, and fals
 t.test('with enable_tag_override, tags set in the catalog survive re-registering the unchanged service', async t => {
   const { local, announced } = observed()
   const open = () => service('open', { tags: ['mine'], enableTagOverride: true })
-  local.putService(open(), api, { replaceChecks: 'none' })
+  putWithChecks(local, open(), api)
   announced()
   local.adoptTags('open', ['theirs'])
   t.strictSame(local.services().get('open')?.definition.tags, ['theirs'])
-  local.putService(open(), api, { replaceChecks: 'none' })
+  putWithChecks(local, open(), api)
   t.strictSame(local.services().get('open')?.definition.tags, ['theirs'])
   t.strictSame(announced(), [])
 })

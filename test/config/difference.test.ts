@@ -117,24 +117,6 @@ t.test('applying the diff of two configs gives the new services and checks, with
   t.end()
 })
 
-t.test('a config diff reports each service and check exactly once, as changed or as unchanged', t => {
-  fc.assert(
-    fc.property(ids, ids, ids, ids, fc.boolean(), (s1, c1, s2, c2, shared) => {
-      const before = declared(s1, c1)
-      const after = shared ? before : declared(s2, c2)
-      const reported: string[] = []
-      const changes = difference(before, after, {
-        service: (_, id) => reported.push(`service ${id}`),
-        check: (_, id) => reported.push(`check ${id}`),
-      })
-      for (const { op, kind, id } of changes) if (op !== 'remove') reported.push(`${kind} ${id}`)
-      const all = [...after.services.keys()].map(id => `service ${id}`)
-      t.strictSame(reported.sort(), [...all, ...[...after.checks.keys()].map(id => `check ${id}`)].sort())
-    }),
-  )
-  t.end()
-})
-
 t.test('a config diff removes checks before services, and adds checks after services', t => {
   const order = (before: Declared, after: Declared): string[] =>
     difference(before, after).map(({ kind, op }) => `${op} ${kind}`)

@@ -1,7 +1,9 @@
 import type { Clock, Timer } from '../../lib/async/clock.js'
-import type { CheckDefinition } from '../../config/index.js'
-import type { LocalChange, LocalState, RestoredStatus } from '../local-state.js'
+import type { LocalChange, LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
+import type { Differences } from '../reconcile/compare.js'
+import { initialStates, type InitialState } from './initial-states.js'
+import { identityOf } from './same-check.js'
 
 /**
  * Interval for persisting output-only changes, in milliseconds. Outputs may change with every run and do not affect
@@ -15,6 +17,7 @@ export interface CheckStatesDependencies {
   /** Returns when a running TTL check expires, in Unix milliseconds. */
   readonly ttlDeadline: (checkId: string) => number | undefined
   readonly clock: Clock
+  readonly bootId?: string | undefined
 }
 
 /**
@@ -37,38 +40,11 @@ export class CheckStates {
     })
   }
 
-  /**
-   * Returns a check's persisted status and output. A TTL check that expired while the agent was down is critical.
-   * Returns undefined for a check that never reported, so it starts with its declared status.
-   */
-  restore(definition: CheckDefinition): RestoredStatus | undefined {
-    const persisted = this.#persisted.get(definition.id)
-    if (persisted === undefined) return undefined
-    if (
-      definition.kind.type === 'ttl'
-      && this.expires(definition.id) !== undefined
-      && (persisted.expires ?? 0) <= this.#deps.clock.now()
-    ) {
-      const output =
-        persisted.output === ''
-          ? 'TTL expired'
-          : `TTL expired (last output before timeout follows): ${persisted.output}`
-      const statusChanged = persisted.status !== 'critical'
-      const since = statusChanged ? persisted.expires : persisted.since
-      return {
-        status: 'critical',
-        output,
-        reported: true,
-        ...(since !== undefined && { since }),
-        ...(statusChanged && { old: persisted.status }),
-      }
-    }
-    return persisted.reported ? persisted : undefined
-  }
-
-  /** Returns the persisted deadline of a TTL check. Available until {@link discardPersisted} is called. */
-  expires(checkId: string): number | undefined {
-    return this.#persisted.get(checkId)?.expires
+  /** See {@link initialStates}. Call it before the differences are applied. */
+  initialStates(checks: Differences['checks']): ReadonlyMap<string, InitialState | undefined> {
+    const { bootId, clock } = this.#deps
+    const stateOf = (id: string) => this.#stateOf(id)
+    return initialStates(checks, { persisted: this.#persisted, stateOf, bootId, now: clock.now() })
   }
 
   /** Call after restoring all checks. Discards the remaining persisted states, including on disk. */
@@ -83,20 +59,9 @@ export class CheckStates {
    * not notify.
    */
   save(checkId: string): void {
-    const { local, save, ttlDeadline } = this.#deps
     this.#outputs.delete(checkId)
-    const check = local.checks().get(checkId)
-    if (check?.definition === undefined) return
-    const expires = check.type === 'ttl' ? ttlDeadline(checkId) : undefined
-    const reported = local.hasReported(checkId)
-    if (!reported && expires === undefined) return
-    save(checkId, {
-      status: check.status,
-      output: check.output,
-      reported,
-      ...(expires !== undefined && { expires }),
-      ...(check.since !== undefined && { since: check.since }),
-    })
+    const state = this.#stateOf(checkId)
+    if (state !== undefined) this.#deps.save(checkId, state)
   }
 
   /** Saves pending outputs and unsubscribes. */
@@ -104,6 +69,23 @@ export class CheckStates {
     this.#subscription.close()
     this.#timer?.cancel()
     this.#saveOutputs()
+  }
+
+  #stateOf(checkId: string): PersistedStatus | undefined {
+    const { local, ttlDeadline, bootId } = this.#deps
+    const check = local.checks().get(checkId)
+    if (check?.definition === undefined) return undefined
+    const expires = check.type === 'ttl' ? ttlDeadline(checkId) : undefined
+    return {
+      status: check.status,
+      output: check.output,
+      reported: local.hasReported(checkId),
+      ...(expires !== undefined && { expires }),
+      ...(check.since !== undefined && { since: check.since }),
+      ...(check.origin.originalId !== undefined && { originalId: check.origin.originalId }),
+      identity: identityOf(check.definition),
+      ...(bootId !== undefined && { bootId }),
+    }
   }
 
   #changed({ kind, id, op }: LocalChange): void {
@@ -116,7 +98,7 @@ export class CheckStates {
       this.#timer ??= this.#deps.clock.after(outputSaveIntervalMs, () => {
         this.#saveOutputs()
       })
-    } else this.save(id)
+    } else if (op !== 'put') this.save(id)
   }
 
   #saveOutputs(): void {

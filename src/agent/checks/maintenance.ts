@@ -8,20 +8,21 @@ export const maintenanceType = 'maintenance'
 export const maintenanceCheckId = (serviceId: string | undefined): string =>
   serviceId === undefined ? nodeMaintenanceCheckId : `${serviceMaintenancePrefix}${serviceId}`
 
+/** Returns the reason, or Consul's default for an empty one. */
+export const maintenanceReason = (serviceId: string | undefined, reason: string): string =>
+  reason
+  || `Maintenance mode is enabled for this ${serviceId === undefined ? 'node' : 'service'}, but no reason was provided. This is a default message.`
+
 /**
  * Creates the critical check that removes a service or node from DNS and `?passing` results. Names and messages match
  * Consul.
  */
 export function maintenanceMarker(service: LocalService | undefined, reason: string, since: number): LocalCheck {
-  const subject = service === undefined ? 'node' : 'service'
   return {
     id: maintenanceCheckId(service?.definition.id),
     name: service === undefined ? 'Node Maintenance Mode' : 'Service Maintenance Mode',
     status: 'critical',
-    notes:
-      reason === ''
-        ? `Maintenance mode is enabled for this ${subject}, but no reason was provided. This is a default message.`
-        : reason,
+    notes: maintenanceReason(service?.definition.id, reason),
     output: '',
     serviceId: service?.definition.id ?? '',
     serviceName: service?.definition.name ?? '',

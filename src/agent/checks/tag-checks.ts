@@ -3,12 +3,14 @@ import { deferred } from '../../lib/async/deferred.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { LocalState } from '../local-state.js'
 import type { PersistedStatus } from '../persistence/persisted-format.js'
+import { isFromEarlierBoot } from './initial-states.js'
 import { summarizeOutput } from './status-log.js'
 
 interface TagChecksDependencies {
   readonly local: LocalState
   readonly createRunner: (report: CheckReports['report']) => CheckRunner
   readonly log: Logger
+  readonly bootId?: string | undefined
 }
 
 /** IDs and tags may contain any character, so only JSON keeps the pair unambiguous. */
@@ -37,13 +39,14 @@ export class TagChecks {
   }
 
   /**
-   * Restores the tags that {@link passing} returned before a restart, unless they have expired. Resolves when each
-   * other check of the current services has a result.
+   * Restores the tags that {@link passing} returned before a restart, unless they have expired or the machine has
+   * rebooted. Resolves when each other check of the current services has a result.
    */
   start(persisted: ReadonlyMap<string, PersistedStatus>, now: number): Promise<void> {
     for (const id of [...this.#running.values()].flat()) {
       const state = persisted.get(id)
-      if (state === undefined || (state.expires ?? 0) <= now) this.#pending.add(id)
+      if (state === undefined || (state.expires ?? 0) <= now || isFromEarlierBoot(state, this.#deps.bootId))
+        this.#pending.add(id)
       else this.#report(id, state.status, state.output)
     }
     return this.#pending.size === 0 ? Promise.resolve() : this.#reported.promise
@@ -51,10 +54,18 @@ export class TagChecks {
 
   /** The passing checks by ID, as states to persist until `expires`. */
   passing(expires: number): ReadonlyMap<string, PersistedStatus> {
+    const { bootId } = this.#deps
     const states = new Map<string, PersistedStatus>()
     for (const serviceId of this.#running.keys())
       for (const [tag, { status, output }] of this.#deps.local.services().get(serviceId)?.tagStatuses ?? [])
-        if (status === 'passing') states.set(checkIdOf(serviceId, tag), { status, output, reported: true, expires })
+        if (status === 'passing')
+          states.set(checkIdOf(serviceId, tag), {
+            status,
+            output,
+            reported: true,
+            expires,
+            ...(bootId !== undefined && { bootId }),
+          })
     return states
   }
 

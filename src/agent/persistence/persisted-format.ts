@@ -8,26 +8,38 @@ import { serviceFields } from '../../model/catalog/service-fields.js'
 /** A persisted service. `Source` is informational. */
 export type PersistedService = { readonly Source: 'remote'; readonly Service: ServiceDefinition }
 
-/** What a marker waits for while its service is absent. */
-export interface MarkerOwner {
+/** What a check or a maintenance marker waits for while its service is absent. */
+export interface CheckOwner {
   /** The ID of the container that has the service. */
   readonly Container?: string | undefined
-  /** Set once the service has left the files: when the marker ends, in Unix milliseconds. */
+  /** Set once the service has left the files: when the wait ends, in Unix milliseconds. */
   readonly Expires?: number | undefined
 }
 
 /**
  * A check registered through the API, or a maintenance marker. `ServiceID` is '' for the node. `Since` is in Unix
- * milliseconds and missing in data from older versions.
+ * milliseconds and missing in data from older versions. `InheritedFrom` is the position of a declared check that an
+ * overridden service retains.
  */
 export type PersistedCheck =
-  | { readonly Source: 'remote'; readonly Check: CheckDefinition }
-  | (MarkerOwner & {
+  | (CheckOwner & {
+      readonly Source: 'remote'
+      readonly Check: CheckDefinition
+      readonly InheritedFrom?: string | undefined
+    })
+  | (CheckOwner & {
       readonly Source: 'maintenance'
       readonly ServiceID: string
       readonly Reason: string
       readonly Since?: number
     })
+
+/** Recognizes a check after its file was edited. */
+export interface CheckIdentity {
+  readonly serviceId: string
+  readonly type: string
+  readonly hash: string
+}
 
 /**
  * A check's persisted state. `expires` is the TTL deadline and `since` the last status change (missing in data from
@@ -39,6 +51,11 @@ export interface PersistedStatus {
   readonly reported: boolean
   readonly expires?: number
   readonly since?: number
+  /** Both are missing in data from older versions. */
+  readonly identity?: CheckIdentity
+  readonly bootId?: string
+  /** Set if the check runs under another ID than its own. */
+  readonly originalId?: string
 }
 
 const checkShape: FieldChecks = {
@@ -68,6 +85,8 @@ const serviceShape: FieldChecks = {
   checks: value => Array.isArray(value) && value.every(isCheckDefinition),
 }
 
+const isIdentity = (value: unknown): value is CheckIdentity =>
+  isObject(value) && hasAll(value, { serviceId: isString, type: isString, hash: isString })
 const isCheckDefinition = (value: unknown): value is CheckDefinition => isObject(value) && hasAll(value, checkShape)
 const isServiceDefinition = (value: unknown): value is ServiceDefinition =>
   isObject(value) && serviceFields.findInvalid({ ...value, node: '' }) === undefined && hasAll(value, serviceShape)
@@ -80,7 +99,8 @@ export function parsePersistedService(value: unknown): ServiceDefinition | undef
 /** Returns undefined if the value is not a valid check entry. */
 export function parsePersistedCheck(value: unknown): PersistedCheck | undefined {
   if (!isObject(value)) return undefined
-  const { Source, ServiceID, Reason, Since, Container, Expires, Check } = value
+  const { Source, ServiceID, Reason, Since, Container, Expires, Check, InheritedFrom } = value
+  const owner = { ...(isString(Container) && { Container }), ...(isNumber(Expires) && { Expires }) }
   if (Source === 'maintenance')
     return isString(ServiceID) && isString(Reason)
       ? {
@@ -88,18 +108,28 @@ export function parsePersistedCheck(value: unknown): PersistedCheck | undefined 
           ServiceID,
           Reason,
           ...(isNumber(Since) && { Since }),
-          ...(isString(Container) && { Container }),
-          ...(isNumber(Expires) && { Expires }),
+          ...owner,
         }
       : undefined
-  return isCheckDefinition(Check) ? { Source: 'remote', Check } : undefined
+  return isCheckDefinition(Check)
+    ? { Source: 'remote', Check, ...owner, ...(isString(InheritedFrom) && { InheritedFrom }) }
+    : undefined
 }
 
 /** Returns undefined if the value is not a valid check state. */
 export function parsePersistedStatus(value: unknown): PersistedStatus | undefined {
   if (!isObject(value)) return undefined
-  const { status, output, reported, expires, since } = value
+  const { status, output, reported, expires, since, identity, bootId, originalId } = value
   if (!isString(status) || !isCheckStatus(status) || !isString(output) || typeof reported !== 'boolean')
     return undefined
-  return { status, output, reported, ...(isNumber(expires) && { expires }), ...(isNumber(since) && { since }) }
+  return {
+    status,
+    output,
+    reported,
+    ...(isNumber(expires) && { expires }),
+    ...(isNumber(since) && { since }),
+    ...(isIdentity(identity) && { identity }),
+    ...(isString(bootId) && { bootId }),
+    ...(isString(originalId) && { originalId }),
+  }
 }

@@ -11,7 +11,7 @@ import {
   parsePersistedCheck,
   parsePersistedService,
   parsePersistedStatus,
-  type MarkerOwner,
+  type CheckOwner,
   type PersistedCheck,
   type PersistedService,
   type PersistedStatus,
@@ -40,7 +40,10 @@ export interface Persistence {
   moveInheritedTo(file: string): Promise<number>
   putService(definition: ServiceDefinition): Promise<void>
   deleteService(id: string): Promise<void>
-  putCheck(definition: CheckDefinition): Promise<void>
+  putCheck(
+    definition: CheckDefinition,
+    details?: CheckOwner & { readonly InheritedFrom?: string | undefined },
+  ): Promise<void>
   /**
    * Persists a maintenance marker. `serviceId` is '' for the node. `since` is the start time in Unix milliseconds, if
    * known.
@@ -50,7 +53,7 @@ export interface Persistence {
     serviceId: string,
     reason: string,
     since: number | undefined,
-    owner?: MarkerOwner,
+    owner?: CheckOwner,
   ): Promise<void>
   deleteCheck(id: string): Promise<void>
   /** Resolves when all services, checks and maintenance markers are on disk. */
@@ -101,7 +104,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     moveInheritedTo: file => moveInherited(registered, Node, file),
     putService: Service => put(servicePrefix + Service.id, { Source: 'remote', Service }),
     deleteService: id => registered.delete(servicePrefix + id),
-    putCheck: Check => put(checkPrefix + Check.id, { Source: 'remote', Check }),
+    putCheck: (Check, details) => put(checkPrefix + Check.id, { Source: 'remote', Check, ...details }),
     putMarker: (markerId, ServiceID, Reason, Since, owner) =>
       put(checkPrefix + markerId, {
         Source: 'maintenance',

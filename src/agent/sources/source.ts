@@ -1,4 +1,4 @@
-import type { Declared, DeclaredChange, Diagnostic, Origin, Settings } from '../../config/index.js'
+import type { Declared, Diagnostic, Origin, Settings } from '../../config/index.js'
 
 /** The properties of a source. Other code reads these instead of checking which source an entry came from. */
 export interface SourceKind {
@@ -23,21 +23,38 @@ export interface EntryOrigin {
   readonly source: SourceKind
   /** The position of its declaration, if it has one. */
   readonly at?: Origin
+  /** Set for a check that has outlasted its declaration: where it was declared. */
+  readonly inheritedFrom?: string
+  /** Set for a check that runs under another ID, because a check of another service has this one. */
+  readonly originalId?: string
+}
+
+/** A service or a check. */
+export interface Entry<Definition> {
+  readonly definition: Definition
+  readonly origin: EntryOrigin
 }
 
 export const originText = ({ source, at }: EntryOrigin): string => source.describe(at)
 
 /** Everything that a source currently declares. Unchanged entries should be the same objects as last time. */
-export type Declarations = Pick<Declared, 'services' | 'checks'> & Partial<Pick<Declared, 'access'>>
+export interface Declarations extends Pick<Declared, 'services' | 'checks'> {
+  /** One for each service that was left out. */
+  readonly conflicts?: readonly Diagnostic[]
+}
 
 /**
- * Applies the difference to the source's previous declarations, and returns it.
- * @param wasRead selects the files whose unchanged entries are restored if they are missing; all by default
+ * Returns who else has an ID that a source wants for a service. `isOverride` means that a client has taken the ID from
+ * that source.
  */
-export type ApplyDeclarations = (
-  declared: Declarations,
-  wasRead?: (file: string) => boolean,
-) => readonly DeclaredChange[]
+export type OwnerOf = (
+  kind: 'service' | 'check',
+  id: string,
+  serviceId: string,
+) => { readonly origin: EntryOrigin; readonly isOverride: boolean } | undefined
+
+/** Selects the declarations that apply again even if they are unchanged, as after a reload. That ends their overrides. */
+export type IsRenewed = (origin: EntryOrigin) => boolean
 
 /** The state of a source that reads from another program. */
 export interface SourceStatus {
@@ -51,23 +68,23 @@ export interface SourceStatus {
   readonly diagnostics: readonly Diagnostic[]
 }
 
-/** Puts services and checks on this agent. A new source implements this and is listed in `createSources`. */
+/** Declares the services of another program. A new source implements this and is listed in `createSources`. */
 export interface ServiceSource {
   readonly kind: SourceKind
   /**
-   * Fetches the initial set before any source starts, so that a restart of the agent does not interrupt its entries.
-   * Never rejects, and gives up on a program that hangs. Returns undefined if there is nothing to wait for.
+   * Fetches the initial set, so that a restart of the agent does not interrupt its entries. Never rejects, and gives up
+   * on a program that hangs. Returns undefined if there is nothing to wait for.
    */
-  prepare?(): Promise<void> | undefined
+  prepare(): Promise<void> | undefined
+  /** From now on, calls `reconcile` whenever {@link declare} would return something else. */
+  start(reconcile: (isRenewed: IsRenewed) => void): void
+  /** Returns the whole current set, without the services whose IDs have another owner. Changes nothing. */
+  declare(ownerOf: OwnerOf): Declarations
+  /** Called with the result of {@link declare} that the agent has applied. */
+  applied(declarations: Declarations): void
   /** Called after each reload, whether or not the settings changed. */
-  reloaded?(): void
+  reloaded(): void
   /** Undefined while the source is disabled. */
-  status?(): SourceStatus | undefined
-  /**
-   * Calls `update` with the whole current set, at the start and after each change. Resolves once changes are being
-   * watched. What it registers before its first `await` is part of the agent's first sync.
-   */
-  start(update: ApplyDeclarations): Promise<void>
-  /** No update follows once this has resolved. */
+  status(): SourceStatus | undefined
   close(): Promise<void>
 }

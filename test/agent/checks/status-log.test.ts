@@ -5,15 +5,15 @@ import { FirstFailureLog, logStatusChanges, summarizeOutput } from '../../../src
 import { FakeClock } from '../../support/fake-clock.js'
 import { RecordingLog } from '../../support/recording-log.js'
 import { until } from '../../support/until.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { agentDirs, startNode } from '../node.js'
 
 t.test('each status change of a check is logged once, and an output-only change is not logged', async t => {
   const log = new RecordingLog()
   const local = new LocalState({ discardOutput: false, now: () => 0 })
   logStatusChanges(local, log)
-  local.putService(service('web-1', { name: 'web', checks: [check('web-ttl')] }), apiOrigin, { replaceChecks: 'none' })
-  local.putCheck(check('disk'), apiOrigin, () => ({ status: 'passing', output: 'as before', reported: true }))
+  putWithChecks(local, service('web-1', { name: 'web', checks: [check('web-ttl')] }), apiOrigin)
+  local.putCheck(check('disk'), apiOrigin, { status: 'passing', output: 'as before', reported: true })
   t.strictSame(log.lines, [], 'an initial or restored status is not logged')
   const cases = [
     { id: 'web-ttl', status: 'critical', output: 'the first result', line: undefined },

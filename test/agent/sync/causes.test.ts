@@ -2,7 +2,7 @@ import t from 'tap'
 import { LocalState } from '../../../src/agent/local-state.js'
 import { fileKind } from '../../../src/agent/sources/files/kind.js'
 import { SyncCauses } from '../../../src/agent/sync/causes.js'
-import { service } from '../definitions.js'
+import { putWithChecks, service } from '../definitions.js'
 
 t.test(
   'the cause of a change is sent once, also after an outage or a denial, and a later change replaces it',
@@ -10,8 +10,7 @@ t.test(
     const local = new LocalState({ discardOutput: false, now: () => 0 })
     const causes = new SyncCauses(local)
     const origin = { source: fileKind, at: { file: 'web.json', line: 2, column: 1 } }
-    for (const id of ['a', 'b'])
-      local.because({ reason: 'first' }, () => local.putService(service(id), origin, { replaceChecks: 'none' }))
+    for (const id of ['a', 'b']) local.because({ reason: 'first' }, () => putWithChecks(local, service(id), origin))
     await t.rejects(
       causes.send(() => {
         local.because({ reason: 'second' }, () => local.removeService('b'))

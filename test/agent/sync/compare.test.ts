@@ -9,7 +9,7 @@ import { nodeFields } from '../../../src/model/catalog/node-fields.js'
 import { serviceFields } from '../../../src/model/catalog/service-fields.js'
 import { revision } from '../../../src/store/index.js'
 import { sampleOf } from '../../support/field-samples.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { own, servers } from '../syncing.js'
 
 const revisions = { created: revision(1), modified: revision(1) }
@@ -17,7 +17,7 @@ const revisions = { created: revision(1), modified: revision(1) }
 /** Returns the corrections for a catalog whose copies of a service and a check differ in these fields. */
 function corrections(serviceChange: object, checkChange: object, ignoreOutput = false) {
   const local = new LocalState({ discardOutput: false, now: () => 0 })
-  local.putService(service('web'), apiOrigin, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), apiOrigin)
   local.putCheck(check('disk'), apiOrigin)
   const stored = { ...checkData('n1', local.checks().get('disk')!), serviceName: '', serviceTags: [] }
   const remote = {
@@ -71,7 +71,7 @@ t.test(
     const result = (stored: object, enableTagOverride = false) => {
       const local = new LocalState({ discardOutput: false, now: () => 0 })
       const web = service('web', { tags: ['new'], enableTagOverride, checks: [check('up')] })
-      local.putService(web, apiOrigin, { replaceChecks: 'none' })
+      putWithChecks(local, web, apiOrigin)
       const up = {
         ...checkData('n1', local.checks().get('up')!),
         serviceName: 'web',

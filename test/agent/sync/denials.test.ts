@@ -8,7 +8,7 @@ import { describeDenial } from '../../../src/agent/sync/denials.js'
 import { EntryTokens } from '../../../src/agent/sync/entry-tokens.js'
 import type { DeniedSyncEntry, ServiceData } from '../../../src/catalog/index.js'
 import { RecordingLog } from '../../support/recording-log.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { own } from '../syncing.js'
 
 const file = { source: fileKind }
@@ -23,7 +23,7 @@ function setup() {
     ['posted', apiOrigin, ''],
     ['boxed', { source: containerKind }, ''],
   ] as const)
-    local.putService(service(id, { token, checks: [check(`${id}-up`)] }), origin, { replaceChecks: 'none' })
+    putWithChecks(local, service(id, { token, checks: [check(`${id}-up`)] }), origin)
   local.putCheck(check('disk'), file)
   local.putCheck(check('memory', { token: 'x' }), file)
   const tokens = new EntryTokens(local, { agent: 'a', configFileServiceRegistration: 'f', default: 'd' })

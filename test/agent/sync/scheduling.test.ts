@@ -5,11 +5,10 @@ import { pushNode } from '../../../src/catalog/index.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { addPolicy, addToken, byName } from '../../acl/store/requests.js'
 import { until } from '../../support/until.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { own, syncing } from '../syncing.js'
 
 const none = { services: [], checks: [] }
-const add = { replaceChecks: 'none' } as const
 
 /** Counts the full syncs that have completed. */
 const fullSyncs = ({ log }: Awaited<ReturnType<typeof syncing>>): number =>
@@ -27,7 +26,7 @@ t.test('a local change is pushed to the catalog without a full anti-entropy sync
   const agent = await syncing(t)
   await agent.sync.start()
   agent.written()
-  agent.local.putService(service('web'), apiOrigin, add)
+  agent.local.putService(service('web'), apiOrigin)
   await agent.sync.pushed()
   t.strictSame([agent.written(), fullSyncs(agent)], [['web'], 1])
   t.equal(await fullSyncsWithin(agent, 52_499), 0)
@@ -92,9 +91,9 @@ t.test('changes and full syncs that become due during a catalog write run after 
   ] as const) {
     const stall = deferred<void>()
     outage.stall = stall.promise
-    local.putService(service(`${id}1`), apiOrigin, add)
+    local.putService(service(`${id}1`), apiOrigin)
     await until('the write has started', () => written().length > 0)
-    local.putService(service(`${id}2`), apiOrigin, add)
+    local.putService(service(`${id}2`), apiOrigin)
     if (isFullDue) sync.syncFullNow()
     await agent.clock.advance(1)
     t.strictSame(written(), [], 'no second write overlaps the first')
@@ -114,7 +113,7 @@ t.test(
     local.setStatus('date', 'passing', 'deferred')
     written()
     await sync.stop()
-    local.putService(service('web'), apiOrigin, add)
+    local.putService(service('web'), apiOrigin)
     sync.scheduleFullSync()
     await Promise.all([sync.pushed(), sync.retryDenied()])
     t.strictSame([written(), clock.pending], [[], 0])
@@ -141,9 +140,9 @@ t.test(
   'with enable_tag_override, a full anti-entropy sync does not overwrite tags that have just changed locally',
   async t => {
     const { catalog, local, sync } = await syncing(t)
-    local.putService(service('web', { tags: ['old'], enableTagOverride: true }), apiOrigin, add)
+    local.putService(service('web', { tags: ['old'], enableTagOverride: true }), apiOrigin)
     await sync.start()
-    local.putService(service('web', { tags: ['new'], enableTagOverride: true }), apiOrigin, add)
+    local.putService(service('web', { tags: ['new'], enableTagOverride: true }), apiOrigin)
     sync.syncFullNow()
     await sync.pushed()
     t.strictSame(
@@ -172,7 +171,7 @@ t.test(
     const tokens = { agent: '', configFileServiceRegistration: '', default: '' }
     const agent = await syncing(t, { tokens })
     const { catalog, local, sync, metrics, written } = agent
-    local.putService(service('web', { checks: [check('up')] }), apiOrigin, add)
+    putWithChecks(local, service('web', { checks: [check('up')] }), apiOrigin)
     await addPolicy(catalog, 'all', 'node_prefix "" { policy = "write" } service_prefix "" { policy = "write" }')
     tokens.agent = tokens.default = (await addToken(catalog, { policies: [byName('all')] })).secret
     await sync.start()

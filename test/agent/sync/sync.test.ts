@@ -11,7 +11,7 @@ import { systemClock } from '../../../src/lib/async/clock.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { openMemoryStore } from '../../../src/store/index.js'
 import { until } from '../../support/until.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { own, servers, syncing } from '../syncing.js'
 import { EmptyArray } from '../../support/empty.js'
 import fc from '../../support/fast-check.js'
@@ -26,8 +26,8 @@ const put = (
 
 t.test("a check's status-change time is synced with its status; a differing time alone is not synced", async t => {
   const { catalog, local, sync, written } = await syncing(t)
-  local.putCheck(check('old'), api, () => ({ status: 'passing', output: '', reported: true, since: 5 }))
-  local.putCheck(check('unknown'), api, () => ({ status: 'passing', output: '', reported: true }))
+  local.putCheck(check('old'), api, { status: 'passing', output: '', reported: true, since: 5 })
+  local.putCheck(check('unknown'), api, { status: 'passing', output: '', reported: true })
   const record = (id: string) => ({
     node: 'n1',
     id,
@@ -68,10 +68,10 @@ t.test("a check's status-change time is synced with its status; a differing time
 t.test('changes to check intervals, check timeouts and service mesh fields are synced to the catalog', async t => {
   const { catalog, local, sync, written } = await syncing(t)
   const declare = (mode: string, times: Record<string, string>): void => {
-    local.putService(
+    putWithChecks(
+      local,
       service('web', { mesh: { proxy: { Mode: mode } }, checks: [check('up', { written: times })] }),
       api,
-      { replaceChecks: 'own' },
     )
   }
   declare('direct', { Interval: '10s', Timeout: '1s' })
@@ -88,8 +88,7 @@ t.test('changes to check intervals, check timeouts and service mesh fields are s
 
 t.test('the first anti-entropy sync writes all services and checks in one batch, without warnings', async t => {
   const { catalog, local, sync, written, log } = await syncing(t)
-  for (const id of ['a', 'b', 'c'])
-    local.putService(service(id, { checks: [check(`${id}-check`)] }), fromFile, { replaceChecks: 'own' })
+  for (const id of ['a', 'b', 'c']) putWithChecks(local, service(id, { checks: [check(`${id}-check`)] }), fromFile)
   await sync.start()
   t.strictSame(written(), ['a b c a-check b-check c-check'])
   t.strictSame(
@@ -107,9 +106,9 @@ t.test('service and check changes made in one event loop turn reach the catalog 
   const { catalog, local, sync, written } = await syncing(t)
   await sync.start()
   written()
-  local.putService(service('web'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), api)
   const first = sync.pushed()
-  local.putService(service('db', { checks: [check('ttl')] }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('db', { checks: [check('ttl')] }), api)
   local.setStatus('ttl', 'passing', 'ok')
   await Promise.all([first, sync.pushed()])
   t.strictSame(written(), ['web db ttl'])
@@ -119,7 +118,7 @@ t.test('service and check changes made in one event loop turn reach the catalog 
   t.strictSame(written(), ['-db -ttl'])
   t.equal(catalog.services.get('n1', 'db'), undefined)
   const revision = catalog.revision
-  local.putService(service('web'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), api)
   await sync.pushed()
   t.strictSame(written(), [])
   t.equal(catalog.revision, revision)
@@ -128,12 +127,12 @@ t.test('service and check changes made in one event loop turn reach the catalog 
 t.test('a local change made during an anti-entropy sync is pushed immediately after that sync', async t => {
   const { catalog, local, sync } = await syncing(t)
   await sync.start()
-  local.putService(service('one'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('one'), api)
   const one = sync.pushed()
   await new Promise(resolve => {
     setImmediate(resolve)
   })
-  local.putService(service('two'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('two'), api)
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two'))
   await one
@@ -143,7 +142,7 @@ t.test('a wait for anti-entropy to sync a change ends even if further changes ne
   let port = 0
   let unchanged: Promise<void> | undefined
   const change = (): void => {
-    local.putService(service('web', { port: ++port }), api, { replaceChecks: 'none' })
+    putWithChecks(local, service('web', { port: ++port }), api)
   }
   const { catalog, local, sync } = await syncing(t, {
     onWrite: () => {
@@ -161,8 +160,8 @@ t.test('a wait for anti-entropy to sync a change ends even if further changes ne
 
 t.test("external changes to the node's catalog entries are reverted and logged within a minute", async t => {
   const { catalog, clock, local, sync, log, metrics } = await syncing(t)
-  local.putService(service('web', { port: 80, tags: ['mine'] }), fromFile, { replaceChecks: 'own' })
-  local.putService(service('gone'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web', { port: 80, tags: ['mine'] }), fromFile)
+  putWithChecks(local, service('gone'), api)
   local.putCheck(check('disk', { status: 'passing' }), fromFile)
   await sync.start()
   const web = catalog.services.get('n1', 'web')
@@ -232,7 +231,7 @@ t.test("a local service with the ID consul replaces the server's built-in servic
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }])
   await sync.start()
   const port = (): number | undefined => catalog.services.get('n1', 'consul')?.port
-  local.putService(service('consul', { port: 7 }), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('consul', { port: 7 }), api)
   await sync.pushed()
   t.equal(port(), 7)
   await put(catalog, servers === undefined ? [] : [{ ...servers, node: 'n1' }])
@@ -254,9 +253,7 @@ t.test("a local service with the ID consul replaces the server's built-in servic
 
 t.test('a service with enable_tag_override adopts the tags from the catalog', async t => {
   const { catalog, clock, local, sync, log } = await syncing(t)
-  local.putService(service('open', { tags: ['mine'], enableTagOverride: true, port: 1 }), api, {
-    replaceChecks: 'none',
-  })
+  putWithChecks(local, service('open', { tags: ['mine'], enableTagOverride: true, port: 1 }), api)
   await sync.start()
   const open = catalog.services.get('n1', 'open')
   if (open === undefined) throw new Error('not synced')
@@ -275,7 +272,7 @@ t.test('a failed anti-entropy sync is retried with the next change, or by a full
   const { catalog, clock, local, sync, outage, log } = await syncing(t)
   await sync.start()
   outage.on = true
-  local.putService(service('web'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), api)
   await sync.pushed()
   t.strictSame(log.messages('error'), ['failed to sync local state to the catalog; retrying'])
   t.equal(catalog.services.get('n1', 'web'), undefined)
@@ -284,10 +281,10 @@ t.test('a failed anti-entropy sync is retried with the next change, or by a full
   await clock.advance(10_000)
   await until('the retry is done', () => catalog.services.get('n1', 'web'))
   outage.on = true
-  local.putService(service('two'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('two'), api)
   await sync.pushed()
   outage.on = false
-  local.putService(service('three'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('three'), api)
   await sync.pushed()
   t.ok(catalog.services.get('n1', 'two') !== undefined && catalog.services.get('n1', 'three') !== undefined)
   t.strictSame(log.messages('warn'), [], 'delayed local changes are not logged as corrections')
@@ -295,7 +292,7 @@ t.test('a failed anti-entropy sync is retried with the next change, or by a full
 
 t.test('if the first anti-entropy sync failed, a changed check is synced together with its service', async t => {
   const { clock, local, sync, outage, written, log } = await syncing(t, { remote: true })
-  local.putService(service('web'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), api)
   local.putCheck(check('up', { serviceId: 'web' }), api)
   outage.on = true
   const ready = sync.start()
@@ -311,7 +308,7 @@ t.test('if the first anti-entropy sync failed, a changed check is synced togethe
 
 t.test('syncing a check restores its service if the catalog has lost it, without an error', async t => {
   const { catalog, local, sync, log } = await syncing(t, { remote: true })
-  local.putService(service('web'), api, { replaceChecks: 'none' })
+  putWithChecks(local, service('web'), api)
   local.putCheck(check('up', { serviceId: 'web' }), api)
   await sync.start()
   await catalog.execute(deregister({ node: 'n1', serviceId: 'web' }))
@@ -328,7 +325,7 @@ t.test('a 1 s wait for a stalled anti-entropy sync ends when the oldest unsynced
   outage.stall = server.promise
   const waited = async (id: string): Promise<number> => {
     const start = clock.monotonic()
-    local.putService(service(id), api, { replaceChecks: 'none' })
+    putWithChecks(local, service(id), api)
     const [end] = await Promise.all([sync.pushedWithin(1000).then(() => clock.monotonic()), clock.advance(5000)])
     return end - start
   }
@@ -416,7 +413,7 @@ t.test('a full anti-entropy sync makes any catalog match the local services and 
         const catalog = await Catalog.open({ store, clock: systemClock })
         const target = catalogTarget(catalog)
         const local = new LocalState({ discardOutput: false, now: () => 0 })
-        for (const each of services) local.putService(service(each.id, each), api, { replaceChecks: 'none' })
+        for (const each of services) putWithChecks(local, service(each.id, each), api)
         for (const each of checks)
           if (each.serviceId === '' || local.services().has(each.serviceId)) local.putCheck(check(each.id, each), api)
         const theirs = new Map(foreign.map(each => [each.id, { ...service(each.id, each), node: 'n1' }]))

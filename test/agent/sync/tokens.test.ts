@@ -6,7 +6,7 @@ import type { EntryOrigin } from '../../../src/agent/sources/source.js'
 import { deleteToken } from '../../../src/acl/store/index.js'
 import { pushNode, type Catalog } from '../../../src/catalog/index.js'
 import { addPolicy, addToken, byName, run } from '../../acl/store/requests.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { own, servers, syncing } from '../syncing.js'
 import { EmptyArray } from '../../support/empty.js'
 
@@ -47,9 +47,8 @@ for (const [where, remote] of [
     const web = await tokenWith(catalog, writes('web'))
     const monitor = await tokenWith(catalog, writes('web'))
     Object.assign(tokens, { agent: agent.secret, configFileServiceRegistration: files.secret })
-    const replaceChecks = 'none' as const
-    local.putService(service('filed', { checks: [check('filed-up')] }), file, { replaceChecks })
-    local.putService(service('web', { token: web.secret, checks: [check('web-up')] }), file, { replaceChecks })
+    putWithChecks(local, service('filed', { checks: [check('filed-up')] }), file)
+    putWithChecks(local, service('web', { token: web.secret, checks: [check('web-up')] }), file)
     local.putCheck(check('web-seen', { serviceId: 'web', token: monitor.secret }), api)
     local.putCheck(check('disk'), file)
     await sync.start()
@@ -80,9 +79,8 @@ for (const [where, remote] of [
       const { catalog, clock, local, sync, metrics } = tried
       await present(catalog)
       const web = await tokenWith(catalog, writes('web'))
-      for (const id of ['web', 'db', 'cache'])
-        local.putService(service(id, { token: web.secret }), api, { replaceChecks: 'none' })
-      local.putService(service('filed'), file, { replaceChecks: 'none' })
+      for (const id of ['web', 'db', 'cache']) putWithChecks(local, service(id, { token: web.secret }), api)
+      putWithChecks(local, service('filed'), file)
       await sync.start()
       const names = () => [...catalog.services.ofNode('n1')].map(({ id }) => id).sort()
       t.strictSame(names(), ['web'], 'only the permitted service is synced')
@@ -110,7 +108,7 @@ for (const [where, remote] of [
       t.equal(metrics.now('sync.refused'), 2)
 
       await run(catalog, deleteToken(web.accessor, randomUUID()))
-      local.putService(service('web', { token: web.secret, port: 81 }), api, { replaceChecks: 'none' })
+      putWithChecks(local, service('web', { token: web.secret, port: 81 }), api)
       await sync.pushed()
       t.match(loggedDenials(tried), [
         { entries: ['service web'], reason: 'the token that it was registered with was deleted or has expired' },
@@ -124,7 +122,7 @@ for (const [where, remote] of [
     const tried = await syncing(t, { tokens, remote })
     const { catalog, local, sync, node } = tried
     const web = await tokenWith(catalog, writes('web'))
-    local.putService(service('web', { token: web.secret }), api, { replaceChecks: 'none' })
+    putWithChecks(local, service('web', { token: web.secret }), api)
     await sync.start()
     t.match(loggedDenials(tried), [{ entries: ['node n1'] }, { entries: ['service web'] }])
     t.equal(catalog.nodes.find('n1'), undefined)
@@ -170,9 +168,7 @@ for (const remote of [false, true]) {
     tokens.agent = (await tokenWith(catalog, agentRules)).secret
     const web = await tokenWith(catalog, writes('web'))
     const register = (port: number): void => {
-      local.putService(service('web', { token: web.secret, port, checks: [check('up')] }), api, {
-        replaceChecks: 'none',
-      })
+      putWithChecks(local, service('web', { token: web.secret, port, checks: [check('up')] }), api)
     }
     register(80)
     local.setStatus('up', 'passing', '')

@@ -5,7 +5,7 @@ import { deregister } from '../../../src/catalog/index.js'
 import type { ServiceDefinition } from '../../../src/config/index.js'
 import { addPolicy, addToken, byName } from '../../acl/store/requests.js'
 import fc from '../../support/fast-check.js'
-import { check, service } from '../definitions.js'
+import { check, putWithChecks, service } from '../definitions.js'
 import { syncing } from '../syncing.js'
 
 const nodeWrite = 'node "n1" { policy = "write" }'
@@ -31,7 +31,7 @@ async function setup(t: Pick<Test, 'teardown'>, remote = true) {
   tokens.agent = secret('node')
   await node.sync.start()
   const put = (token: TokenName, fields: Partial<ServiceDefinition> = {}): Promise<void> => {
-    node.local.putService(service('a', { ...fields, token: secret(token) }), apiOrigin, { replaceChecks: 'own' })
+    putWithChecks(node.local, service('a', { ...fields, token: secret(token) }), apiOrigin)
     return node.sync.pushed()
   }
   const checksOf = (id: string) => node.catalog.checks.ofInstance('n1', id)
@@ -109,8 +109,7 @@ function apply({ local, tokens, secret }: Setup, { agent, services, checks }: Ed
   tokens.agent = secret(agent)
   for (const id of [...local.services().keys()]) local.removeService(id)
   for (const id of [...local.checks().keys()]) local.removeCheck(id)
-  for (const { id, token } of services)
-    local.putService(service(id, { port, token: secret(token) }), apiOrigin, { replaceChecks: 'none' })
+  for (const { id, token } of services) putWithChecks(local, service(id, { port, token: secret(token) }), apiOrigin)
   for (const one of checks)
     if (one.serviceId === '' || local.services().has(one.serviceId))
       local.putCheck(check(one.id, { ...one, token: secret(one.token) }), apiOrigin)

@@ -1,38 +1,31 @@
 import { isMaintenanceCheck, serfHealthCheckId } from '../../../model/catalog/health.js'
 import type { DeclaredCheck, DeclaredService, Diagnostic } from '../../../config/index.js'
-import type { LocalReads } from '../../api.js'
-import { originText, type Declarations } from '../source.js'
+import { originText, type Declarations, type OwnerOf } from '../source.js'
 import type { ContainerService } from './declare.js'
-import { containerKind } from './kind.js'
 
 const maxServices = 10_000
 
-export interface AcceptedDeclarations extends Declarations {
-  /** One for each service that was left out. */
-  readonly diagnostics: readonly Diagnostic[]
+/** A service that a container would like to declare. */
+export interface Candidate extends ContainerService {
+  readonly isStopping: boolean
 }
 
 /**
  * Omits each service whose ID, or that of one of its checks, is in use: by the cluster, a file, an API client that
  * registered it first, or an earlier one of `candidates`.
- * @param retainedIds the IDs that containers retain even if an API client has registered them since
  */
-export function resolveConflicts(
-  candidates: readonly ContainerService[],
-  local: LocalReads,
-  retainedIds: ReadonlySet<string>,
-): AcceptedDeclarations {
+export function resolveConflicts(candidates: readonly Candidate[], otherOwnerOf: OwnerOf): Declarations {
   const services = new Map<string, DeclaredService>()
   const checks = new Map<string, DeclaredCheck>()
   const checkOwners = new Map<string, string>()
   const diagnostics: Diagnostic[] = []
-  for (const { service, health } of candidates) {
+  for (const { service, health, isStopping } of candidates) {
     const { definition, origin } = service
     const ownerOf = (kind: 'service' | 'check', id: string): string | undefined => {
-      const known = (kind === 'service' ? local.services() : local.checks()).get(id)?.origin
       if (isReserved(kind, id)) return 'the cluster'
-      const isForeign = known !== undefined && known.source !== containerKind
-      if (isForeign && (known.source.isDeclarative || !retainedIds.has(definition.id))) return originText(known)
+      const other = otherOwnerOf(kind, id, definition.id)
+      // A container that is stopping must not take an ID back from a client, only to remove the service.
+      if (other !== undefined && (isStopping || !other.isOverride)) return originText(other.origin)
       return kind === 'service' ? services.get(id)?.origin.file : checkOwners.get(id)
     }
     const checkIds = [...definition.checks.map(({ id }) => id), `container:${definition.id}`]
@@ -57,7 +50,7 @@ export function resolveConflicts(
       for (const id of checkIds) checkOwners.set(id, origin.file)
     }
   }
-  return { services, checks, diagnostics }
+  return { services, checks, conflicts: diagnostics }
 }
 
 const isReserved = (kind: 'service' | 'check', id: string): boolean =>

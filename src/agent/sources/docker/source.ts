@@ -3,10 +3,9 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { pause } from '../../../lib/async/pause.js'
 import { dockerHost } from '../../../lib/docker/endpoint.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
-import type { RetainedMaintenance } from '../../checks/retained-maintenance.js'
-import type { LocalState } from '../../local-state.js'
-import type { ServiceSource, SourceStatus, ApplyDeclarations } from '../source.js'
-import { resolveConflicts, type AcceptedDeclarations } from './conflicts.js'
+import type { Reconciler } from '../../reconcile/reconciler.js'
+import type { Declarations, IsRenewed, OwnerOf, ServiceSource, SourceStatus } from '../source.js'
+import { resolveConflicts, type Candidate } from './conflicts.js'
 import { networkOwnerOf, type Container } from './container.js'
 import { declareContainer, originOf, type ContainerDeclarations } from './declare.js'
 import type { DockerEngine } from './engine.js'
@@ -22,8 +21,7 @@ interface DockerSourceDeps {
   /** The value of DOCKER_HOST. */
   readonly dockerHost: string | undefined
   readonly connectEngine?: typeof DockerEngine.connect | undefined
-  readonly local: LocalState
-  readonly maintenance: RetainedMaintenance
+  readonly stopped: Pick<Reconciler, 'containers' | 'containerRemoved'>
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
@@ -45,10 +43,12 @@ export class DockerSource implements ServiceSource {
   /** Containers that were inspected since the last update, which restores their entries if a client removed them. */
   readonly #inspected = new Set<string>()
   #watcher: ContainerWatcher | undefined
-  #update: ApplyDeclarations | undefined
-  #subscription: { close(): void } | undefined
+  #reconcile: ((isRenewed: IsRenewed) => void) | undefined
   #scheduled: NodeJS.Immediate | undefined
-  #accepted: AcceptedDeclarations = { services: new Map(), checks: new Map(), diagnostics: [] }
+  /** What the containers declared at the last update, in order of precedence. */
+  #candidates: readonly Candidate[] = []
+  #containerDiagnostics: readonly Diagnostic[] = []
+  #accepted: Declarations = { services: new Map(), checks: new Map() }
   #diagnostics: readonly Diagnostic[] = []
 
   constructor(deps: DockerSourceDeps) {
@@ -72,18 +72,29 @@ export class DockerSource implements ServiceSource {
     return this.#watcher && this.#awaitLoaded(this.#watcher)
   }
 
-  start(update: ApplyDeclarations): Promise<void> {
-    this.#update = update
-    // An ID that a container is waiting for may have become free.
-    this.#subscription = this.#deps.local.subscribe(({ op }) => {
-      if (op === 'gone' && this.#accepted.diagnostics.length > 0) this.#schedule()
-    })
-    this.#publish()
-    return Promise.resolve()
+  start(reconcile: (isRenewed: IsRenewed) => void): void {
+    this.#reconcile = reconcile
+    this.#inspected.clear()
+    this.#translateAll()
+  }
+
+  declare(ownerOf: OwnerOf): Declarations {
+    return resolveConflicts(this.#candidates, ownerOf)
+  }
+
+  applied(declarations: Declarations): void {
+    this.#accepted = declarations
+    const failed = [...(this.#watcher?.errors ?? [])].map(([id, reason]): Diagnostic => ({
+      severity: 'warning',
+      code: 'inspect-failed',
+      at: this.#originOf(id),
+      message: `cannot inspect the container: ${reason}`,
+    }))
+    this.#report([...this.#containerDiagnostics, ...(declarations.conflicts ?? []), ...failed])
   }
 
   reloaded(): void {
-    if (this.#update === undefined) return
+    if (this.#reconcile === undefined) return
     this.#configure()
     for (const id of this.#containers.keys()) this.#inspected.add(id)
     this.#publish()
@@ -98,8 +109,7 @@ export class DockerSource implements ServiceSource {
   }
 
   async close(): Promise<void> {
-    this.#update = undefined
-    this.#subscription?.close()
+    this.#reconcile = undefined
     clearImmediate(this.#scheduled)
     await this.#watcher?.close()
   }
@@ -118,7 +128,7 @@ export class DockerSource implements ServiceSource {
 
   /** Starts, replaces or stops the watcher. Known containers stay until a new engine has responded. */
   #configure(): void {
-    const { settings, maintenance, connectEngine, clock, log } = this.#deps
+    const { settings, stopped, connectEngine, clock, log } = this.#deps
     const { enabled, host: configured } = settings().sources.docker
     const host = enabled ? dockerHost(configured, this.#deps.dockerHost) : undefined
     if (host === this.#watcher?.host) return
@@ -128,7 +138,7 @@ export class DockerSource implements ServiceSource {
       this.#schedule()
     }
     const containers = this.#containers
-    const deps = { containers, onChange, stopped: maintenance, connectEngine, clock, log }
+    const deps = { containers, onChange, stopped, connectEngine, clock, log }
     this.#watcher = host === undefined ? undefined : new ContainerWatcher({ host, ...deps }, this.#watcher)
     if (host === undefined) containers.clear()
   }
@@ -143,35 +153,22 @@ export class DockerSource implements ServiceSource {
 
   #publish(): void {
     // A disabled source must not add to the cost of a reload.
-    if (
-      this.#update === undefined
-      || (this.#watcher === undefined && this.#accepted.services.size + this.#diagnostics.length === 0)
-    )
-      return
+    const isIdle = this.#watcher === undefined && this.#candidates.length + this.#diagnostics.length === 0
+    if (this.#reconcile === undefined || isIdle) return
+    this.#translateAll()
+    const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
+    this.#inspected.clear()
+    this.#reconcile(({ source, at }) => source === containerKind && inspected.has(at?.file ?? ''))
+  }
+
+  #translateAll(): void {
     // If two containers declare the same service ID, the older one wins until it receives its stop signal.
     const all = [...this.#containers.values()]
       .sort((a, b) => a.startedAt - b.startedAt || (a.id < b.id ? -1 : 1))
       .map(container => this.#translate(container))
       .sort((a, b) => Number(a.isStopping) - Number(b.isStopping))
-    // A container that is stopping must not take an ID back from a client, only to remove the service.
-    const retainedIds = all
-      .flatMap(({ services, isStopping }) => (isStopping ? [] : services.map(({ service }) => service.definition.id)))
-      .filter(id => this.#accepted.services.has(id))
-    this.#accepted = resolveConflicts(
-      all.flatMap(({ services }) => services),
-      this.#deps.local,
-      new Set(retainedIds),
-    )
-    const inspected = new Set([...this.#inspected].map(id => this.#originOf(id).file))
-    this.#inspected.clear()
-    this.#update(this.#accepted, file => inspected.has(file))
-    const failed = [...(this.#watcher?.errors ?? [])].map(([id, reason]): Diagnostic => ({
-      severity: 'warning',
-      code: 'inspect-failed',
-      at: this.#originOf(id),
-      message: `cannot inspect the container: ${reason}`,
-    }))
-    this.#report([...all.flatMap(({ diagnostics }) => diagnostics), ...this.#accepted.diagnostics, ...failed])
+    this.#candidates = all.flatMap(({ services, isStopping }) => services.map(one => ({ ...one, isStopping })))
+    this.#containerDiagnostics = all.flatMap(({ diagnostics }) => diagnostics)
   }
 
   #originOf(id: string) {

@@ -1,19 +1,18 @@
-import { fileAndLine, type CheckDefinition, type DeclaredCheck, type DeclaredService } from '../../../config/index.js'
+import type { CheckDefinition } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { ServiceRegistration } from '../../api.js'
-import type { LocalState } from '../../local-state.js'
+import type { LocalReads, ServiceRegistration } from '../../api.js'
+import type { DeclaredIndex } from '../../reconcile/declared-index.js'
 import type { Registrations } from '../../registrations.js'
-import { apiKind } from '../api/kind.js'
-import { isSameCheck, type FileEntries } from './file-entries.js'
-import { fileKind } from './kind.js'
+import { originText, type Entry } from '../source.js'
+import { isEqualCheck, isEqualService } from './equal-definitions.js'
 
 /** What a client can do to the services and checks of an agent. */
 export type ClientWrites = Pick<Registrations, 'registerService' | 'registerCheck' | 'removeService' | 'removeCheck'>
 
 interface OverrideGuardDeps {
-  readonly local: LocalState
+  readonly local: LocalReads
   readonly registrations: Registrations
-  readonly files: () => FileEntries
+  readonly files: () => DeclaredIndex
 }
 
 /**
@@ -31,40 +30,33 @@ export class OverrideGuard implements ClientWrites {
     const { local, registrations } = this.#deps
     const { definition, replaceExistingChecks } = registration
     const files = this.#deps.files()
-    const declared = files.services.get(definition.id)
-    if (declared !== undefined && files.isOtherService(declared.definition, definition)) reject('service', declared)
+    const declared = files.service(definition.id)
+    const hasOwnCheck = definition.checks.some(({ id }) => files.check(id) === undefined)
+    if (declared && (hasOwnCheck || !isEqualService(declared.definition, definition))) reject('service', declared)
     for (const check of definition.checks) this.#assertAllowed(check)
-    const fileChecks = files.checksOfService(definition.id)
     const isListed = (id: string): boolean => definition.checks.some(check => check.id === id)
     if (replaceExistingChecks)
-      for (const check of fileChecks)
+      for (const check of files.checksOf(definition.id))
         if (local.checks().has(check.definition.id) && !isListed(check.definition.id)) reject('check', check)
-    const saved =
-      declared === undefined ? registrations.registerService(registration) : this.#redeclare(registration, declared)
-    // A file may declare checks for a service that has just returned.
-    for (const check of fileChecks)
-      if (!local.checks().has(check.definition.id)) registrations.declareCheck(fileKind, check)
-    await saved
+    await (declared ? registrations.confirmService(registration) : registrations.registerService(registration))
   }
 
   async registerCheck(definition: CheckDefinition): Promise<void> {
     const { registrations, files } = this.#deps
     this.#assertAllowed(definition)
-    const declared = files().checks.get(definition.id)
-    if (declared === undefined) await registrations.registerCheck(definition)
-    else registrations.declareCheck(fileKind, declared)
+    if (files().check(definition.id) === undefined) await registrations.registerCheck(definition)
   }
 
   removeService(id: string): Promise<boolean> {
     const { local, registrations, files } = this.#deps
-    const declared = files().services.get(id)
+    const declared = files().service(id)
     if (declared !== undefined && local.services().has(id)) reject('service', declared)
     return registrations.removeService(id)
   }
 
   removeCheck(id: string): Promise<boolean> {
     const { local, registrations, files } = this.#deps
-    const declared = files().checks.get(id)
+    const declared = files().check(id)
     if (declared !== undefined && local.checks().has(id)) reject('check', declared)
     return registrations.removeCheck(id)
   }
@@ -72,31 +64,18 @@ export class OverrideGuard implements ClientWrites {
   /** A client may add a check to the service of a file, unless that check could deregister the service. */
   #assertAllowed(definition: CheckDefinition): void {
     const files = this.#deps.files()
-    const declared = files.checks.get(definition.id)
-    if (declared !== undefined && !isSameCheck(declared.definition, definition)) reject('check', declared)
-    const service = files.services.get(definition.serviceId)
+    const declared = files.check(definition.id)
+    if (declared !== undefined && !isEqualCheck(declared.definition, definition)) reject('check', declared)
+    const service = files.service(definition.serviceId)
     if (declared === undefined && service !== undefined && definition.deregisterCriticalServiceAfter !== undefined)
       reject('service', service)
   }
-
-  /** Applies what a file leaves to clients: the tags under `enable_tag_override`, and the clients' own checks. */
-  #redeclare({ definition, replaceExistingChecks }: ServiceRegistration, declared: DeclaredService): Promise<unknown> {
-    const { local, registrations } = this.#deps
-    registrations.declareService(fileKind, {
-      ...declared,
-      definition: { ...declared.definition, tags: definition.tags },
-    })
-    const outdated = (replaceExistingChecks ? local.checksOfService(definition.id) : []).filter(
-      check => check.origin.source === apiKind && check.definition !== undefined,
-    )
-    return Promise.all(outdated.map(({ id }) => registrations.removeCheck(id)))
-  }
 }
 
-function reject(kind: 'service' | 'check', { definition, origin }: DeclaredService | DeclaredCheck): never {
+function reject(kind: 'service' | 'check', { definition, origin }: Entry<{ readonly id: string }>): never {
   throw new MusterError(
     'AGENT_DECLARED',
-    `the ${kind} ${JSON.stringify(definition.id)} is declared at ${fileAndLine(origin)}: change it there`,
+    `the ${kind} ${JSON.stringify(definition.id)} is declared at ${originText(origin)}: change it there`,
     {
       status: 409,
       hint: 'its agent has reject_api_overrides; to take a service out of DNS for a while, use maintenance mode',

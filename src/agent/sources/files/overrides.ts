@@ -3,29 +3,24 @@ import type { Clock } from '../../../lib/async/clock.js'
 import { BurstLog, type Logger } from '../../../lib/telemetry/index.js'
 import type { Override } from '../../api.js'
 import type { LocalState } from '../../local-state.js'
-import { isSameCheck, type FileEntries } from './file-entries.js'
-
-type EntryId = Pick<Override, 'kind' | 'id'>
-type Difference = Omit<Override, 'since'>
+import { ApiRecords } from '../../reconcile/api-records.js'
+import { compare, type Difference } from '../../reconcile/compare.js'
+import type { Reconciler } from '../../reconcile/reconciler.js'
+import { isEqualCheck, isEqualService } from './equal-definitions.js'
 
 interface OverridesDeps {
   readonly local: LocalState
-  readonly files: () => FileEntries
-  /** Whether `deregister_critical_service_after` has removed a service, which is reported as a problem of its own. */
-  readonly isReaped: (serviceId: string) => boolean
+  readonly reconciler: Reconciler
   readonly clock: Clock
   readonly log: Logger
 }
 
-const keyOf = ({ kind, id }: EntryId): string => `${kind} ${id}`
-
-/** Tracks and logs the services and checks of config files that a client has deregistered or replaced. */
+/** Reports and logs the services and checks that do not run as their files declare them. */
 export class Overrides {
   readonly #deps: OverridesDeps
   readonly #log: BurstLog
-  readonly #current = new Map<string, Override>()
-  /** The entries that the request in progress has changed. */
-  #changed: EntryId[] | undefined
+  /** By service ID. */
+  readonly #current = new Map<string, readonly Override[]>()
 
   constructor(deps: OverridesDeps) {
     this.#deps = deps
@@ -33,81 +28,66 @@ export class Overrides {
       level: 'warn',
       summary: 'more services and checks are overridden through the API',
     })
-    deps.local.subscribe(change => this.#changed?.push(change))
   }
 
   /** Oldest first. */
   get all(): readonly Override[] {
-    return [...this.#current.values()]
+    return [...this.#current.values()].flat().sort((a, b) => a.since - b.since)
   }
 
-  /** Runs a client's write, and compares the entries that it changes synchronously with the files. */
-  track<Result>(write: () => Result): Result {
-    const changed: EntryId[] = (this.#changed = [])
-    try {
-      return write()
-    } finally {
-      this.#changed = undefined
-      for (const entry of changed) {
-        this.#update(entry)
-        if (entry.kind === 'service')
-          for (const { definition } of this.#deps.files().checksOfService(entry.id))
-            this.#update({ kind: 'check', id: definition.id })
-      }
+  /** Compares these services with their files, or all that the API has changed. Call it after each reconciliation. */
+  refresh(serviceIds?: ReadonlySet<string>): void {
+    for (const serviceId of serviceIds ?? this.#changedByApi()) {
+      const before = this.#current.get(serviceId) ?? []
+      const overrides = this.#differences(serviceId).map(found => {
+        const { kind, id, action, at } = found
+        const known = before.find(one => one.kind === kind && one.id === id && one.action === action)
+        const fields = { [kind]: id, action, at: fileAndLine(at), hint: '"muster reload" restores it' }
+        if (!known) this.#log.log(`a ${kind} is overridden through the API, and differs from its file`, fields)
+        return { ...found, since: known?.since ?? this.#deps.clock.now() }
+      })
+      if (overrides.length === 0) this.#current.delete(serviceId)
+      else this.#current.set(serviceId, overrides)
     }
-  }
-
-  /** Compares the overridden entries again. Call it after they or their files may have changed in another way. */
-  refresh(): void {
-    for (const override of this.all) this.#update(override)
   }
 
   close(): void {
     this.#log.flush()
   }
 
-  #update(entry: EntryId): void {
-    const { clock } = this.#deps
-    const { kind, id } = entry
-    const found = kind === 'service' ? this.#serviceDifference(id) : this.#checkDifference(id)
-    const before = this.#current.get(keyOf(entry))
-    if (found === undefined) {
-      this.#current.delete(keyOf(entry))
-      return
+  #changedByApi(): ReadonlySet<string> {
+    const { services, checks, removedChecks } = this.#deps.reconciler.records
+    const overridden = [...removedChecks.values(), ...[...checks.values()].flatMap(({ overrides }) => overrides ?? [])]
+    return new Set([...this.#current.keys(), ...services.keys(), ...overridden.map(one => one.definition.serviceId)])
+  }
+
+  /** Compares a service with its desired state as it would be without the API's records. */
+  #differences(serviceId: string): readonly Omit<Override, 'since'>[] {
+    const { local, reconciler } = this.#deps
+    const { files } = reconciler
+    const [declared, registered] = [files.service(serviceId)?.definition, local.registered(serviceId)]
+    // A removal after a long failure is reported as a problem of its own.
+    if (reconciler.records.removedServices.get(serviceId)?.reaped !== undefined) return []
+    if (declared === undefined && files.checksOf(serviceId).length === 0) return []
+    const records = new ApiRecords()
+    if (declared === undefined && registered !== undefined) records.setService({ definition: registered })
+    const { services, checks } = compare({ declared: files, records }, local, [serviceId])
+    const service = (declared ?? registered)?.name ?? ''
+    const overrideOf = (kind: Override['kind'], { id, running, desired }: Difference<unknown>) => {
+      const [at, action] = [desired?.origin.at, running === undefined ? 'deregistered' : 'replaced'] as const
+      return at === undefined ? [] : [{ kind, id, serviceId, service, action, at }]
     }
-    const isNew = before?.action !== found.action
-    this.#current.set(keyOf(entry), { ...found, since: before === undefined || isNew ? clock.now() : before.since })
-    if (isNew)
-      this.#log.log(`a ${kind} is overridden through the API, and differs from its file`, {
-        [kind]: id,
-        action: found.action,
-        at: fileAndLine(found.at),
-        hint: '"muster reload" restores it',
-      })
-  }
-
-  #serviceDifference(id: string): Difference | undefined {
-    const { local, files, isReaped } = this.#deps
-    const declared = files().services.get(id)
-    if (declared === undefined || isReaped(id)) return undefined
-    const registered = local.registered(id)
-    if (registered !== undefined && !files().isOtherService(declared.definition, registered)) return undefined
-    const action = registered === undefined ? 'deregistered' : 'replaced'
-    return { kind: 'service', id, serviceId: id, service: declared.definition.name, action, at: declared.origin }
-  }
-
-  #checkDifference(id: string): Difference | undefined {
-    const { local, files } = this.#deps
-    const declared = files().checks.get(id)
-    if (declared === undefined) return undefined
-    const { serviceId } = declared.definition
-    const running = local.registered(serviceId)
-    // The checks of a service go with it, so only the service is reported.
-    if (serviceId !== '' && running === undefined) return undefined
-    const registered = local.checks().get(id)?.definition
-    if (registered !== undefined && isSameCheck(declared.definition, registered)) return undefined
-    const service = (files().services.get(serviceId)?.definition ?? running)?.name ?? ''
-    const action = registered === undefined ? 'deregistered' : 'replaced'
-    return { kind: 'check', id, serviceId, service, action, at: declared.origin }
+    const hasOwnCheck = checks.some(
+      ({ id, desired }) => !desired && !files.check(id) && registered?.checks.some(check => check.id === id),
+    )
+    const isEqual = declared && registered && isEqualService(declared, registered) && !hasOwnCheck
+    // The checks of a deregistered service go with it, so only the service is reported.
+    const ofChecks = serviceId !== '' && registered === undefined ? [] : checks
+    return [
+      ...(isEqual === true ? [] : services).flatMap(one => overrideOf('service', one)),
+      ...ofChecks
+        .filter(({ running, desired }) => !(running && desired && isEqualCheck(running.definition, desired.definition)))
+        .flatMap(one => overrideOf('check', one)),
+    ]
   }
 }

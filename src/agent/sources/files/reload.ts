@@ -13,15 +13,15 @@ import {
 } from '../../../config/index.js'
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { AgentApi, AutomaticReload, ReloadReport, ReloadSummary } from '../../api.js'
-import { compareDeclared } from '../compare-declared.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
-import type { LocalState } from '../../local-state.js'
+import type { Reconciler } from '../../reconcile/reconciler.js'
 import { ReloadLog, type LoadTotals } from './reload-log.js'
 import { ConfigReader, type ReloadSource } from './config-reader.js'
 import { FileLog } from './file-log.js'
 import { RecentReloads } from './recent-reloads.js'
 import { fileKind } from './kind.js'
-import type { ApplyDeclarations } from '../source.js'
+import { reportedChanges } from './reported-changes.js'
+import type { IsRenewed } from '../source.js'
 import { diagnosticIdentity, FirstSeenTracker, pendingRestartIdentity } from './first-seen.js'
 
 export type { ReloadSource }
@@ -39,7 +39,7 @@ export type NamedFiles = (settings: Settings, origin: (key: string) => Origin | 
 export interface ReloaderDependencies {
   readonly source: ReloadSource
   readonly initial: InitialLoad
-  readonly local: LocalState
+  readonly reconciler: Reconciler
   /** The initial settings. The daemon may have filled in values, such as ports that the OS assigned. */
   readonly settings: Settings
   /** Called when new settings take effect. */
@@ -49,8 +49,8 @@ export interface ReloaderDependencies {
    * reload. `origin` returns the position that sets a key.
    */
   readonly readNamedFiles?: NamedFiles | undefined
-  /** Called with the report of each reload, before its promise resolves. */
-  readonly onReload?: (report: ReloadReport) => void
+  /** Called with the report of each reload, before its promise resolves. `isRevalidation`: no file was read. */
+  readonly onReload?: (report: ReloadReport, isRevalidation: boolean) => void
   /** Resolves when the changes have been synced to the catalog, or the servers have taken too long. */
   readonly pushed: () => Promise<void>
   readonly clock: Clock
@@ -66,8 +66,16 @@ interface ReloadRequest {
   readonly done: Deferred<ReloadReport>
 }
 
+/** Why and when a load began, in Unix and in monotonic milliseconds, and which files it read. */
+interface Occasion {
+  readonly cause: Cause
+  readonly at: number
+  readonly started: number
+  readonly scope: 'everything' | 'changes' | 'nothing'
+}
+
 /**
- * Reloads the configuration: reads the changed files and applies only the difference. An invalid file never removes
+ * Reloads the configuration: reads the changed files and runs the reconciler. An invalid file never removes
  * anything, since the source falls back to its last valid content.
  */
 export class Reloader {
@@ -75,7 +83,10 @@ export class Reloader {
   readonly #reader: ConfigReader
   readonly #log: ReloadLog
   readonly #fileLog: FileLog
-  #update: ApplyDeclarations = () => []
+  /** Which of the load's `undeclaredServices` existed when it was validated. Undefined while a load is being applied. */
+  #known: ReadonlySet<string> | undefined
+  /** The saved files whose overrides have not ended yet. */
+  readonly #saved = new Set<string>()
   #load: ConfigLoad
   #settings: Settings
   /** The initially loaded settings. Getting the same object again means that no file changed them. */
@@ -86,7 +97,8 @@ export class Reloader {
   readonly #restarts = new FirstSeenTracker(pendingRestartIdentity)
   #waiting: ReloadRequest | undefined
   #working: Promise<unknown> = Promise.resolve()
-  #busy = false
+  /** Reloads wait for {@link start}, since the other sources are not known before it. */
+  #busy = true
   #closed = false
 
   constructor(deps: ReloaderDependencies) {
@@ -130,12 +142,34 @@ export class Reloader {
     return this.#recent.automatic
   }
 
-  /** Declares the current entries through `update`, and those of every later reload. */
-  start(update: ApplyDeclarations): void {
-    this.#update = update
-    this.#fileLog.record({ ...this.#last, changes: update(this.#load.declared) })
-    this.#log.record(this.#last, totalsOf(this.#load))
-    this.#reader.schedule(this.#load)
+  /** Applies the initial load. */
+  start(): void {
+    const load = this.#load
+    const known = this.#knownTo(load)
+    const nothing = { services: new Map(), checks: new Map() }
+    const changes = reportedChanges(this.#deps.reconciler.reconcile(), nothing, load.declared)
+    this.#fileLog.record({ ...this.#last, changes })
+    this.#log.record(this.#last, totalsOf(load))
+    this.#reader.schedule(load)
+    this.#known = known
+    this.revalidate()
+    this.#busy = false
+    this.#next()
+  }
+
+  /**
+   * Validates the files again, without reading them, if a service that one of their checks refers to has appeared or
+   * disappeared. This is synchronous, so a new service is never synced without such a check.
+   * @param serviceIds the services that may have changed; all by default
+   */
+  revalidate(serviceIds?: Iterable<string>): void {
+    const { source, reconciler, clock } = this.#deps
+    const [known, { undeclaredServices }] = [this.#known, this.#load]
+    if (known === undefined || this.#closed || undeclaredServices.size === 0) return
+    const hasChanged = (id: string): boolean => undeclaredServices.has(id) && known.has(id) !== reconciler.isKnown(id)
+    if (![...(serviceIds ?? undeclaredServices)].some(hasChanged)) return
+    const started = clock.monotonic()
+    this.#apply(source.load(new Set(), started), { cause: 'file', at: clock.now(), started, scope: 'nothing' })
   }
 
   /**
@@ -164,16 +198,9 @@ export class Reloader {
     await this.#working
     const load = this.#deps.source.preview(this.#deps.clock.monotonic())
     const { live, needsRestart, settings: nextSettings } = this.#settingsUpdate(load)
-    const { changes, missing } = compareDeclared(
-      fileKind,
-      this.#load.declared,
-      load.declared,
-      this.#deps.local,
-      () => true,
-    )
     const { diagnostics, files } = load
     return {
-      changes: [...changes, ...missing],
+      changes: reportedChanges(this.#deps.reconciler.plan(load.declared), this.#load.declared, load.declared),
       settings: live,
       needsRestart,
       diagnostics,
@@ -213,19 +240,27 @@ export class Reloader {
     const { clock, pushed } = this.#deps
     const at = clock.now()
     const started = clock.monotonic()
-    const paths = changed === 'everything' ? undefined : changed
-    const load = await this.#reader.read(paths)
+    const before = this.#load
+    let load = await this.#reader.read(changed === 'everything' ? undefined : changed)
+    // A revalidation in the meantime may be newer.
+    if (this.#load !== before)
+      load = { ...this.#deps.source.load(new Set(), clock.monotonic()), savedFiles: load.savedFiles }
+    const report = this.#apply(load, { cause, at, started, scope: changed === 'everything' ? changed : 'changes' })
+    this.revalidate()
+    // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
+    if (cause !== 'file') await pushed()
+    return report
+  }
+
+  #apply(load: ConfigLoad, { cause, at, started, scope }: Occasion): ReloadReport {
+    const { reconciler, clock } = this.#deps
     const update = this.#settingsUpdate(load)
-    const restoresAll =
-      paths === undefined || (update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides)
-    // The entries of a deleted file remain for a few seconds. They must not replace what a client has registered.
-    const waiting = new Set(load.waiting.map(({ path }) => path))
-    // An edit can make another file valid, as when a service moves and is declared twice for a moment.
-    const [invalidBefore, invalid] = [invalidPaths(this.#load), invalidPaths(load)]
-    const isRead = (file: string): boolean =>
-      paths?.has(file) === true || (invalidBefore.has(file) && !invalid.has(file))
-    const changes = this.#update(load.declared, file => restoresAll || (isRead(file) && !waiting.has(file)))
+    const startsRejecting = update.settings.rejectApiOverrides && !this.#settings.rejectApiOverrides
+    const [before, known] = [this.#load, this.#knownTo(load)]
     this.#load = load
+    this.#known = undefined
+    const differences = reconciler.reconcile(this.#renewed(load, scope === 'everything' || startsRejecting))
+    const changes = reportedChanges(differences, before.declared, load.declared)
     if (update.settings !== this.#settings) {
       this.#settings = update.settings
       this.#deps.onSettings(update.settings)
@@ -238,10 +273,24 @@ export class Reloader {
     this.#recent.add(report)
     this.#fileLog.record(report)
     this.#log.record(report, totalsOf(load))
-    this.#deps.onReload?.(report)
-    // Only an explicit reload waits for the sync. The next file change may arrive before a slow catalog responds.
-    if (cause !== 'file') await pushed()
+    this.#deps.onReload?.(report, scope === 'nothing')
+    this.#known = known
     return report
+  }
+
+  /**
+   * Saving a file ends its overrides. That waits for the file's pending removals, so that an entry does not replace a
+   * client's registration just before it is removed.
+   */
+  #renewed({ savedFiles, waiting }: ConfigLoad, renewsAll: boolean): IsRenewed {
+    const renewed = new Set([...this.#saved, ...savedFiles])
+    this.#saved.clear()
+    for (const { path } of waiting) if (renewed.delete(path)) this.#saved.add(path)
+    return ({ source, at }) => source === fileKind && (renewsAll || renewed.has(at?.file ?? ''))
+  }
+
+  #knownTo({ undeclaredServices }: ConfigLoad): ReadonlySet<string> {
+    return new Set([...undeclaredServices].filter(id => this.#deps.reconciler.isKnown(id)))
   }
 
   #settingsUpdate(load: ConfigLoad): SettingsUpdate {

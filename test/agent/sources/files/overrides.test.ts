@@ -153,6 +153,22 @@ t.test('after any sequence of requests, an override is reported exactly if an en
   }
 })
 
+t.test('a registration with other tags_from_checks is an override', async t => {
+  const primary = { tcp: '127.0.0.1:1', interval: '1h' }
+  const dirs = agentDirs(t, { 'db.json': { service: { name: 'db', tags_from_checks: { primary } } } })
+  const { agent } = await startNode(t, dirs, { dev: true })
+  const cases = [
+    [{ primary }, 0],
+    [{ primary: { ...primary, tcp: '127.0.0.1:2' } }, 1],
+    [{ leader: primary }, 1],
+    [{}, 1],
+  ] as const
+  for (const [TagsFromChecks, expected] of cases) {
+    await register({ Name: 'db', TagsFromChecks })(agent)
+    t.equal(agent.overrides().length, expected, JSON.stringify(TagsFromChecks))
+  }
+})
+
 t.test('a registration with a check that the file lacks is an override', async t => {
   const { agent } = await startNode(t, agentDirs(t, files), { dev: true })
   await register({ ...sameWeb, Checks: [{ CheckID: 'extra', TTL: '1h' }] })(agent)
@@ -239,20 +255,20 @@ t.test('with reject_api_overrides, a client cannot add a check that would deregi
   await t.rejects(registerCheck(check)(agent), { status: 409, message: /service "web" is declared at .*web.json:1/ })
 })
 
-for (const [settings, expected] of [
-  [{}, ['check probe deregistered probe.json:1']],
-  [final, []],
-] as const)
-  t.test(`a file's check of a client's service is not lost silently, with ${JSON.stringify(settings)}`, async t => {
-    const dirs = agentDirs(t, settings)
-    const { agent } = await startNode(t, dirs, { dev: true })
-    await register({ Name: 'app' })(agent)
-    dirs.write('probe.json', { check: { id: 'probe', name: 'probe', ttl: '1h', service_id: 'app' } })
-    await agent.reload('api')
-    await agent.deregisterService('app')
-    await register({ Name: 'app' })(agent)
-    t.strictSame([overridden(agent), agent.checks().has('probe')], [expected, expected.length === 0])
-  })
+for (const settings of [{}, final])
+  t.test(
+    `a client's service returns with the check that a file gives it, with ${JSON.stringify(settings)}`,
+    async t => {
+      const dirs = agentDirs(t, settings)
+      const { agent } = await startNode(t, dirs, { dev: true })
+      await register({ Name: 'app' })(agent)
+      dirs.write('probe.json', { check: { id: 'probe', name: 'probe', ttl: '1h', service_id: 'app' } })
+      await agent.reload('api')
+      await agent.deregisterService('app')
+      await register({ Name: 'app' })(agent)
+      t.strictSame([overridden(agent), agent.checks().has('probe')], [[], true])
+    },
+  )
 
 t.test('a replaced service that was critical for too long is reported as deregistered', async t => {
   const runners: RunnerDependencies[] = []

@@ -1,32 +1,27 @@
 import { waitAtMost } from '../../../lib/async/wait-at-most.js'
 import type { Reloader } from './reload.js'
 import { ConfigWatcher, type WatcherDependencies } from './watcher.js'
-import type { ServiceSource, ApplyDeclarations } from '../source.js'
-import { fileKind } from './kind.js'
 
 /** Milliseconds after which files are watched even if the first sync has not finished. */
 const watchAfterMs = 2000
 
-interface FileSourceDeps extends WatcherDependencies {
+interface AutoReloadDependencies extends WatcherDependencies {
   readonly reloader: Reloader
-  /** Resolves when the agent's entries are in the catalog for the first time. */
-  readonly firstSync: Promise<void>
 }
 
-/** Declares what the configuration files contain, and reloads them when they change. */
-export class FileSource implements ServiceSource {
-  readonly kind = fileKind
-  readonly #deps: FileSourceDeps
+/** Reloads the config files when they change, unless `auto_reload_config` is off. */
+export class AutoReload {
+  readonly #deps: AutoReloadDependencies
   #isClosed = false
   #watcher: ConfigWatcher | undefined
 
-  constructor(deps: FileSourceDeps) {
+  constructor(deps: AutoReloadDependencies) {
     this.#deps = deps
   }
 
-  async start(update: ApplyDeclarations): Promise<void> {
-    const { reloader, firstSync, clock } = this.#deps
-    reloader.start(update)
+  /** Resolves once the files are being watched. */
+  async start(firstSync: Promise<void>): Promise<void> {
+    const { reloader, clock } = this.#deps
     if (!reloader.settings.autoReloadConfig) return
     // The watcher stats every file, which would delay the first sync.
     await waitAtMost(clock, watchAfterMs, firstSync)
@@ -40,6 +35,5 @@ export class FileSource implements ServiceSource {
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#watcher?.close()
-    await this.#deps.reloader.close()
   }
 }

@@ -1,0 +1,59 @@
+import { hash } from 'node:crypto'
+import type { CheckDefinition } from '../../config/index.js'
+import { grouped } from '../../lib/data/grouped.js'
+import type { CheckIdentity } from '../persistence/persisted-format.js'
+
+export interface IdentifiedCheck extends CheckIdentity {
+  readonly id: string
+  /** Set for a registration, which only a check with the same ID can precede. */
+  readonly hasFixedId?: boolean
+}
+
+const identities = new WeakMap<CheckDefinition, CheckIdentity>()
+
+/** The hash covers what decides a check's result. TTL checks have no target, so their names and notes tell them apart. */
+export function identityOf(definition: CheckDefinition): CheckIdentity {
+  const known = identities.get(definition)
+  if (known !== undefined) return known
+  const { serviceId, kind, name, notes, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical } =
+    definition
+  const labels = kind.type === 'ttl' ? [/^Service '.*' check$/.test(name) ? '' : name, notes] : []
+  const text = JSON.stringify([kind, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical, labels])
+  const identity = { serviceId, type: kind.type, hash: hash('sha256', text, 'base64url').slice(0, 10) }
+  identities.set(definition, identity)
+  return identity
+}
+
+/** A generated ID depends on the position of the check, so it changes when another check is added or removed. */
+function hasGeneratedId({ id, serviceId, hasFixedId = false }: IdentifiedCheck): boolean {
+  const prefix = `service:${serviceId}`
+  return !hasFixedId && id.startsWith(prefix) && /^(?::\d+)?$/.test(id.slice(prefix.length))
+}
+
+/** What two versions of one check have in common, from the strongest evidence to the weakest. */
+const criteria: readonly ((check: IdentifiedCheck) => readonly string[])[] = [
+  check => [check.id, check.serviceId, check.hash],
+  check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.hash],
+  check => [check.id, check.serviceId, check.type],
+  check => [check.id, check.hash],
+]
+
+/** Finds the previous version of each check that has one. No previous check is used twice. Pure. */
+export function matchChecks<Previous extends IdentifiedCheck, Next extends IdentifiedCheck>(
+  previous: readonly Previous[],
+  next: readonly Next[],
+): ReadonlyMap<Next, Previous> {
+  const matches = new Map<Next, Previous>()
+  let unused = previous
+  for (const fieldsOf of criteria) {
+    if (unused.length === 0 || matches.size === next.length) break
+    const keyOf = (check: IdentifiedCheck): string => JSON.stringify(fieldsOf(check))
+    const candidates = grouped(unused, keyOf)
+    for (const check of next) {
+      const match = matches.has(check) ? undefined : candidates.get(keyOf(check))?.shift()
+      if (match !== undefined) matches.set(check, match)
+    }
+    unused = [...candidates.values()].flat()
+  }
+  return matches
+}

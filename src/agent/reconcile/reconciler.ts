@@ -1,0 +1,179 @@
+import { errorMessage } from '../../lib/errors.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { apiOrigin } from '../sources/api/kind.js'
+import { fileKind } from '../sources/files/kind.js'
+import type { Declarations, IsRenewed, OwnerOf, ServiceSource, SourceKind } from '../sources/source.js'
+import type { ApiRecords } from './api-records.js'
+import { apply, type ApplyDependencies } from './apply.js'
+import { compare, isChange, type Differences } from './compare.js'
+import { DeclaredIndex } from './declared-index.js'
+import type { DesiredInputs } from './desired-state.js'
+import { endOverrides } from './end-overrides.js'
+import { persistRecords, type RecordStoreDependencies } from './record-store.js'
+import { forgetContainer, retainChecks, type RetentionContext } from './retain-checks.js'
+
+export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDependencies {
+  readonly records: ApiRecords
+  /** What the config files declare. They take precedence over the other sources. */
+  readonly files: () => Declarations
+  /** In order of precedence. */
+  readonly sources: () => readonly ServiceSource[]
+  /** Called after each reconciliation, with the IDs of the services that were compared unless all were. */
+  readonly onReconciled: (serviceIds: ReadonlySet<string> | undefined) => void
+  readonly log: Logger
+}
+
+const maxLoggedEntries = 20
+
+/**
+ * Makes the services and checks that run equal to the desired state. Whatever the occasion, it takes the same steps:
+ * it collects the inputs, compares `desiredState` of them with the local state, and applies the differences. Nothing
+ * else adds a service or check to the local state, or removes one.
+ */
+export class Reconciler implements DesiredInputs {
+  readonly records: ApiRecords
+  readonly #deps: ReconcilerDependencies
+  #files = new DeclaredIndex(fileKind, { services: new Map(), checks: new Map() })
+  #declared = this.#files
+
+  constructor(deps: ReconcilerDependencies) {
+    this.#deps = deps
+    this.records = deps.records
+  }
+
+  get files(): DeclaredIndex {
+    return this.#files
+  }
+  /** The declarations of all sources. */
+  get declared(): DeclaredIndex {
+    return this.#declared
+  }
+
+  /** Reconciles all services: at the start, at a reload, and when a source has changed. */
+  reconcile(isRenewed: IsRenewed = () => false): Differences {
+    const differences = this.#reconcileAll(isRenewed)
+    this.#persistInBackground()
+    this.#deps.onReconciled(undefined)
+    return differences
+  }
+
+  /** Reconciles a service and those whose records a request has changed. Resolves when the records are on disk. */
+  reconcileRecords(serviceId?: string): Promise<unknown> {
+    const serviceIds = this.#affectedServices()
+    if (serviceId !== undefined) serviceIds.add(serviceId)
+    const { records } = this
+    const { services, checks } = records.changes
+    // A source may be waiting for an ID that has become free.
+    const affectsAll =
+      this.#declared.hasConflicts
+      && ([...services].some(id => !records.services.has(id)) || [...checks].some(id => !records.checks.has(id)))
+    if (affectsAll) this.#reconcileAll(() => false)
+    else {
+      for (const id of serviceIds) retainChecks(id, this.#context())
+      apply(compare(this, this.#deps.local, serviceIds), this.#deps)
+    }
+    const saved = persistRecords(records, this.#deps)
+    this.#deps.onReconciled(affectsAll ? undefined : serviceIds)
+    return saved
+  }
+
+  /** Returns what a reload with these files would change. */
+  plan(files: Declarations): Differences {
+    const context = { ...this.#context(), records: this.records.copy(), log: undefined }
+    const { declared } = this.#collect(files, context, ({ source }) => source === fileKind)
+    return compare({ ...context, declared }, this.#deps.local)
+  }
+
+  /** Reconciles although nothing has changed. A difference is a bug, so it is logged. */
+  repair(): void {
+    const { services, checks, markers } = this.reconcile()
+    const entries = [
+      ...services.filter(isChange).map(({ id }) => `service ${id}`),
+      ...[...checks.filter(isChange), ...markers].map(({ id }) => `check ${id}`),
+    ]
+    if (entries.length === 0) return
+    const fields = { count: entries.length, entries: entries.slice(0, maxLoggedEntries).join(', ') }
+    this.#deps.log.warn('repaired a difference between the desired and the running state', fields)
+  }
+
+  /** Whether a service comes from the API or from another source than the files. */
+  isKnown(id: string): boolean {
+    return this.records.services.has(id) || (this.#declared.service(id)?.origin.source ?? fileKind) !== fileKind
+  }
+
+  /** The IDs for which {@link isKnown} holds. */
+  knownServices(): readonly string[] {
+    return [...this.records.services.keys(), ...this.#declared.serviceIds().filter(id => this.isKnown(id))]
+  }
+
+  /** The stopped containers that a record waits for. */
+  containers(): readonly string[] {
+    return [...this.records.checks.values()].flatMap(one => (one.waitsUntil === undefined ? [] : (one.container ?? [])))
+  }
+
+  containerRemoved(id: string): void {
+    forgetContainer(id, this.#context())
+    this.#persistInBackground()
+  }
+
+  #reconcileAll(isRenewed: IsRenewed): Differences {
+    const { files, declared, accepted } = this.#collect(this.#deps.files(), this.#context(), isRenewed)
+    this.#files = files
+    this.#declared = declared
+    const differences = compare(this, this.#deps.local)
+    apply(differences, this.#deps)
+    for (const [source, declarations] of accepted) source.applied(declarations)
+    return differences
+  }
+
+  /** Collects the declarations of all sources, and updates the records of `context` for them. */
+  #collect(inFiles: Declarations, context: RetentionContext, isRenewed: IsRenewed) {
+    const { records } = context
+    const files = new DeclaredIndex(fileKind, inFiles)
+    const accepted = new Map<ServiceSource, Declarations>()
+    let declared = files
+    endOverrides({ ...context, declared, source: fileKind, isRenewed })
+    for (const source of this.#deps.sources()) {
+      const declarations = source.declare(ownerOf({ declared, records }, source.kind))
+      accepted.set(source, declarations)
+      declared = new DeclaredIndex(source.kind, declarations, declared)
+      endOverrides({ ...context, declared, source: source.kind, isRenewed })
+    }
+    const complete = { ...context, declared }
+    for (const id of records.serviceIds()) retainChecks(id, complete)
+    return { files, declared, accepted }
+  }
+
+  /** A check affects each service that has, had or is declared with a check of the same ID. */
+  #affectedServices(): Set<string> {
+    const { services, checks, servicesOfChecks } = this.records.changes
+    const ids = new Set([...services, ...servicesOfChecks])
+    for (const id of checks)
+      for (const check of [this.#deps.local.checks().get(id), this.#declared.check(id)?.definition])
+        if (check !== undefined) ids.add(check.serviceId)
+    return ids
+  }
+
+  #context(): RetentionContext {
+    const { records, clock, log } = this.#deps
+    return { declared: this.#declared, records, now: clock.monotonic(), log }
+  }
+
+  #persistInBackground(): void {
+    persistRecords(this.records, this.#deps).catch((error: unknown) => {
+      this.#deps.log.warn('could not persist a change of the registrations; retrying', { error: errorMessage(error) })
+    })
+  }
+}
+
+/** An ID belongs to an earlier source, or to a client that registered it before `source` declared it. */
+const ownerOf =
+  ({ declared, records }: DesiredInputs, source: SourceKind): OwnerOf =>
+  (kind, id, serviceId) => {
+    const earlier = declared[kind](id)
+    if (earlier !== undefined) return { origin: earlier.origin, isOverride: false }
+    const check = records.checks.get(id)
+    const isOtherCheck = check?.serviceId !== serviceId && check?.waitsUntil === undefined && !check?.hasLostId
+    const record = kind === 'service' ? records.services.get(id) : isOtherCheck ? check : undefined
+    return record && { origin: apiOrigin, isOverride: record.overrides?.origin.source === source }
+  }

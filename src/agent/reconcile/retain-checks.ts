@@ -1,0 +1,77 @@
+import type { ServiceDefinition } from '../../config/index.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import type { Logger } from '../../lib/telemetry/index.js'
+import { originText } from '../sources/source.js'
+import type { CheckRecord } from './api-records.js'
+import type { DesiredInputs } from './desired-state.js'
+
+/** How long maintenance mode and the checks of clients outlast the file of their service, in ms. */
+export const retentionMs = 3_600_000
+const containerGone = 'its container was removed or replaced'
+
+export interface RetentionContext extends DesiredInputs {
+  /** In monotonic ms. */
+  readonly now: number
+  /** Undefined in a dry run. */
+  readonly log: Logger | undefined
+}
+
+/** Updates the records that keep a service from losing a check when one of its sources goes away. */
+export function retainChecks(serviceId: string, context: RetentionContext): void {
+  if (serviceId === '') return
+  const { declared, records } = context
+  const registered = records.services.get(serviceId)?.definition
+  if (registered !== undefined) inheritChecks(registered, context)
+  const service = registered ?? declared.service(serviceId)?.definition
+  for (const record of records.checksOf(serviceId)) followService(record, service, context)
+}
+
+/** Deletes the records that wait for a container that no longer exists. */
+export function forgetContainer(id: string, context: RetentionContext): void {
+  for (const record of context.records.checks.values())
+    if (record.container === id && record.waitsUntil !== undefined) drop(record, containerGone, context)
+}
+
+/**
+ * A service that a client has registered over a declaration stays when that declaration goes, possibly while the agent
+ * is stopped. It therefore has a copy of each declared check, which runs from then on.
+ */
+function inheritChecks({ id: serviceId, port }: ServiceDefinition, { declared, records }: DesiredInputs): void {
+  const service = declared.service(serviceId)?.definition
+  // On another port than the container's, the client has registered a different instance.
+  const inherits = service !== undefined && (service.container === undefined || service.port === port)
+  for (const { id, inheritedFrom } of records.checksOf(serviceId)) {
+    if (inheritedFrom === undefined) continue
+    const isDeclared = declared.check(id)?.definition.serviceId === serviceId
+    if (service === undefined ? isDeclared : !(inherits && isDeclared)) records.deleteCheck(id)
+  }
+  for (const check of inherits ? declared.checksOf(serviceId) : []) {
+    const definition = { ...check.definition, token: '' }
+    const { id, kind } = definition
+    if (kind.type === 'container' || records.removedChecks.has(id)) continue
+    const known = records.checks.get(id)
+    const isCopy = known?.inheritedFrom !== undefined && known.serviceId === serviceId
+    if (known === undefined || (isCopy && !sameData(known.definition, definition)))
+      records.setCheck({ id, serviceId, definition, inheritedFrom: originText(check.origin) })
+  }
+}
+
+/** A record waits for an absent service: for an hour after it has left the files, or while its container exists. */
+function followService(record: CheckRecord, service: ServiceDefinition | undefined, context: RetentionContext): void {
+  const { records, now } = context
+  const { serviceId, container, waitsUntil } = record
+  const isWaiting = waitsUntil !== undefined
+  if (isWaiting && now >= waitsUntil) drop(record, 'no file has declared its service for an hour', context)
+  else if (service === undefined) {
+    if (!isWaiting) records.setCheck({ ...record, waitsUntil: container === undefined ? now + retentionMs : Infinity })
+  } else if (isWaiting && (container !== service.container || records.services.has(serviceId)))
+    drop(record, container === undefined ? 'another source has taken over its service' : containerGone, context)
+  else if (isWaiting || container !== service.container)
+    records.setCheck({ ...record, container: service.container, waitsUntil: undefined })
+}
+
+function drop({ id, serviceId, marker }: CheckRecord, reason: string, { records, log }: RetentionContext): void {
+  records.deleteCheck(id)
+  if (marker !== undefined) log?.info(`maintenance mode ended: ${reason}`, { service: serviceId })
+  else log?.warn('dropped a persisted check whose service no longer exists', { check: id, service: serviceId, reason })
+}

@@ -1,0 +1,62 @@
+import { CheckStates } from '../../../src/agent/checks/check-states.js'
+import { noPersistence, type Persistence } from '../../../src/agent/index.js'
+import { LocalState } from '../../../src/agent/local-state.js'
+import { Reconciler } from '../../../src/agent/reconcile/reconciler.js'
+import { restoreRecords } from '../../../src/agent/reconcile/record-store.js'
+import { Registrations } from '../../../src/agent/registrations.js'
+import type { CheckRunner, ResumedState } from '../../../src/checks/index.js'
+import type { CheckDefinition, ServiceDefinition } from '../../../src/config/index.js'
+import { SecretValues } from '../../../src/lib/text/secret-values.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+
+export type Definitions = readonly (ServiceDefinition | CheckDefinition)[]
+
+interface Options {
+  readonly persistence?: Persistence
+  readonly clock?: FakeClock
+  readonly bootId?: string | undefined
+  readonly secrets?: SecretValues
+}
+
+const byId = <Definition extends { id: string }>(definitions: readonly Definition[]) =>
+  new Map(definitions.map(one => [one.id, { definition: one, origin: { file: `${one.id}.json`, line: 1, column: 1 } }]))
+
+const declarationsOf = (definitions: Definitions) => ({
+  services: byId(definitions.filter(one => 'checks' in one)),
+  checks: byId(definitions.filter(one => 'serviceId' in one)),
+})
+
+/** Starts a reconciler whose files each declare one of these definitions. Its checks never run. */
+export function startReconciler(definitions: Definitions, options: Options = {}) {
+  const { persistence = noPersistence(), clock = new FakeClock(), bootId, secrets = new SecretValues() } = options
+  const [log, restored, nothing] = [new RecordingLog(), persistence.restore(), () => undefined]
+  const local = new LocalState({ discardOutput: false, now: () => clock.now() })
+  const save = persistence.setStatus.bind(persistence)
+  const states = new CheckStates({ local, clock, save, bootId, ttlDeadline: nothing }, restored.statuses)
+  const started = new Map<string, ResumedState | undefined>()
+  const start: CheckRunner['start'] = ({ id }, resume) => started.set(id, resume)
+  const runner = { start, stop: nothing } as unknown as CheckRunner
+  let files = declarationsOf(definitions)
+  const inputs = { records: restoreRecords(restored, clock), files: () => files, sources: () => [] }
+  const deps = { local, runner, states, persistence, clock, secrets, log }
+  const reconciler = new Reconciler({ ...deps, ...inputs, onReconciled: nothing })
+  reconciler.reconcile()
+  states.discardPersisted()
+  return {
+    ...deps,
+    reconciler,
+    started,
+    registrations: new Registrations({ ...deps, reconciler }),
+    declare: (...next: Definitions): void => {
+      files = declarationsOf(next)
+      reconciler.reconcile()
+    },
+    /** The checks of a service, as `ID STATUS`. */
+    checksOf: (serviceId: string) =>
+      local
+        .checksOfService(serviceId)
+        .map(({ id, status }) => `${id} ${status}`)
+        .sort(),
+  }
+}
