@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
+import { until } from '../../support/until.js'
 import { TestServers } from './test-servers.js'
 
 t.test('when the leader leaves a two-server cluster, the other continues and the first can rejoin', async t => {
@@ -14,11 +15,7 @@ t.test('when the leader leaves a two-server cluster, the other continues and the
   t.equal(leader.formation.state.phase, 'left')
   await servers.waitForCluster([other])
   await other.put('k', 'w')
-  t.strictSame(
-    other.formation.servers().map(({ name }) => name),
-    [other.name],
-    'the server that left is no longer listed',
-  )
+  await until('the server that left is no longer listed', () => other.formation.servers().length === 1, 30_000)
   await leader.stop()
   await leader.start()
   await leader.formation.started

@@ -170,9 +170,12 @@ export class KnownLanServers {
 
   /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
   async hello(address: string, signal: AbortSignal, timeout = timingMs.hello): Promise<HelloResponse> {
-    const { self, rpc } = this.#options
+    const { self, rpc, clock } = this.#options
+    const sentAt = clock.monotonic()
     const response = await this.#sendHello(rpc, address, { signal, timeout })
-    if (response.self.server && response.self.id !== self.id)
+    // A server's notice that it has left uses another connection, and can overtake its response.
+    const isOutdated = (this.#forgotten.get(response.self.id) ?? -Infinity) >= sentAt
+    if (response.self.server && response.self.id !== self.id && !isOutdated)
       this.#recordResponse({ ...response.self, server: true }, response)
     return response
   }

@@ -42,3 +42,27 @@ for (const [name, response, expected] of [
     t.strictSame(skipped, name.endsWith('another cluster') ? ['b'] : [])
   })
 }
+
+t.test('a handshake that was in progress when a server left does not bring it back, but a later one does', async t => {
+  const rpc = { call: () => Promise.resolve({ datacenter: 'dc1', servers: [], self: remembered }) }
+  const [clock, { signal }] = [new FakeClock(), new AbortController()]
+  const servers = new KnownLanServers(
+    {
+      self: serverInfo('s1', '1', { address: '127.0.0.2' }),
+      rpc,
+      agentRpc: rpc,
+      clock,
+      log: new RecordingLog(),
+      handshakeInfo: () => ({ cluster: 'a', expect: 0, hasCatalog: false, catalog: { records: 0, revision: 0 } }),
+      onChange: () => undefined,
+    },
+    [remembered],
+  )
+  const handshake = servers.handshakeAll(signal)
+  servers.forget(remembered.id)
+  await handshake
+  t.strictSame(servers.others(), [])
+  await clock.advance(1)
+  await servers.joinThrough('127.0.0.1:8301', signal)
+  t.match(servers.others(), [{ name: 's2' }])
+})
