@@ -80,6 +80,7 @@ export {
   reapMember,
   isServerService,
 } from './commands/cluster/member.js'
+export { discardResultsAfterReboot, rebootedOutput } from './commands/cluster/reboot.js'
 export { applyStatusReport } from './commands/cluster/status-report.js'
 export { decodeAbsence } from './members/member-codec.js'
 export type { MemberArrival } from './commands/cluster/member.js'

@@ -1,5 +1,6 @@
 import {
   isServerService,
+  rebootedOutput,
   type Check,
   type CheckData,
   type NodeContents,
@@ -128,7 +129,7 @@ function compareChecks(local: LocalReads, remote: NodeContents, node: string, op
     const same = stored !== undefined && sameCheck(stored, desired, options.ignoreOutput)
     if (same && !hasOldTags(stored, check, local)) continue
     put.push(desired)
-    if (same) continue
+    if (same || stored?.output === rebootedOutput) continue
     corrections.push({
       entry: `check ${id}`,
       owner: originText(check.origin),
@@ -164,7 +165,11 @@ const sameService = (stored: Service, desired: ServiceData): boolean =>
   serviceFields.equal(withMaps(stored), withMaps(desired), ['node'])
 
 const sameCheck = (stored: Check, desired: CheckData, ignoreOutput: boolean): boolean =>
-  checkFields.equal(stored, desired, ignoreOutput ? ['node', 'since', 'output'] : ['node', 'since'])
+  checkFields.equal(
+    stored,
+    desired,
+    ignoreOutput && stored.output !== rebootedOutput ? ['node', 'since', 'output'] : ['node', 'since'],
+  )
 
 /** Replaces null maps with empty ones, which mean the same to an agent. */
 const withMaps = <Data extends NodeData | ServiceData>(data: Data): Data => ({

@@ -82,6 +82,8 @@ export class Sync {
   /** The current or most recent attempt. Under load, attempts run back to back and `#working` never resolves. */
   #inFlight: Promise<void> = Promise.resolve()
   #fullTimer: Timer | undefined
+  /** Counts the calls of {@link scheduleFullSync}. */
+  #fullRequests = 0
   #fullDueAt = Infinity
   #subscription: { close(): void } | undefined
   #resolveFirstSync: (() => void) | undefined
@@ -139,6 +141,8 @@ export class Sync {
    * sync, and otherwise later in a large cluster, whose agents all do this at once.
    */
   scheduleFullSync(): void {
+    if (this.#subscription === undefined) return
+    this.#fullRequests++
     const { members, random } = this.#deps
     const factor = this.#syncedFully && this.#retries === 0 ? scale(members()) : 1
     this.#scheduleFull(factor * serverStagger * Math.min(1, members() / largeCluster) * random())
@@ -296,6 +300,7 @@ export class Sync {
     const { local, node, consulService, clock, random, members, log } = this.#deps
     const desired = node()
     const started = clock.monotonic()
+    const fullRequests = this.#fullRequests
     const remote = await this.#writer.read()
     const { changes, corrections, tags } = compare(local, remote, desired, {
       ignoreOutput: this.#deps.checkUpdateInterval() > 0,
@@ -322,7 +327,9 @@ export class Sync {
       written: all.put.services.length + all.put.checks.length,
       took: Math.round(clock.monotonic() - started) / 1000,
     })
-    this.#scheduleFull(scale(members()) * (fullInterval + fullStagger * random()))
+    // A full sync that was requested meanwhile stays due, because the catalog may have changed after the read.
+    if (fullRequests === this.#fullRequests)
+      this.#scheduleFull(scale(members()) * (fullInterval + fullStagger * random()))
     this.#syncedFully = true
     this.#resolveFirstSync?.()
     this.#resolveFirstSync = undefined

@@ -103,6 +103,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     calls: rpc,
     probeKey,
     machine: deps.machine,
+    onOwnReboot: deps.serversChanged,
     onProblemReport: (id, report, ttl) => {
       reports.set(id, readProblemReport(report), ttl)
     },

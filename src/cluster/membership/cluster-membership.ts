@@ -81,6 +81,7 @@ export class ClusterMembership implements Membership {
       overload,
       stalls,
       random,
+      onOwnReboot: options.onOwnReboot,
       replacedAgent: beat => replacedAgent(guard, beat),
     })
     const investigate = openInvestigator(options, this.#lists, { agents: this.#heartbeats.agents, overload })

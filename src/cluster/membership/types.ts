@@ -47,6 +47,8 @@ export interface MembershipOptions {
   /** The secret with which this server authenticates its responses to liveness probes. */
   readonly probeKey: string
   readonly machine: Machine
+  /** Called when a reboot has made this server's checks critical in the catalog. It may have newer results. */
+  readonly onOwnReboot?: (() => void) | undefined
   /** Receives the unvalidated problem report of each accepted heartbeat, and for how many ms it is valid. */
   readonly onProblemReport?: ((id: string, report: unknown, ttl: number) => void) | undefined
   /** Whether a host is up: true if a TCP connection succeeds or gets ECONNREFUSED. Never rejects. */

@@ -1,7 +1,7 @@
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
 import { checkData, serviceData } from '../../../src/agent/sync/catalog-data.js'
-import { pushNode } from '../../../src/catalog/index.js'
+import { pushNode, rebootedOutput } from '../../../src/catalog/index.js'
 import { deferred } from '../../../src/lib/async/deferred.js'
 import { addPolicy, addToken, byName } from '../../acl/store/requests.js'
 import { until } from '../../support/until.js'
@@ -184,3 +184,30 @@ t.test(
     t.strictSame(written(), ['-web'])
   },
 )
+
+t.test('a request for a full sync is ignored before the start, but not during another full sync', async t => {
+  const agent = await syncing(t)
+  agent.sync.scheduleFullSync()
+  t.equal(await fullSyncsWithin(agent, 3000), 0)
+  const first = agent.sync.start()
+  agent.sync.scheduleFullSync()
+  await first
+  t.equal(await fullSyncsWithin(agent, 3000), 1)
+})
+
+t.test('a full sync restores the results that the servers discarded after a reboot, without a warning', async t => {
+  const agent = await syncing(t)
+  const { catalog, local, sync, log } = agent
+  for (const status of ['critical', 'passing'] as const) local.putCheck(check(status, { status }), apiOrigin)
+  await sync.start()
+  const checks = [...local.checks().values()].map(one =>
+    checkData('n1', { ...one, status: 'critical', output: rebootedOutput }),
+  )
+  await pushNode(catalog, { node: own, put: { services: [], checks }, remove: none })
+  await fullSyncsWithin(agent, 60_000)
+  t.strictSame(
+    catalog.checks.ofNode('n1').map(({ status, output }) => status + output),
+    ['critical', 'passing'],
+  )
+  t.strictSame(log.messages('warn'), [])
+})

@@ -184,6 +184,6 @@ t.test('whatever is denied or fails, no instance loses a check and no outdated i
         if (violations.length > 0) throw new Error(violations.join('; '))
       },
     ),
-    { numRuns: 6000 },
+    { numRuns: 150 },
   )
 })

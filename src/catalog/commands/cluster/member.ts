@@ -124,7 +124,7 @@ function putArrival(
 }
 
 /** No process that held a session survives a reboot, even one so quick that the node never failed. */
-const hasRebooted = (existing: MemberRecord | undefined, bootId: string | undefined): boolean =>
+export const hasRebooted = (existing: MemberRecord | undefined, bootId: string | undefined): boolean =>
   existing?.bootId !== undefined && bootId !== undefined && existing.bootId !== bootId
 
 const mayReplace = ({ info, replaces = info }: MemberArrival, existing: MemberRecord): boolean =>

@@ -1,4 +1,5 @@
 import {
+  discardResultsAfterReboot,
   memberAlive,
   memberWithoutAddress,
   type AgentInfo,
@@ -23,7 +24,7 @@ import { consulService } from '../consul-service.js'
 import { LeaseGroups } from './lease-groups.js'
 import { shouldReuseLease } from './lease-reuse.js'
 import { LostConnections, type LostConnectionsDeps } from './lost-connections.js'
-import type { Heartbeat } from '../types.js'
+import type { Heartbeat, MembershipOptions } from '../types.js'
 import { heartbeatCause } from '../causes.js'
 
 /*
@@ -38,6 +39,7 @@ export interface HeartbeatDeps {
   readonly holder: string
   /** Returns the stopped agent that the sender of a heartbeat replaces. Rejects if that agent may be running. */
   readonly replacedAgent: (beat: Heartbeat) => Promise<AgentInfo | undefined>
+  readonly onOwnReboot?: MembershipOptions['onOwnReboot']
   /** How long a failed member stays listed. */
   readonly reconnectTimeout: Duration
   readonly overload: LostConnectionsDeps['overload']
@@ -104,6 +106,7 @@ export class HeartbeatProcessor {
   async registerWithoutLease(beat: Heartbeat): Promise<void> {
     const { catalog } = this.#deps
     const known = catalog.members.get(beat.info.id)
+    await this.#handleReboot({ ...beat, replaces: known?.info })
     const { result } = await catalog.execute(
       this.#withoutLease({ ...beat, replaces: known?.info }),
       heartbeatCause(beat),
@@ -159,6 +162,7 @@ export class HeartbeatProcessor {
         { status: 503 },
       )
     }
+    if (known !== undefined && known.bootId !== beat.bootId) await this.#handleReboot(beat)
     if (beat.isAddressLost === true) {
       await catalog.execute(this.#withoutLease(beat), heartbeatCause(beat))
       return ttl
@@ -180,6 +184,11 @@ export class HeartbeatProcessor {
     }
     this.#logJoinOrReturn(beat, known?.state)
     return ttl
+  }
+
+  async #handleReboot(beat: CheckedHeartbeat): Promise<void> {
+    const { catalog, holder, onOwnReboot } = this.#deps
+    if ((await discardResultsAfterReboot(catalog, this.#arrival(beat))) && beat.info.id === holder) onOwnReboot?.()
   }
 
   /** Whether the member, its record and its node are unchanged since a heartbeat that had nothing to write. */
