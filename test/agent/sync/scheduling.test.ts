@@ -49,6 +49,10 @@ t.test('the delay of a full sync after the list of servers changes grows with th
 
 t.test('in a large cluster, an agent that has never synced does so within 3 s after a server appears', async t => {
   const agent = await syncing(t, { members: 5000 })
+  agent.outage.on = true
+  void agent.sync.start()
+  await agent.sync.pushed()
+  agent.outage.on = false
   agent.sync.scheduleFullSync()
   t.equal(await fullSyncsWithin(agent, 1500), 1)
 })
