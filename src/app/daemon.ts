@@ -1,6 +1,6 @@
 import { Agent, resolveNodeId } from '../agent/index.js'
 import { RemoteExec } from '../consumers/exec/index.js'
-import { checkProxies, createCheckRunner } from '../checks/index.js'
+import { checkProxies, createCheckRunner, type CheckRunner } from '../checks/index.js'
 import { logMembers, rpcLimitOf, type Membership } from '../cluster/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage, type MusterError } from '../lib/errors.js'
@@ -169,6 +169,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const membership: Membership = server?.openMembership(role, deps, options) ?? role.membership
 
   // This node's services and checks.
+  const runners: CheckRunner[] = []
   const agent = new Agent({
     settings,
     nodeId,
@@ -181,8 +182,11 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     target: role.syncTarget,
     tokens,
     membership,
-    createRunner: runnerDeps =>
-      createCheckRunner({ ...runnerDeps, tls: certificates.checks, proxies, log: log.child('checks') }),
+    createRunner: runnerDeps => {
+      const runner = createCheckRunner({ ...runnerDeps, tls: certificates.checks, proxies, log: log.child('checks') })
+      runners.push(runner)
+      return runner
+    },
     persistence,
     clock,
     random,
@@ -246,7 +250,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const remoteExec = settings.cluster.disableRemoteExec
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
-  problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates }))
+  problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates, runners }))
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 

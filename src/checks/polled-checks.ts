@@ -1,4 +1,4 @@
-import type { PolledOptions } from './schema/index.js'
+import { startsProgram, type PolledOptions } from './schema/index.js'
 import { deferred, type Deferred } from '../lib/async/deferred.js'
 import { LightSignal } from '../lib/async/light-signal.js'
 import { errorMessage } from '../lib/errors.js'
@@ -6,19 +6,24 @@ import type { CheckDefinition } from './schema/index.js'
 import { firstBytes } from '../lib/http/first-bytes.js'
 import { noSecrets } from '../lib/text/secret-values.js'
 import { containerConcurrency, containerExtraOutputBytes } from './container-limits.js'
-import { RunQueue } from './run-queue.js'
+import { RunQueue, type Queued } from './run-queue.js'
 import { runPolledCheck } from './runners.js'
 import { redefine } from './redefine.js'
-import { Schedule, type Scheduled } from './schedule.js'
+import { Schedule } from './schedule.js'
 import { applyThresholds, initialCounts, type ResultCounts } from './thresholds.js'
 import type { CheckResult, RunnerDependencies } from './types.js'
 
 /** A check without a known status first runs within this many milliseconds... */
 const firstRunWindowMs = 200
-/** ...plus this for each check still waiting for its first run, which staggers a start with thousands... */
+/** ...plus this for each check whose first run is not due yet, which staggers a start with thousands... */
 const spreadPerCheck = 1
 /** ...but never later than this, which is also the window for a check with a restored status. */
 const maxStagger = 10_000
+
+/** A check is late if it waits for a slot for longer than its interval, and at least this long. */
+const minLateMs = 5000
+/** A failed run that took this share of its timeout has timed out. Timers can fire slightly early. */
+const timedOutShare = 0.9
 
 /**
  * Run times are rounded to a multiple of `ms` or of `share` of the interval, whichever is less. Thousands of checks
@@ -36,13 +41,19 @@ function alignedTime(at: number, interval: number): number {
 export type StartReason = 'new' | 'restored' | 'urgent'
 
 /** One scheduled check. Kept small, since there are thousands. */
-class PolledCheck implements Scheduled {
+class PolledCheck implements Queued {
   due = 0
   heapIndex = -1
   definition: CheckDefinition
   readonly options: PolledOptions
   counts: ResultCounts = initialCounts
-  hasRun = false
+  wasDue = false
+  lastRun: Queued['lastRun'] = 'none'
+  tookMs = 0
+  /** Set while it waits for a slot, on the monotonic clock. */
+  waitingSince: number | undefined
+  /** How long its last run waited for a slot. */
+  waitedMs = 0
   stopped = false
   /** Aborts the run in progress. */
   run: LightSignal | undefined
@@ -71,7 +82,9 @@ export class PolledChecks {
   readonly #runCheck: typeof runPolledCheck
   readonly #checks = new Map<string, PolledCheck>()
   readonly #schedule: Schedule<PolledCheck>
-  readonly #shared: RunQueue<PolledCheck>
+  readonly #network: RunQueue<PolledCheck>
+  /** A program may have side effects, so it is never interrupted, and must not occupy the slots of other kinds. */
+  readonly #programs: RunQueue<PolledCheck>
   /** By container ID, while one of its checks runs. */
   readonly #containerQueues = new Map<string, RunQueue<PolledCheck>>()
   /** Stopped checks whose last run has not finished, by ID. */
@@ -91,17 +104,17 @@ export class PolledChecks {
     this.#schedule = new Schedule<PolledCheck>(deps.clock, check => {
       this.#enqueue(check)
     })
-    this.#shared = new RunQueue(deps.concurrency)
+    const { clock, concurrency } = deps
+    const common = { clock, promptSlots: concurrency, run: (check: PolledCheck) => void this.#run(check) }
+    this.#network = new RunQueue({ ...common, slowSlots: 2 * concurrency, interrupt: check => check.run?.abort() })
+    this.#programs = new RunQueue({ ...common, slowSlots: concurrency })
   }
 
   start(definition: CheckDefinition, options: PolledOptions, reason: StartReason, counts = initialCounts): void {
     const check = new PolledCheck(definition, options)
     check.counts = counts
     this.#checks.set(definition.id, check)
-    this.#schedule.set(
-      check,
-      this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, reason),
-    )
+    this.#schedule.set(check, this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, reason))
     this.#awaitingFirstRun++
   }
 
@@ -114,12 +127,22 @@ export class PolledChecks {
     if (check === undefined) return
     this.#checks.delete(id)
     check.stopped = true
-    if (!check.hasRun) this.#awaitingFirstRun--
+    if (!check.wasDue) this.#awaitingFirstRun--
     this.#schedule.remove(check)
     check.queue?.cancel(check)
     if (check.run === undefined) return
     this.#stopping.set(id, check)
     check.run.abort()
+  }
+
+  delays(): readonly number[] {
+    const now = this.#deps.clock.monotonic()
+    const delays: number[] = []
+    for (const { waitedMs, waitingSince = now, options } of this.#checks.values()) {
+      const delay = Math.max(waitedMs, now - waitingSince)
+      if (delay > Math.max(options.interval, minLateMs)) delays.push(delay)
+    }
+    return delays
   }
 
   /** Stops all checks and waits for aborted runs to finish. */
@@ -141,29 +164,39 @@ export class PolledChecks {
 
   #enqueue(check: PolledCheck): void {
     if (check.stopped) return
+    if (!check.wasDue) this.#awaitingFirstRun--
+    check.wasDue = true
     const before = this.#stopping.get(check.definition.id)
     if (before !== undefined) {
       before.successor = check
       return
     }
-    const { container } = check.definition
-    check.queue = container === undefined ? this.#shared : this.#queueOf(container)
-    if (check.queue.enter(check)) void this.#run(check, container)
+    check.waitingSince = this.#deps.clock.monotonic()
+    check.queue = this.#queueOf(check)
+    check.queue.enter(check)
   }
 
-  #queueOf(container: string): RunQueue<PolledCheck> {
-    const queue = this.#containerQueues.get(container) ?? new RunQueue(containerConcurrency)
+  #queueOf({ definition: { container }, options }: PolledCheck): RunQueue<PolledCheck> {
+    if (container === undefined) return startsProgram(options.type) ? this.#programs : this.#network
+    const queue =
+      this.#containerQueues.get(container)
+      ?? new RunQueue<PolledCheck>({
+        clock: this.#deps.clock,
+        promptSlots: containerConcurrency,
+        slowSlots: 0,
+        run: check => void this.#run(check, container),
+      })
     this.#containerQueues.set(container, queue)
     return queue
   }
 
   /** Allocates only one promise per run, since there are hundreds per second. */
-  async #run(check: PolledCheck, container: string | undefined): Promise<void> {
+  async #run(check: PolledCheck, container?: string): Promise<void> {
+    const { clock } = this.#deps
+    const startedAt = clock.monotonic()
     this.#running++
-    if (!check.hasRun) {
-      check.hasRun = true
-      this.#awaitingFirstRun--
-    }
+    check.waitedMs = startedAt - (check.waitingSince ?? startedAt)
+    check.waitingSince = undefined
     const run = (check.run = new LightSignal())
     let result: CheckResult
     try {
@@ -186,9 +219,15 @@ export class PolledChecks {
     }
     check.run = undefined
     this.#running--
+    check.tookMs = clock.monotonic() - startedAt
+    const isTimedOut = result.status === 'critical' && check.tookMs >= check.options.timeout * timedOutShare
+    check.lastRun = run.aborted ? 'interrupted' : isTimedOut ? 'timedOut' : 'finished'
+    check.queue?.leave(check)
+    if (container !== undefined && check.queue?.isIdle === true) this.#containerQueues.delete(container)
     if (check.stopped) this.#onStopped(check)
+    else if (run.aborted) this.#enqueue(check)
     else this.#handleResult(check, result)
-    this.#runNext(check.queue, container)
+    if (this.#running === 0) this.#drained?.resolve()
   }
 
   #handleResult(check: PolledCheck, result: CheckResult): void {
@@ -204,12 +243,5 @@ export class PolledChecks {
   #onStopped(check: PolledCheck): void {
     this.#stopping.delete(check.definition.id)
     if (check.successor !== undefined) this.#enqueue(check.successor)
-  }
-
-  #runNext(queue: RunQueue<PolledCheck> | undefined, container: string | undefined): void {
-    const next = queue?.leave()
-    if (next !== undefined) void this.#run(next, container)
-    else if (container !== undefined && queue?.isIdle === true) this.#containerQueues.delete(container)
-    if (this.#running === 0) this.#drained?.resolve()
   }
 }

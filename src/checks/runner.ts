@@ -99,6 +99,10 @@ class Runner implements CheckRunner {
     return { ...this.#counts }
   }
 
+  delays(): readonly number[] {
+    return this.#polled.delays()
+  }
+
   async close(): Promise<void> {
     this.#closed = true
     for (const id of [...this.#definitions.keys()]) this.stop(id)

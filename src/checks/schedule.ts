@@ -1,10 +1,5 @@
 import type { Clock, Timer } from '../lib/async/clock.js'
-
-/** An item in a {@link Schedule}, which manages both fields. `heapIndex` must start as -1. */
-export interface Scheduled {
-  due: number
-  heapIndex: number
-}
+import { DueHeap, type Scheduled } from './due-heap.js'
 
 /**
  * Wakes items at their due times (monotonic milliseconds). Uses a binary heap and one timer, so thousands of checks
@@ -13,7 +8,7 @@ export interface Scheduled {
 export class Schedule<Item extends Scheduled> {
   readonly #clock: Clock
   readonly #wake: (item: Item) => void
-  readonly #heap: Item[] = []
+  readonly #heap = new DueHeap<Item>()
   #timer: Timer | undefined
   #armedFor = Number.POSITIVE_INFINITY
   #waking = false
@@ -24,35 +19,22 @@ export class Schedule<Item extends Scheduled> {
   }
 
   get size(): number {
-    return this.#heap.length
+    return this.#heap.size
   }
 
   /** Adds or reschedules an item. It is removed when it wakes. */
   set(item: Item, due: number): void {
-    item.due = due
-    if (item.heapIndex < 0) {
-      item.heapIndex = this.#heap.length
-      this.#heap.push(item)
-    }
-    this.#sift(item)
+    this.#heap.set(item, due)
     this.#arm()
   }
 
   remove(item: Item): void {
-    if (item.heapIndex < 0) return
-    const last = this.#heap.pop()
-    if (last !== undefined && last !== item) {
-      last.heapIndex = item.heapIndex
-      this.#heap[last.heapIndex] = last
-      this.#sift(last)
-    }
-    item.heapIndex = -1
+    this.#heap.remove(item)
     this.#arm()
   }
 
   close(): void {
-    for (const item of this.#heap) item.heapIndex = -1
-    this.#heap.length = 0
+    this.#heap.clear()
     this.#arm()
   }
 
@@ -63,7 +45,7 @@ export class Schedule<Item extends Scheduled> {
     const now = this.#clock.monotonic()
     // Collect the due items first, so that an item rescheduled for now waits for the next round.
     const due: Item[] = []
-    for (let first = this.#heap[0]; first !== undefined && first.due <= now; first = this.#heap[0]) {
+    for (let first = this.#heap.first; first !== undefined && first.due <= now; first = this.#heap.first) {
       this.remove(first)
       due.push(first)
     }
@@ -74,7 +56,7 @@ export class Schedule<Item extends Scheduled> {
 
   #arm(): void {
     if (this.#waking) return
-    const due = this.#heap[0]?.due ?? Number.POSITIVE_INFINITY
+    const due = this.#heap.first?.due ?? Number.POSITIVE_INFINITY
     if (due === this.#armedFor) return
     this.#timer?.cancel()
     this.#armedFor = due
@@ -84,30 +66,5 @@ export class Schedule<Item extends Scheduled> {
         : this.#clock.after(Math.max(0, Math.ceil(due - this.#clock.monotonic())), () => {
             this.#fire()
           })
-  }
-
-  /** Moves an item up or down until the heap is ordered. */
-  #sift(item: Item): void {
-    const heap = this.#heap
-    while (item.heapIndex > 0) {
-      const parent = heap[(item.heapIndex - 1) >> 1]
-      if (parent === undefined || parent.due <= item.due) break
-      this.#swap(item, parent)
-    }
-    for (;;) {
-      const left = heap[2 * item.heapIndex + 1]
-      const right = heap[2 * item.heapIndex + 2]
-      const earliest = right !== undefined && left !== undefined && right.due < left.due ? right : left
-      if (earliest === undefined || earliest.due >= item.due) return
-      this.#swap(item, earliest)
-    }
-  }
-
-  #swap(a: Item, b: Item): void {
-    const { heapIndex } = a
-    a.heapIndex = b.heapIndex
-    b.heapIndex = heapIndex
-    this.#heap[a.heapIndex] = a
-    this.#heap[b.heapIndex] = b
   }
 }

@@ -26,7 +26,7 @@ export interface CheckTls {
   readonly serverName: () => string
 }
 
-/** Context for one run. `signal` is aborted if the check is removed during the run. */
+/** Context for one run. `signal` is aborted if the check is removed, or if its run is interrupted. */
 export interface RunContext {
   readonly signal: AbortSignalLike
   readonly outputMaxSize: number
@@ -100,6 +100,8 @@ export interface CheckRunner {
   /** Returns when a running TTL check expires, in wall-clock milliseconds, so that it can be persisted. */
   ttlDeadline(checkId: string): number | undefined
   counts(): Readonly<Record<KindName, number>>
+  /** Returns how many milliseconds each late check has waited for its next run, or had to wait for its last run. */
+  delays(): readonly number[]
   /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>
 }
@@ -112,6 +114,10 @@ export interface RunnerDependencies {
   readonly aliases: AliasSource
   readonly tls: CheckTls
   readonly proxies?: WebProxies | undefined
+  /**
+   * The number of slots for prompt network checks. Slow network checks have twice as many. Checks that start a program
+   * have this many prompt slots and this many slow slots of their own.
+   */
   readonly concurrency: number
   /** Runs a polled check once. By default, it contacts the check's target. */
   readonly runCheck?: (options: PolledOptions, context: RunContext) => Promise<CheckResult>

@@ -12,6 +12,7 @@ export const problemSeverities = {
   'sync-denied': 'error',
   'sync-node-denied': 'warning',
   'sync-behind': 'error',
+  'checks-late': 'warning',
   'registrations-unsaved': 'error',
   'service-deregistered': 'error',
   'disk-nearly-full': 'warning',

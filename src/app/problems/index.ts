@@ -1,4 +1,5 @@
 import type { Agent } from '../../agent/index.js'
+import type { CheckRunner } from '../../checks/index.js'
 import { hasIpv6 } from '../../config/index.js'
 import type { DnsServer } from '../../dns/index.js'
 import type { HttpServer } from '../../http/index.js'
@@ -10,6 +11,7 @@ import type { MoveFailures } from '../roles/move-failures.js'
 import type { RoleDeps } from '../roles/role.js'
 import { addressFamilyProblems } from './address-problems.js'
 import { certificateProblems } from './certificate-problems.js'
+import { lateCheckProblems } from './check-problems.js'
 import { configProblems, overrideProblems } from './config-problems.js'
 import { diskProblems } from './disk-problems.js'
 import { dnsProblems } from './dns-problems.js'
@@ -25,6 +27,8 @@ interface AgentProblemsDeps extends Pick<
   'settings' | 'identities' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'
 > {
   readonly agent: Agent
+  /** Grows when the agent creates another runner. */
+  readonly runners: readonly CheckRunner[]
   readonly config: StartConfig
   readonly certificates: AgentCertificates
   readonly dns: DnsServer
@@ -47,6 +51,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     certificateProblems(deps.certificates, () => agent.settings.tls, clock),
     deniedSyncProblems(agent),
     syncLagProblems(agent),
+    lateCheckProblems(deps.runners, settings.nodeName),
     unsavedProblems(deps.config.persistence, settings.dataDir),
     diskProblems(settings.dataDir),
     templateProblems(deps.templates),
