@@ -45,6 +45,13 @@ void t.test('SIGPIPE and SIGUSR1 neither stop the agent nor start a debugger', a
   t.equal(await agent.stop('SIGINT'), 1)
 })
 
+void t.test('SIGHUP does not end an agent that is still loading its code', async t => {
+  // The program accesses its output before it loads the code of a command.
+  const script = "process.stdout.once('newListener', () => process.kill(process.pid, 'SIGHUP'))"
+  const args = ['--import', `data:text/javascript,${script}`, program, 'agent', '-help']
+  t.match(await run(process.execPath, args), { code: 0 })
+})
+
 void t.test('muster stop leaves as SIGTERM does, and a second request is rejected', async t => {
   const agent = await startAgent(t, { conf: { 'agent.json': longDrain } })
   const first = agent.api('/v1/agent/stop', { method: 'PUT' }).catch(() => undefined)
