@@ -131,7 +131,7 @@ export default tseslint.config(
       'src/store/etcd/supervisor/peers/peer-credentials.ts',
       // Ages and deadlines from before a restart.
       'src/changes/{change-log,files,reader}.ts',
-      'src/agent/{agent,checks/check-states,checks/retained-maintenance}.ts',
+      'src/agent/{agent,reconcile/record-store}.ts',
       'src/app/snapshots/snapshot-schedule.ts',
       'src/checks/kinds/ttl/runner.ts',
       'src/cluster/client/views/persisted-views.ts',

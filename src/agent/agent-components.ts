@@ -62,7 +62,7 @@ export interface AgentDependencies {
   readonly stop: () => void
 }
 
-/** Maximum concurrent checks: enough for 5,000 checks with slow targets, yet within any open file limit. */
+/** The slots for prompt checks. Together with those for slow checks, they stay well below any open file limit. */
 const checkConcurrency = 128
 export interface AgentComponents {
   readonly local: LocalState

@@ -9,6 +9,7 @@ const fileTexts = {
   'not-listening': 'not listening: %',
   'sync-denied': 'ACLs deny the registration of %',
   'sync-behind': 'its changes do not reach the catalog',
+  'check-retained': '% is retained, although nothing declares it under that ID',
   'checks-late': 'its checks run late',
   'service-deregistered': '% was deregistered because it was critical for too long',
   'template-failed': 'the template for % fails',

@@ -12,6 +12,7 @@ export const problemSeverities = {
   'sync-denied': 'error',
   'sync-node-denied': 'warning',
   'sync-behind': 'error',
+  'check-retained': 'warning',
   'checks-late': 'warning',
   'registrations-unsaved': 'error',
   'service-deregistered': 'error',

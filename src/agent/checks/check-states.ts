@@ -41,10 +41,13 @@ export class CheckStates {
   }
 
   /** See {@link initialStates}. Call it before the differences are applied. */
-  initialStates(checks: Differences['checks']): ReadonlyMap<string, InitialState | undefined> {
+  initialStates(
+    checks: Differences['checks'],
+    registered: ReadonlySet<string>,
+  ): ReadonlyMap<string, InitialState | undefined> {
     const { bootId, clock } = this.#deps
     const stateOf = (id: string) => this.#stateOf(id)
-    return initialStates(checks, { persisted: this.#persisted, stateOf, bootId, now: clock.now() })
+    return initialStates(checks, { persisted: this.#persisted, stateOf, registered, bootId, now: clock.now() })
   }
 
   /** Call after restoring all checks. Discards the remaining persisted states, including on disk. */

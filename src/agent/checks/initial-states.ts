@@ -13,6 +13,8 @@ interface StateContext {
   readonly persisted: ReadonlyMap<string, PersistedStatus>
   /** Returns the state of a running check. */
   readonly stateOf: (id: string) => PersistedStatus | undefined
+  /** The IDs of the checks that the request in progress has registered. */
+  readonly registered: ReadonlySet<string>
   readonly bootId: string | undefined
   /** In Unix milliseconds. */
   readonly now: number
@@ -36,7 +38,7 @@ export function initialStates(
   checks: Differences['checks'],
   context: StateContext,
 ): ReadonlyMap<string, InitialState | undefined> {
-  const { persisted, bootId, now } = context
+  const { persisted, registered, bootId, now } = context
   const next = checks.flatMap(({ desired, running }) =>
     desired ? { ...identified(desired), hasFixedId: !desired.origin.source.isDeclarative, desired, running } : [],
   )
@@ -49,7 +51,8 @@ export function initialStates(
     const match = matches.get(check)
     if (match?.runsAs === definition.id) continue
     // As in Consul, a registration continues whichever check had its ID.
-    if (check.running && !match && !origin.source.isDeclarative && !used.has(definition.id)) continue
+    const isRegistered = registered.has(definition.id) && !origin.source.isDeclarative
+    if (isRegistered && check.running && !match && !used.has(definition.id)) continue
     const state = match?.state
     if (definition.kind.type === 'ttl') states.set(definition.id, state && resumeTtl(state, now))
     else if (state ? isFromEarlierBoot(state, bootId) : hasRebooted) states.set(definition.id, unproven(state, now))

@@ -12,10 +12,17 @@ export interface ApplyDependencies {
   readonly states: CheckStates
 }
 
-/** Changes the local state, and starts and stops checks. It is synchronous, so no sync sees only a part of it. */
-export function apply({ services, checks, markers }: Differences, deps: ApplyDependencies): void {
+/**
+ * Changes the local state, and starts and stops checks. It is synchronous, so no sync sees only a part of it.
+ * @param registered the IDs of the checks that the request in progress has registered
+ */
+export function apply(
+  { services, checks, markers }: Differences,
+  deps: ApplyDependencies,
+  registered: ReadonlySet<string> = new Set(),
+): void {
   const { local, runner, states } = deps
-  const initial = states.initialStates(checks)
+  const initial = states.initialStates(checks, registered)
   const run = (difference: Difference<unknown>, change: () => void): void => {
     local.because(local.cause ?? causeOf(difference), change)
   }

@@ -67,10 +67,10 @@ export class Reconciler implements DesiredInputs {
     const affectsAll =
       this.#declared.hasConflicts
       && ([...services].some(id => !records.services.has(id)) || [...checks].some(id => !records.checks.has(id)))
-    if (affectsAll) this.#reconcileAll(() => false)
+    if (affectsAll) this.#reconcileAll(() => false, checks)
     else {
       for (const id of serviceIds) retainChecks(id, this.#context())
-      apply(compare(this, this.#deps.local, serviceIds), this.#deps)
+      apply(compare(this, this.#deps.local, serviceIds), this.#deps, checks)
     }
     const saved = persistRecords(records, this.#deps)
     this.#deps.onReconciled(affectsAll ? undefined : serviceIds)
@@ -116,12 +116,12 @@ export class Reconciler implements DesiredInputs {
     this.#persistInBackground()
   }
 
-  #reconcileAll(isRenewed: IsRenewed): Differences {
+  #reconcileAll(isRenewed: IsRenewed, registered?: ReadonlySet<string>): Differences {
     const { files, declared, accepted } = this.#collect(this.#deps.files(), this.#context(), isRenewed)
     this.#files = files
     this.#declared = declared
     const differences = compare(this, this.#deps.local)
-    apply(differences, this.#deps)
+    apply(differences, this.#deps, registered)
     for (const [source, declarations] of accepted) source.applied(declarations)
     return differences
   }
@@ -175,5 +175,8 @@ const ownerOf =
     const check = records.checks.get(id)
     const isOtherCheck = check?.serviceId !== serviceId && check?.waitsUntil === undefined && !check?.hasLostId
     const record = kind === 'service' ? records.services.get(id) : isOtherCheck ? check : undefined
-    return record && { origin: apiOrigin, isOverride: record.overrides?.origin.source === source }
+    if (record === undefined) return undefined
+    // A service with the checks of a container is that container's instance, also after a restart of either.
+    const hasItsChecks = kind === 'service' && records.checksOf(id).some(one => one.definition?.container !== undefined)
+    return { origin: apiOrigin, isOverride: hasItsChecks || record.overrides?.origin.source === source }
   }

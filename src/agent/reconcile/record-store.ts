@@ -1,5 +1,4 @@
 import { startsProgram } from '../../checks/schema/index.js'
-import type { CheckDefinition } from '../../config/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
@@ -7,7 +6,9 @@ import { maintenanceCheckId } from '../checks/maintenance.js'
 import type { PersistedCheck } from '../persistence/persisted-format.js'
 import type { Persistence, Restored } from '../persistence/persistence.js'
 import { ApiRecords, type CheckRecord } from './api-records.js'
-import { retentionMs } from './retain-checks.js'
+import { placeholderFor, retentionMs } from './retain-checks.js'
+
+const notPersisted = 'This check is no longer declared, and was not persisted because it has a script or a secret.'
 
 export interface RecordStoreDependencies {
   readonly persistence: Persistence
@@ -64,9 +65,10 @@ function persistCheck(id: string, record: CheckRecord | undefined, deps: RecordS
       persistence.putMarker(id, serviceId, marker.reason, marker.since, owner),
     )
   if (definition === undefined) return awaitDelete(`check ${id}`, persistence.deleteCheck(id))
+  // A client must not make the agent persist the script or secret of a file.
   const isPrivate =
     inheritedFrom !== undefined && (startsProgram(definition.kind.type) || hasSecret(definition, secrets))
-  const stored = isPrivate ? placeholderFor(definition) : definition
+  const stored = isPrivate ? placeholderFor(definition, notPersisted) : definition
   return awaitSave(`check ${id}`, persistence.putCheck(stored, { ...owner, InheritedFrom: inheritedFrom }))
 }
 
@@ -74,22 +76,6 @@ function hasSecret(value: unknown, secrets: SecretMask): boolean {
   if (typeof value === 'string') return secrets.mask(value) !== value
   return typeof value === 'object' && value !== null && Object.values(value).some(one => hasSecret(one, secrets))
 }
-
-/** A client must not make the agent persist a file's script or secret. A critical check takes its place. */
-const placeholderFor = ({ id, serviceId, outputMaxSize }: CheckDefinition): CheckDefinition => ({
-  id,
-  name: id,
-  notes: 'This check is no longer declared, and was not persisted because it has a script or a secret.',
-  serviceId,
-  token: '',
-  status: 'critical',
-  kind: { type: 'ttl', ttl: retentionMs },
-  successBeforePassing: 0,
-  failuresBeforeWarning: 0,
-  failuresBeforeCritical: 0,
-  outputMaxSize,
-  written: {},
-})
 
 /** Returns a function that wraps a failed write in an error explaining the consequence to the client. */
 const explainFailure =

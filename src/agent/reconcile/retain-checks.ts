@@ -1,4 +1,4 @@
-import type { ServiceDefinition } from '../../config/index.js'
+import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { originText } from '../sources/source.js'
@@ -46,15 +46,41 @@ function inheritChecks({ id: serviceId, port }: ServiceDefinition, { declared, r
     if (service === undefined ? isDeclared : !(inherits && isDeclared)) records.deleteCheck(id)
   }
   for (const check of inherits ? declared.checksOf(serviceId) : []) {
-    const definition = { ...check.definition, token: '' }
-    const { id, kind } = definition
-    if (kind.type === 'container' || records.removedChecks.has(id)) continue
+    const definition = copyOf(check.definition, service?.container)
+    const { id } = definition
+    if (records.removedChecks.has(id)) continue
     const known = records.checks.get(id)
     const isCopy = known?.inheritedFrom !== undefined && known.serviceId === serviceId
     if (known === undefined || (isCopy && !sameData(known.definition, definition)))
       records.setCheck({ id, serviceId, definition, inheritedFrom: originText(check.origin) })
   }
 }
+
+/** The copy uses the token of the registration. By the time it runs, the container no longer vouches for the service. */
+function copyOf(check: CheckDefinition, container: string | undefined): CheckDefinition {
+  if (check.kind.type !== 'container' || container === undefined) return { ...check, token: '' }
+  return { ...placeholderFor(check, 'The container of this service has stopped.'), container }
+}
+
+/** Returns a critical check that takes the place of one that can no longer run. */
+export const placeholderFor = (
+  { id, serviceId, outputMaxSize, container }: CheckDefinition,
+  notes: string,
+): CheckDefinition => ({
+  id,
+  name: id,
+  notes,
+  serviceId,
+  token: '',
+  status: 'critical',
+  kind: { type: 'ttl', ttl: retentionMs },
+  successBeforePassing: 0,
+  failuresBeforeWarning: 0,
+  failuresBeforeCritical: 0,
+  outputMaxSize,
+  ...(container !== undefined && { container }),
+  written: {},
+})
 
 /** A record waits for an absent service: for an hour after it has left the files, or while its container exists. */
 function followService(record: CheckRecord, service: ServiceDefinition | undefined, context: RetentionContext): void {

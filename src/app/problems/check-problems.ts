@@ -1,4 +1,6 @@
+import type { LocalCheck, LocalReads } from '../../agent/index.js'
 import type { CheckRunner } from '../../checks/index.js'
+import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
 import type { ProblemSource } from './problem-list.js'
 
@@ -19,3 +21,34 @@ export const lateCheckProblems =
       },
     ]
   }
+
+const maxRetainedChecks = 50
+
+/** The checks that run only because their services would otherwise count as healthy. */
+export const retainedCheckProblems =
+  (agent: Pick<LocalReads, 'checks'>): ProblemSource =>
+  ({ authorizer }) =>
+    [...agent.checks().values()]
+      .filter(({ origin }) => (origin.inheritedFrom ?? origin.originalId) !== undefined)
+      .filter(({ serviceName }) => authorizer.allows('service', 'read', serviceName))
+      .slice(0, maxRetainedChecks)
+      .map(check => ({
+        code: 'check-retained',
+        subject: `check ${JSON.stringify(check.id)}`,
+        ...whyRetained(check),
+        visibility: () => ({ requires: [{ resource: 'service', name: check.serviceName }] }),
+      }))
+
+function whyRetained({ id, serviceId, origin }: LocalCheck): Pick<Problem, 'cause' | 'remedy'> {
+  const service = `the service ${JSON.stringify(serviceId)}`
+  const removal = `PUT /v1/agent/check/deregister/${encodeURIComponent(id)}`
+  if (origin.inheritedFrom === undefined)
+    return {
+      cause: `a check of ${service} runs under this ID, because another check has taken its ID ${JSON.stringify(origin.originalId)}`,
+      remedy: `give one of the two checks another ID, or remove this one with ${removal}`,
+    }
+  return {
+    cause: `it is no longer declared at ${origin.inheritedFrom}, but ${service} stays because a client has registered it through the API`,
+    remedy: `remove the service with "muster services deregister", declare it again, or remove only the check with ${removal}`,
+  }
+}

@@ -10,6 +10,7 @@ const topics: ReadonlyMap<string, string> = new Map(
     'catalog': 'catalog',
     'certificate': 'certificates',
     'change': 'changes',
+    'check': 'checks',
     'checks': 'checks',
     'cluster': 'cluster',
     'config': 'configuration',

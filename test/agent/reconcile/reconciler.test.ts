@@ -1,5 +1,7 @@
 import t from 'tap'
 import { apiOrigin } from '../../../src/agent/sources/api/kind.js'
+import { retainedCheckProblems } from '../../../src/app/problems/check-problems.js'
+import { callerAllowed } from '../../support/caller.js'
 import { until } from '../../support/until.js'
 import { check, service } from '../definitions.js'
 import { agentDirs, startNode } from '../node.js'
@@ -80,4 +82,7 @@ t.test('a reload reports no removal of a service that a client has registered', 
   dirs.write('web.json', undefined)
   t.strictSame([(await agent.plan()).changes, (await agent.reload('api')).changes], [[], []])
   t.strictSame([...agent.checks().keys()], ['service:web'])
+  const problems = retainedCheckProblems(agent)
+  t.match(problems(callerAllowed('service:read:web')), [{ code: 'check-retained', cause: /web\.json:1/ }])
+  t.strictSame(problems(callerAllowed()), [])
 })

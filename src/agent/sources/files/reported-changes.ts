@@ -1,4 +1,11 @@
-import { difference, type ChangeOf, type Declared, type DeclaredChange } from '../../../config/index.js'
+import {
+  difference,
+  type ChangeOf,
+  type Declared,
+  type DeclaredChange,
+  type DeclaredService,
+  type ServiceDefinition,
+} from '../../../config/index.js'
 import { sameData } from '../../../lib/data/plain-data.js'
 import { isChange, type Difference, type Differences } from '../../reconcile/compare.js'
 import type { Declarations } from '../source.js'
@@ -26,6 +33,7 @@ export function reportedChanges(
   return [
     ...removals('check', checks, before.checks),
     ...removals('service', services, before.services),
+    ...services.flatMap(one => handover(one, before.services.get(one.id))),
     ...[...serviceIds].flatMap(id => additionOrChange('service', id, before.services.get(id), after.services.get(id))),
     ...checkIds.flatMap(id => additionOrChange('check', id, before.checks.get(id), after.checks.get(id))),
     // Templates, watches and declared data.
@@ -42,6 +50,15 @@ const removals = <Kind extends string, Item>(
     const before = declared.get(id)
     return desired === undefined && before !== undefined ? [{ kind, op: 'remove', id, before } as const] : []
   })
+
+/** A service that the files give up stays if a container has been waiting for its ID. */
+function handover(
+  { id, running, desired }: Difference<ServiceDefinition>,
+  before: DeclaredService | undefined,
+): readonly DeclaredChange[] {
+  if (!before || !desired || running?.origin.source !== fileKind || desired.origin.source === fileKind) return []
+  return [{ kind: 'service', op: 'change', id, before, declared: { ...before, definition: desired.definition } }]
+}
 
 function additionOrChange<Kind extends string, Item extends { readonly definition: unknown }>(
   kind: Kind,

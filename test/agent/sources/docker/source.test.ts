@@ -358,12 +358,24 @@ t.test('a container cannot take a service or check ID that is reserved or alread
   t.equal(node.agent.checks().get('disk')?.serviceId, '')
 })
 
-t.test("an API client that replaces a container's service does not inherit the container's checks", async t => {
+t.test("an API client that moves a container's service to another port does not inherit its checks", async t => {
   const engine = await startEngine(t)
   engine.start('a', web(1, { 'muster.check.ttl': '1h' }, { health: 'starting' }))
   const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
   await node.agent.registerService({ definition: service('web:a', { port: 2 }), replaceExistingChecks: false })
   engine.exit('a')
+  await becomes(t, node, ['web:a 2'])
+})
+
+t.test("a client's registration of a container's own instance is critical while the container is stopped", async t => {
+  const engine = await startEngine(t)
+  engine.start('a', web(1, {}, { health: 'healthy' }))
+  const node = await startNode(t, agentDirs(t, { 'agent.json': config(engine) }))
+  await node.agent.registerService({ definition: service('web:a', { port: 1 }), replaceExistingChecks: false })
+  engine.exit('a')
+  await until('the check is retained', () => node.agent.checks().get('container:web:a')?.origin.inheritedFrom, 20_000)
+  await becomes(t, node, ['web:a 1 critical'])
+  engine.start('a', web(2, {}, { health: 'healthy' }))
   await becomes(t, node, ['web:a 2'])
 })
 
