@@ -1,14 +1,15 @@
 import fs from 'node:fs'
 import type { Clock, Timer } from '../../lib/async/clock.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
+import { identityIn, readSignature } from '../../lib/fs/file-signature.js'
 import { kindOf } from '../../lib/fs/small-files.js'
 
 const intervalMs = 500
 /** A changed file must stay the same for this long, since it may be partly written. */
 const settleMs = 100
 
-/** The metadata that shows a change; undefined if the file is missing or inaccessible. */
-type Signature = Pick<fs.Stats, 'ino' | 'size' | 'mtimeMs' | 'ctimeMs'> | undefined
+/** Undefined if the file is missing or inaccessible. */
+type Signature = string | undefined
 
 interface WatchedFile {
   readonly file: string
@@ -20,17 +21,6 @@ interface WatchedFile {
   readonly editMs: number
 }
 
-export function signatureOf(file: string): Signature {
-  try {
-    return fs.statSync(file, { throwIfNoEntry: false })
-  } catch {
-    return undefined
-  }
-}
-
-export const sameSignature = (a: Signature, b: Signature): boolean =>
-  a?.ino === b?.ino && a?.size === b?.size && a?.mtimeMs === b?.mtimeMs && a?.ctimeMs === b?.ctimeMs
-
 /** A change is reported only once the file can be opened, since its release is not another change. */
 function isInUse(file: string): boolean {
   try {
@@ -41,7 +31,8 @@ function isInUse(file: string): boolean {
   }
 }
 
-const isOtherFile = (a: Signature, b: Signature): boolean => a !== undefined && b !== undefined && a.ino !== b.ino
+const isOtherFile = (a: Signature, b: Signature): boolean =>
+  a !== undefined && b !== undefined && identityIn(a) !== identityIn(b)
 
 /** Reports changes to files. Polling also sees replaced symbolic links, bind mounts and missing directories. */
 export class TemplateFilePoller {
@@ -58,7 +49,7 @@ export class TemplateFilePoller {
    * @param editMs how long a file must stay the same unless it was replaced in one step
    */
   watch(file: string, onChange: () => void, signal: AbortSignal, editMs = 0): void {
-    const signature = signatureOf(file)
+    const signature = readSignature(file)
     const watched = { file, onChange, reported: signature, seen: signature, seenAt: 0, isReplaced: false, editMs }
     this.#watched.add(watched)
     signal.addEventListener('abort', () => {
@@ -76,9 +67,9 @@ export class TemplateFilePoller {
       let isSettling = false
       const changed: WatchedFile[] = []
       for (const watched of this.#watched) {
-        const signature = signatureOf(watched.file)
-        const isReported = sameSignature(watched.seen, watched.reported)
-        if (!sameSignature(signature, watched.seen)) {
+        const signature = readSignature(watched.file)
+        const isReported = watched.seen === watched.reported
+        if (signature !== watched.seen) {
           isSettling = true
           watched.isReplaced = isReported && isOtherFile(watched.seen, signature)
           watched.seen = signature

@@ -2,9 +2,9 @@ import fs from 'node:fs'
 import path from 'node:path'
 import type { Clock } from '../../lib/async/clock.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
+import { readSignature, signatureOf } from '../../lib/fs/file-signature.js'
 import { tryListFolder } from '../../lib/fs/folder.js'
 import { platform } from '../../lib/platform/index.js'
-import { sameSignature, signatureOf } from './file-poller.js'
 
 /** Descriptors that are examined in one turn of the event loop. */
 const batchSize = 500
@@ -59,7 +59,7 @@ export class SourceWriters {
   #ageOf(stats: fs.Stats): number {
     const now = this.#clock.monotonic()
     this.#last ??= { stats, at: now - Math.abs(Date.now() - stats.mtimeMs) }
-    if (!sameSignature(stats, this.#last.stats)) this.#last = { stats, at: now }
+    if (signatureOf(stats) !== signatureOf(this.#last.stats)) this.#last = { stats, at: now }
     return now - this.#last.at
   }
 }
@@ -73,5 +73,5 @@ async function isOpenOrChanging(file: string, before: fs.Stats): Promise<boolean
     const stats = fs.statSync(link, { throwIfNoEntry: false })
     return stats?.dev === before.dev && stats.ino === before.ino
   })
-  return isOpen === true || !sameSignature(signatureOf(file), before)
+  return isOpen === true || readSignature(file) !== signatureOf(before)
 }

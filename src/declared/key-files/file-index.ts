@@ -13,6 +13,7 @@ import {
 } from '../../config/index.js'
 import { nextTurn } from '../../lib/async/next-turn.js'
 import { SortedKeys } from '../../lib/data/sorted-keys.js'
+import { identityIn, signatureOf } from '../../lib/fs/file-signature.js'
 import { canonicalPath } from '../../lib/fs/paths.js'
 import { hashOf } from '../digest.js'
 
@@ -61,7 +62,7 @@ export class FileIndex {
       gone.delete(entry.name)
       const known = this.found.get(entry.name)
       // Two writes within one tick of the file system's clock can leave the metadata unchanged.
-      if (entry.type !== 'file' || entry.name === name || known?.signature !== signatureOf(entry))
+      if (entry.type !== 'file' || entry.name === name || known?.signature !== entrySignature(entry))
         this.#set(entry.name, this.#load(entry))
       if (name !== '' && sizeError(this.#source, this.found.size - 1, this.#bytes) !== undefined) return this.read('')
       if (++count % sliceSize === 0) await nextTurn()
@@ -72,7 +73,7 @@ export class FileIndex {
   /** Returns the names that must be read again because of what a known name looks like now. */
   poll(name: string): readonly string[] {
     const [known, entry] = [this.found.get(name), keyFileEntry(this.#source, name)]
-    if (entry === undefined || entry.type === 'error' || known?.signature !== signatureOf(entry)) return [name]
+    if (entry === undefined || entry.type === 'error' || known?.signature !== entrySignature(entry)) return [name]
     if (known.type !== 'directory' || known.listedAt === entry.stats.ctimeMs) return []
     this.found.set(name, { ...known, listedAt: entry.stats.ctimeMs })
     try {
@@ -87,7 +88,7 @@ export class FileIndex {
     if (entry.type === 'error')
       return { type: 'error', signature: '', reason: entry.reason, isPrivate: entry.code === 'private-file' }
     const { path, isLink, stats } = entry
-    const signature = signatureOf(entry)
+    const signature = entrySignature(entry)
     if (entry.type === 'directory') return { type: 'directory', signature, isLink, path, listedAt: stats.ctimeMs }
     const value = readKeyFile(this.#source, entry.name)
     if (!Buffer.isBuffer(value)) return value && this.#load(value)
@@ -124,5 +125,5 @@ export class FileIndex {
 const isOtherSpelling = (entry: KeyFileEntry): boolean =>
   entry.type !== 'error' && !entry.isLink && basename(canonicalPath(entry.path)) !== basename(entry.path)
 
-const signatureOf = ({ type, stats }: Exclude<KeyFileEntry, { type: 'error' }>): string =>
-  [stats.dev, stats.ino, ...(type === 'file' ? [stats.size, stats.mtimeMs, stats.ctimeMs] : [])].join()
+const entrySignature = ({ type, stats }: Exclude<KeyFileEntry, { type: 'error' }>): string =>
+  type === 'file' ? signatureOf(stats) : identityIn(signatureOf(stats))

@@ -1,9 +1,9 @@
 import { constants, X509Certificate } from 'node:crypto'
-import { statSync } from 'node:fs'
 import { createSecureContext, type SecureContext, type SecureContextOptions, type TlsOptions } from 'node:tls'
 import { isDeepStrictEqual } from 'node:util'
 import { MusterError } from '../errors.js'
 import type { ListenerTls, TlsFiles, TlsSettings } from '../net/certificates/tls-settings.js'
+import { readSignature } from '../fs/file-signature.js'
 import { ciphersForChecks, protocolOptions } from './protocol-options.js'
 import { filesBelow, readTlsFiles } from './read-files.js'
 import { systemCas } from '../net/certificates/system-cas.js'
@@ -109,7 +109,7 @@ function optionsOf(settings: CertificateSettings): HandshakeOptions {
 /** Returns a string that changes whenever one of the files does. */
 function filesFingerprint({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
   const caFiles = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
-  return [...caFiles, certFile, keyFile].map(fileFingerprint).join()
+  return [...caFiles, certFile, keyFile].map(readSignature).join()
 }
 
 const listed = (folder: string): readonly string[] => {
@@ -118,15 +118,5 @@ const listed = (folder: string): readonly string[] => {
   } catch {
     // Reading the files reports the error.
     return []
-  }
-}
-
-function fileFingerprint(file: string): string {
-  if (file === '') return ''
-  try {
-    const stat = statSync(file, { throwIfNoEntry: false })
-    return stat === undefined ? '' : `${stat.dev}:${stat.ino}:${stat.size}:${stat.mtimeMs}:${stat.ctimeMs}`
-  } catch {
-    return ''
   }
 }
