@@ -1,6 +1,5 @@
 import { text } from '../lib/data/field-values.js'
 import { fieldsOf } from '../lib/data/plain-data.js'
-import { RetainedContent } from './fallback/retained-content.js'
 import type { ConfigContent } from './read/content.js'
 import { listedEntries } from './read/listed-entries.js'
 import type { ObjectDefinition } from './types.js'
@@ -55,7 +54,6 @@ function keysIn(item: unknown): readonly FileSubject[] {
 
 /** Returns what a file's content describes, whether or not it is valid. */
 export function subjectsOf(content: ConfigContent): readonly FileSubject[] {
-  if (content instanceof RetainedContent) return [...subjectsOf(content.current), ...subjectsOf(content.before)]
   const { ok, written, diagnostics } = content
   const entries = listedEntries(written).flatMap(({ kind, item }): FileSubject | readonly FileSubject[] => {
     const { name, service, service_id: serviceId = '' } = fieldsOf(item)

@@ -34,6 +34,8 @@ export interface LoadedFile {
 
 interface ReportContext extends Pick<Environment, 'kindOf'> {
   readonly secrets: SecretValues
+  /** The HCL files whose persisted content still runs in part. */
+  readonly unsettled: ReadonlySet<string>
 }
 
 /** Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. */
@@ -41,7 +43,7 @@ export function reportFiles(
   choices: readonly VersionChoice[],
   limits: EntryLimits,
   others: readonly Diagnostic[],
-  { kindOf, secrets }: ReportContext,
+  context: ReportContext,
 ): { reports: readonly LoadedFile[]; diagnostics: readonly Diagnostic[] } {
   const byFile = grouped(others, diagnostic => diagnostic.at?.file)
   const reportedPaths = new Set<string | undefined>()
@@ -50,12 +52,13 @@ export function reportFiles(
     const { path } = choice.file
     const fileDiagnostics = byFile.get(path)
     if (fileDiagnostics !== undefined) reportedPaths.add(path)
-    const report = fileReport(choice, limits, fileDiagnostics ?? nothing, { kindOf, secrets })
+    const report = fileReport(choice, limits, fileDiagnostics ?? nothing, context)
     for (const diagnostic of report.diagnostics) inFiles.push(diagnostic)
-    return report
+    const stored = context.unsettled.has(path) ? choice.file.stored : undefined
+    return stored === undefined ? report : { ...report, subjects: [...report.subjects, ...subjectsOf(stored)] }
   })
   const rest = others.filter(diagnostic => !reportedPaths.has(diagnostic.at?.file))
-  return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), [], secrets), ...inFiles] }
+  return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), [], context.secrets), ...inFiles] }
 }
 
 const nothing: readonly Diagnostic[] = []

@@ -9,11 +9,11 @@ import { devSettings, type FlagSettings } from './read/flag-settings.js'
 import { resolve, type Environment, type ResolvedSettings } from './resolve/index.js'
 import type { Settings } from './settings.js'
 import type { Declared, Diagnostic } from './types.js'
-import { RetainedContent } from './fallback/retained-content.js'
 import {
   changedKeys,
   exposureOf,
   hasInvalidSettings,
+  lacksKeys,
   mayHideSettings,
   securityOf,
   settingsBlockedBy,
@@ -34,6 +34,8 @@ export interface LoadedSettings {
   readonly running: RunningSettings | undefined
   /** Whether the files hold settings that are not applied. */
   readonly isRejected: boolean
+  /** The blank file that holds the removal of a setting. */
+  readonly heldBy?: string | undefined
   /** Whether the newest files enable scripts. */
   readonly scriptsEnabled: boolean
   readonly diagnostics: readonly Diagnostic[]
@@ -71,8 +73,24 @@ export class SettingsLoader {
     this.#deps = deps
   }
 
-  /** Moves the choices of files with rejected settings to their fallbacks. `before` is undefined at a start. */
-  load(choices: readonly VersionChoice[], limits: EntryLimits, before: RunningSettings | undefined): LoadedSettings {
+  /** Returns a loader whose loads do not affect this one. */
+  fork(fragments: readonly TrackedFile[]): SettingsLoader {
+    const copy = new SettingsLoader({ ...this.#deps, fragments })
+    copy.#attempt = this.#attempt
+    return copy
+  }
+
+  /**
+   * Moves the choices of files with rejected settings to their fallbacks.
+   * @param before undefined at a start
+   * @param holder a blank file that counts as unreadable if a setting is gone
+   */
+  load(
+    choices: readonly VersionChoice[],
+    limits: EntryLimits,
+    before: RunningSettings | undefined,
+    holder: string | undefined,
+  ): LoadedSettings {
     const { flagSettings, fragments } = this.#deps
     const { resolved, merged } = this.#resolve(choices.map(({ file, content }) => content ?? file.candidate))
     const { settings, access, diagnostics } = resolved
@@ -82,7 +100,8 @@ export class SettingsLoader {
       flagSettings.diagnostics.some(({ severity }) => severity === 'error')
       || fragments.some(({ candidate }) => !candidate.ok)
     const isValid = settings !== undefined && !hasBadFlags && !choices.some(hasRejectedSettings)
-    const unknown = choices.find(mayHideSettings)
+    const heldBy = holder !== undefined && this.#dropsSettings(merged, before) ? holder : undefined
+    const unknown = choices.find(mayHideSettings)?.file.path ?? heldBy
     // An invalid file prevents a first start anyway, and the other files' settings help to report all errors.
     if (isValid && (unknown === undefined || (before === undefined && !this.#deps.isRestart))) {
       const same = before !== undefined && isDeepStrictEqual(before.settings, settings)
@@ -94,10 +113,10 @@ export class SettingsLoader {
       before === undefined && !hasBadFlags ? this.#restore(choices, diagnostics) : { running: before }
     if (!isValid) for (const choice of choices) if (hasNewSettings(choice)) fallBack(choice, limits)
     const blockedKeys = isValid && running !== undefined ? changedKeys(running.merged.value, merged.value) : []
-    const notice =
-      unknown !== undefined && blockedKeys.length > 0 ? [settingsBlockedBy(unknown.file.path, blockedKeys)] : []
+    const notice = unknown !== undefined && blockedKeys.length > 0 ? [settingsBlockedBy(unknown, blockedKeys)] : []
     return {
       running: before === undefined ? running : withRevocations(before, resolved),
+      heldBy,
       isRejected: !isValid || blockedKeys.length > 0,
       scriptsEnabled,
       diagnostics: [...diagnostics, ...errors, ...notice],
@@ -110,15 +129,23 @@ export class SettingsLoader {
     return { ...last, running: last.running && withRevocations(last.running, resolved), record: undefined }
   }
 
+  #dropsSettings({ value }: Merged, before: RunningSettings | undefined): boolean {
+    return lacksKeys(value, (before?.merged ?? this.#merge(this.#contentsOf(this.#deps.previous()))).value)
+  }
+
+  #contentsOf(record: PreviousSettings | undefined): readonly ConfigContent[] {
+    return record?.files.map(({ path, text, format }) => readContent(path, text, format, this.#deps.expansion)) ?? []
+  }
+
   /** Returns the settings of the previous process, unless they would undo a change that protects the agent. */
   #restore(
     choices: readonly VersionChoice[],
     diagnostics: readonly Diagnostic[],
   ): { readonly running?: RunningSettings | undefined; readonly errors?: readonly Diagnostic[] } {
-    const { fragments, environment, expansion, previous } = this.#deps
+    const { fragments, environment, previous } = this.#deps
     const record = previous()
     if (record === undefined) return {}
-    const contents = record.files.map(({ path, text, format }) => readContent(path, text, format, expansion))
+    const contents = this.#contentsOf(record)
     // A reference may no longer resolve.
     if (contents.some(content => !content.parsed || hasInvalidSettings(content))) return {}
     const merged = this.#merge([...contents, ...fragments.map(({ candidate }) => candidate)])
@@ -140,12 +167,10 @@ export class SettingsLoader {
     return { running: settings && { settings, merged, access } }
   }
 
-  #record(choices: readonly VersionChoice[], merged: Merged): PreviousSettings | undefined {
+  #record(choices: readonly VersionChoice[], merged: Merged): PreviousSettings {
     const files = choices.flatMap(({ file, content }) =>
       content?.settings === undefined || this.#deps.fragments.includes(file) ? [] : { file, content },
     )
-    // Two versions of a file that may be half written were never on disk together.
-    if (files.some(({ content }) => content instanceof RetainedContent)) return undefined
     return {
       files: files.map(({ file: { path, format }, content: { text } }) => ({ path, format, text })),
       exposure: exposureOf(merged.value),

@@ -1,86 +1,38 @@
 import fs from 'node:fs'
 import { errorCode } from '../lib/errors.js'
-import { flagIsSet, type ParsedFlags } from '../lib/process/flags.js'
+import { flagIsSet } from '../lib/process/flags.js'
 import { keysIn } from './own-keys.js'
 import { SecretValues } from '../lib/text/secret-values.js'
 import { aliasCycleWarnings } from './combine/alias-cycles.js'
 import type { ClaimKind, CombineRules } from './combine/combine.js'
-import type { EnvVariables, Expansion } from './read/expand.js'
+import type { Expansion } from './read/expand.js'
 import type { EntryLimits } from './complete/entries.js'
 import { lastGoodEntries, lastGoodIds, type DeclaredIds } from './fallback/last-good-entries.js'
-import { removalRecordKey } from './fallback/removal-record.js'
-import { RemovalTracker, type RemovalInput, type RemovalResult } from './fallback/removal-tracker.js'
+import { encodeRemovals, removalRecordKey, restoreRemovals, restoreUnfinished } from './fallback/removal-record.js'
+import { RemovalTracker, type RemovalState } from './fallback/removal-tracker.js'
+import { heldRemovalWarnings } from './fallback/removals.js'
+import { referenceDiagnostics, serviceOf } from './combine/service-references.js'
+import type { Diagnostic } from './types.js'
 import { formatOf } from './read/listing.js'
-import { FileSet, type WatchTargets } from './fallback/file-set.js'
+import { FileSet, type ReadFiles, type WatchTargets } from './fallback/file-set.js'
 import { flagSettings, type FlagSettings } from './read/flag-settings.js'
 import { withoutNamedFiles, type NamingContent } from './named-files.js'
 import { configFilesOf } from './private/config-files.js'
 import { reportFiles } from './load-report.js'
 import type { Merged } from './combine/merge.js'
 import type { Combination } from './combine/recombine.js'
-import type { InterfaceAddress } from './resolve/interface-address.js'
-import type { AgentHistory } from './resolve/mode.js'
 import { previousSettingsKey, readPreviousSettings } from './fallback/previous-settings.js'
 import { SettingsLoader, type LoadedSettings } from './settings-loader.js'
 import {
   conflictDiagnostics,
   initialChoices,
   resolveConflicts,
-  undeclaredServices,
+  unresolvedChecks,
   type VersionChoice,
 } from './fallback/choose-versions.js'
-import type { ConfigFormat } from './read/syntax/index.js'
-import { TrackedFile, type LoadTiming } from './fallback/tracked-file.js'
+import type { LastGoodStore, SourceInput } from './source-input.js'
+import { TrackedFile } from './fallback/tracked-file.js'
 import type { ConfigLoad } from './config-load.js'
-
-export interface LastGood {
-  readonly path: string
-  readonly text: string
-}
-
-/**
- * Persists each file's last valid content across restarts. `set` is called for each newly applied file, thousands of
- * times on first start, so implementations should batch writes. Passing undefined deletes the entry.
- */
-export interface LastGoodStore {
-  all(): readonly LastGood[]
-  set(path: string, text: string | undefined): void
-}
-
-export interface SourceInput {
-  /** Files and directories in order, from `configPaths(flags)`. */
-  readonly paths: readonly string[]
-  readonly format?: ConfigFormat
-  /** These are only some of the agent's files, so anything the others could supply is a warning instead of an error. */
-  readonly partial?: boolean
-  /** The variables for references such as `${NAME}`. If omitted, nothing is expanded. */
-  readonly expandFrom?: EnvVariables
-  readonly flags: ParsedFlags
-  readonly hostname: string
-  /**
-   * Returns this machine's addresses, e.g. `machineInterfaces`. If omitted, as for `validate`, interfaces are never
-   * queried.
-   */
-  readonly interfaces?: () => readonly InterfaceAddress[]
-  readonly lastGood: LastGoodStore
-  /** IDs of services that exist without a file, which checks in files may refer to. */
-  readonly knownServices?: () => Iterable<string>
-  /**
-   * Reads the agent's previous role from a data directory. Called once per directory, since the role does not change
-   * while an agent runs. Omitted if no role is known, as for `validate`.
-   */
-  readonly history?: (dataDir: string) => AgentHistory
-}
-
-interface Evaluation {
-  readonly load: ConfigLoad
-  readonly choices: readonly VersionChoice[]
-  readonly combined: Combination
-  readonly loadedSettings: LoadedSettings
-  readonly removals: RemovalResult
-  /** The deleted files that have not taken effect yet. */
-  readonly deleted: readonly TrackedFile[]
-}
 
 /** The last good contents that are no files. */
 const recordKeys: readonly string[] = [previousSettingsKey, removalRecordKey]
@@ -93,15 +45,21 @@ const anyLimits: EntryLimits = { checkOutputMaxSize: defaultOutputSize }
  */
 export class ConfigSource {
   readonly #input: SourceInput
-  readonly #settings: SettingsLoader
+  #settings: SettingsLoader
   readonly #flags: FlagSettings
-  readonly #files: FileSet
-  readonly #removals: RemovalTracker
+  #files: FileSet
+  #removals: RemovalTracker
   readonly #expansion: Expansion | undefined
-  readonly #fragments: readonly TrackedFile[]
-  readonly #restart: boolean
-  readonly #secrets = new SecretValues()
+  #fragments: readonly TrackedFile[]
+  #restart: boolean
+  #secrets = new SecretValues()
   #loadedSettings: LoadedSettings | undefined
+  #state: RemovalState | undefined
+  /** What the last load that read the disk has found out about files other than config files. */
+  #skipped: readonly Diagnostic[] = []
+  #kindOf = kindOf
+  /** Settings that are persisted once none of their files may be half written. */
+  #pendingRecord: LoadedSettings['record']
   #removalRecord: string | undefined
   #combined: Combination | undefined
   readonly #choices: VersionChoice[] = []
@@ -151,94 +109,122 @@ export class ConfigSource {
     return this.#files.watchTargets
   }
 
+  get readFiles(): ReadFiles {
+    return this.#files
+  }
+
   /**
    * Rereads the changed files, or only those in `changed` (paths as the watcher reports them), validates the whole
    * configuration and returns what should run. Never throws because of file contents.
    *
    * The caller is expected to apply the result: it is persisted as last good and becomes the fallback for files that
    * break later. With `changed` and `now` (monotonic ms), the files may still be changing, so a deleted file and the
-   * entries dropped from an HCL file take effect in a later load; see {@link ConfigLoad.waiting}.
+   * entries dropped from an HCL file take effect in a later load; see {@link ConfigLoad.waiting}. If `changed` is
+   * empty, no file is read, and the contents that were read before are evaluated again.
    */
   load(changed?: ReadonlySet<string>, now?: number): ConfigLoad {
-    const timing = changed === undefined || now === undefined ? 'at once' : now
-    const { load, choices, combined, loadedSettings, removals, deleted } = this.#evaluate(changed, timing, now ?? 0)
-    const { lastGood } = this.#input
-    this.#loadedSettings = loadedSettings
-    if (loadedSettings.record !== undefined) lastGood.set(previousSettingsKey, JSON.stringify(loadedSettings.record))
-    const removalRecord = this.#removals.commit(removals, timing)
-    if (removalRecord !== this.#removalRecord) lastGood.set(removalRecordKey, removalRecord)
-    this.#removalRecord = removalRecord
-    this.#combined = combined
-    this.#persist(choices, deleted)
-    return load
+    return this.#load(changed, now ?? 0, changed !== undefined && now !== undefined)
   }
 
-  /** Returns what `load` would, without persisting anything or changing the fallbacks. */
+  /** Returns what a requested reload would. It loads a copy of this source, so later loads are not affected. */
   preview(now = 0): ConfigLoad {
-    return this.#evaluate(undefined, 'preview', now).load
+    const stored = this.#state === undefined ? this.#input.lastGood.all() : []
+    const copy = new ConfigSource({ ...this.#input, lastGood: { all: () => stored, set: () => undefined } })
+    copy.#files = this.#files.fork()
+    copy.#removals = new RemovalTracker(copy.#files)
+    copy.#fragments = this.#fragments.map(file => file.fork())
+    copy.#settings = this.#settings.fork(copy.#fragments)
+    // The secrets are shared, so that the caller masks those of the previewed files too.
+    copy.#secrets = this.#secrets
+    copy.#restart = this.#restart
+    copy.#loadedSettings = this.#loadedSettings
+    copy.#combined = this.#combined
+    copy.#state = this.#state
+    return copy.load(undefined, now)
   }
 
-  #evaluate(changed: ReadonlySet<string> | undefined, timing: LoadTiming, now: number): Evaluation {
-    const skipped = this.#files.refresh(changed, timing)
-    const saved = timing === 'preview' ? [] : this.#files.drainChanged()
-    const { deleted, isDelayed } = this.#removals.recordChanges(saved, timing, now)
+  #load(changed: ReadonlySet<string> | undefined, now: number, mayDelay: boolean): ConfigLoad {
+    const skipped =
+      changed?.size === 0 && this.#state !== undefined ? undefined : this.#files.refresh(changed, mayDelay)
     const files = [...this.#files.files, ...this.#fragments]
     if (changed === undefined) for (const file of files) file.refreshReferences()
-    for (const file of files) file.chooseCandidate(timing, anyLimits)
+    const saved = this.#files.drainChanged()
+    const hasChanges = this.#removals.start(saved, now, mayDelay)
     for (const settings of [this.#flags.last, ...files.map(({ newest }) => newest.settings)])
       for (const key of keysIn(settings)) this.#secrets.addKey(key)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
     const choices = initialChoices(files, limits, this.#choices)
-    const loadedSettings = this.#loadSettings(choices, limits, deleted)
+    const stored = this.#state === undefined ? textsOf(this.#input.lastGood) : new Map<string, string>()
+    const loadedSettings = (this.#loadedSettings = this.#loadSettings(limits, stored))
     const { settings, merged, access = new Map<string, never>() } = loadedSettings.running ?? {}
-    const scriptsAllowed = settings?.enableLocalScriptChecks ?? loadedSettings.scriptsEnabled
-    const rules = { ...this.#rules(scriptsAllowed, files, () => this.#removals.delayedServices(timing, now)), settings }
-    const combined = resolveConflicts(choices, limits, rules, this.#combined)
-    const removals = this.#removals.evaluate({ combined, choices, timing, now, ...this.#lastGoodReads(limits, rules) })
-    const conflicts = conflictDiagnostics(choices, combined, limits, rules)
-    const pathErrors = this.#files.pathErrors
+    const { state, conflicts, waiting, undeclaredServices } = this.#loadEntries(files, limits, loadedSettings, stored)
+    if (skipped !== undefined) {
+      this.#skipped = withoutNamedFiles(skipped, () => allContents(this.#flags, choices))
+      this.#kindOf = memoize(kindOf)
+    }
+    const { pathErrors, pathWarnings } = this.#files
+    const unsettled = new Set([...waiting.keys()].filter(path => this.#removals.isSettling(path)))
     const { reports, diagnostics } = reportFiles(
       choices,
       limits,
-      [
-        ...this.#flags.diagnostics,
-        ...pathErrors,
-        ...this.#files.pathWarnings,
-        ...withoutNamedFiles(skipped, () => allContents(this.#flags, choices)),
-        ...loadedSettings.diagnostics,
-        ...conflicts,
-        ...removals.warnings,
-        ...aliasCycleWarnings(combined.declared),
-      ],
-      { kindOf, secrets: this.#secrets },
+      [this.#flags.diagnostics, pathErrors, pathWarnings, this.#skipped, loadedSettings.diagnostics, conflicts].flat(),
+      { kindOf: this.#kindOf, secrets: this.#secrets, unsettled },
     )
-    const mayStart =
-      settings !== undefined
-      && pathErrors.length === 0
-      && !conflicts.some(conflict => conflict.code === 'scripts-disabled')
-      && (this.#restart || reports.every(report => report.state !== 'refused'))
+    this.#persist(state, loadedSettings, unsettled)
     return {
-      choices,
-      combined,
-      loadedSettings,
-      removals,
-      deleted,
-      load: {
-        settings,
-        declared: { ...removals.declared, access, configFiles: configFilesOf(this.#input, choices) },
-        files: reports,
-        diagnostics,
-        expandsEnv: this.#input.expandFrom !== undefined,
-        secrets: this.#secrets,
-        settingsRejected: loadedSettings.isRejected,
-        mayStart,
-        isDelayed,
-        savedFiles: new Set(saved.flatMap(({ path, signature }) => (signature === undefined ? [] : path))),
-        undeclaredServices: undeclaredServices(choices, limits, combined),
-        waiting: waitingFiles(files, removals),
-        settingOrigin: originsOf(merged),
-      },
+      settings,
+      declared: { ...state.declared, access, configFiles: configFilesOf(this.#input, choices) },
+      files: reports,
+      diagnostics,
+      expandsEnv: this.#input.expandFrom !== undefined,
+      secrets: this.#secrets,
+      settingsRejected: loadedSettings.isRejected,
+      mayStart:
+        settings !== undefined
+        && pathErrors.length === 0
+        && !conflicts.some(conflict => conflict.code === 'scripts-disabled')
+        && (this.#restart || reports.every(report => report.state !== 'refused')),
+      isDelayed: mayDelay && !hasChanges,
+      savedFiles: new Set(saved.flatMap(({ path, hash }) => (hash === '' ? [] : path))),
+      undeclaredServices,
+      waiting: [...waiting].map(([path, at]) => ({ path, at })),
+      settingOrigin: originsOf(merged),
     }
+  }
+
+  /** Chooses the version of each file that runs, and adds the entries whose removal is delayed or held. */
+  #loadEntries(
+    files: readonly TrackedFile[],
+    limits: EntryLimits,
+    loadedSettings: LoadedSettings,
+    stored: ReadonlyMap<string, string>,
+  ) {
+    const choices = this.#choices
+    const rules = this.#rules(loadedSettings, files)
+    const before =
+      this.#state
+      ?? restoreRemovals(stored, this.#files, (path, text) => {
+        const file = new TrackedFile(path, formatOf(path, this.#input.format) ?? 'json', text, this.#expansion)
+        return recordKeys.includes(path) ? [] : lastGoodEntries(file, limits, rules)
+      })
+    let known: ReadonlySet<string> | undefined
+    const registered = (): ReadonlySet<string> => (known ??= new Set(this.#input.knownServices?.()))
+    const mayReferTo = (id: string, file: string): boolean =>
+      registered().has(id) || this.#removals.wasJustDeclared(before, id, file)
+    const resolution = resolveConflicts(choices, limits, { ...rules, mayReferTo }, this.#combined)
+    const { combined } = resolution
+    const { waiting, ...removals } = this.#removals.finish(before, combined, choices, stored)
+    const { services } = removals.declared
+    const { unresolved, reported } = unresolvedChecks(choices, limits, resolution, services)
+    this.#combined = combined
+    this.#state = { ...removals, settingsHeldBy: loadedSettings.heldBy }
+    const conflicts = [
+      ...conflictDiagnostics(choices, resolution, limits, rules),
+      ...(reported.length === 0 ? [] : referenceDiagnostics(reported, services, registered(), rules.partial === true)),
+      ...heldRemovalWarnings(removals.removals, removals.unfinished),
+      ...aliasCycleWarnings(combined.declared),
+    ]
+    return { state: this.#state, conflicts, waiting, undeclaredServices: new Set(unresolved.map(serviceOf)) }
   }
 
   /** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
@@ -249,29 +235,16 @@ export class ConfigSource {
     return typeof effective === 'number' && Number.isInteger(effective) && effective > 0 ? effective : defaultOutputSize
   }
 
-  #loadSettings(
-    choices: readonly VersionChoice[],
-    limits: EntryLimits,
-    deleted: readonly TrackedFile[],
-  ): LoadedSettings {
+  #loadSettings(limits: EntryLimits, stored: ReadonlyMap<string, string>): LoadedSettings {
     const before = this.#loadedSettings
-    const contents = deleted.flatMap(({ running }) => (running?.settings === undefined ? [] : running))
-    return before !== undefined && contents.length > 0
-      ? this.#settings.postpone(choices, contents, before)
-      : this.#settings.load(choices, limits, before?.running)
+    const holder = this.#removals.settingsHolder(this.#state ?? restoreUnfinished(stored), this.#choices)
+    const deleted = this.#removals.deleted.flatMap(({ running }) => (running?.settings === undefined ? [] : running))
+    return before !== undefined && deleted.length > 0
+      ? { ...this.#settings.postpone(this.#choices, deleted, before), heldBy: holder }
+      : this.#settings.load(this.#choices, limits, before?.running, holder)
   }
 
-  #lastGoodReads(limits: EntryLimits, rules: CombineRules): Pick<RemovalInput, 'stored' | 'read'> {
-    return {
-      stored: () => textsOf(this.#input.lastGood),
-      read: (path, text) => {
-        const file = new TrackedFile(path, formatOf(path, this.#input.format) ?? 'json', text, this.#expansion)
-        return recordKeys.includes(path) ? [] : lastGoodEntries(file, limits, rules)
-      },
-    }
-  }
-
-  #rules(scriptsAllowed: boolean, files: readonly TrackedFile[], delayed: () => readonly string[]): CombineRules {
+  #rules({ running, scriptsEnabled }: LoadedSettings, files: readonly TrackedFile[]): CombineRules {
     const before = this.#combined
     const storedIds = new Map<string, DeclaredIds>()
     const wasDeclaredIn = (path: string, kind: ClaimKind, id: string): boolean => {
@@ -284,11 +257,10 @@ export class ConfigSource {
       storedIds.set(path, ids)
       return ids[kind].has(id)
     }
-    let known: ReadonlySet<string> | undefined
     return {
-      scriptsAllowed,
+      settings: running?.settings,
+      scriptsAllowed: running?.settings.enableLocalScriptChecks ?? scriptsEnabled,
       partial: this.#input.partial === true,
-      externalServiceIds: () => (known ??= new Set([...(this.#input.knownServices?.() ?? []), ...delayed()])),
       owner: (kind, id, candidates) => {
         if (before !== undefined)
           return kind === 'check' ? before.checkFile(id) : before.declared[`${kind}s`].get(id)?.origin.file
@@ -299,10 +271,22 @@ export class ConfigSource {
   }
 
   /** Records the running contents and the fallbacks. */
-  #persist(choices: readonly VersionChoice[], deleted: readonly TrackedFile[]): void {
+  #persist(
+    state: RemovalState,
+    { record = this.#pendingRecord }: LoadedSettings,
+    unsettled: ReadonlySet<string>,
+  ): void {
+    const choices = this.#choices
+    const { deleted } = this.#removals
+    this.#pendingRecord = record?.files.some(({ path }) => unsettled.has(path)) === true ? record : undefined
+    if (record !== this.#pendingRecord) this.#input.lastGood.set(previousSettingsKey, JSON.stringify(record))
+    const removalRecord = encodeRemovals(state)
+    if (removalRecord !== this.#removalRecord) this.#input.lastGood.set(removalRecordKey, removalRecord)
+    this.#removalRecord = removalRecord
     for (const { file, content } of choices) {
       file.running = content
       if (content === undefined || this.#fragments.includes(file) || file.isStored(content.text)) continue
+      if (unsettled.has(file.path)) continue
       file.setStored(content.text)
       this.#input.lastGood.set(file.path, content.text)
     }
@@ -322,11 +306,6 @@ const allContents = ({ first, last }: FlagSettings, choices: readonly VersionCho
   { file: '', written: last },
   ...choices.map(({ file }) => file.newest),
   ...choices.filter(({ file, content }) => content !== file.newest).flatMap(({ content }) => content ?? []),
-]
-
-const waitingFiles = (files: readonly TrackedFile[], { waiting }: RemovalResult): ConfigLoad['waiting'] => [
-  ...files.flatMap(({ path, settledAt }) => (settledAt === undefined ? [] : { path, at: settledAt })),
-  ...[...waiting].map(([path, at]) => ({ path, at })),
 ]
 
 const textsOf = (store: LastGoodStore): ReadonlyMap<string, string> =>

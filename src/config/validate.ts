@@ -9,10 +9,12 @@ import { contributionOf } from './combine/contribution.js'
 import { entriesOf } from './complete/entries.js'
 import { keyFileFindings, keySourcePaths } from './key-file-findings.js'
 import { merge } from './combine/merge.js'
+import { openReferences, referenceDiagnostics } from './combine/service-references.js'
 import { resolve } from './resolve/index.js'
 import type { Settings } from './settings.js'
 import type { ConfigLoad } from './config-load.js'
-import { ConfigSource, type SourceInput } from './source.js'
+import type { SourceInput } from './source-input.js'
+import { ConfigSource } from './source.js'
 import type { ConfigFormat } from './read/syntax/index.js'
 import { tlsFileFindings } from './tls-file-findings.js'
 import type { DeclaredTemplate, Diagnostic } from './types.js'
@@ -100,11 +102,11 @@ export function validateText(
     kindOf: () => 'nothing',
   })
   const scriptsAllowed = merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
-  const { problems, declared } = combine([contributionOf(name, content, entries)], {
+  const contribution = contributionOf(name, content, entries)
+  const { problems, declared } = combine([contribution], {
     scriptsAllowed: settings?.enableLocalScriptChecks ?? scriptsAllowed,
     settings,
     partial: true,
-    externalServiceIds: () => new Set(),
     owner: () => undefined,
   })
   const all = [
@@ -113,6 +115,7 @@ export function validateText(
     ...diagnostics,
     ...(settings === undefined ? [] : tlsFileFindings(settings, key => merged.origin(key), content.diagnostics)),
     ...problems.map(problem => problem.diagnostic),
+    ...referenceDiagnostics(openReferences(contribution, declared.services), declared.services, new Set(), true),
     ...aliasCycleWarnings(declared),
   ]
   const inServices = entries.services.map(({ declared }) => declared.definition.checks.length)

@@ -1,7 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import t from 'tap'
-import { combine } from '../../src/config/combine/combine.js'
+import { referenceDiagnostics } from '../../src/config/combine/service-references.js'
 import { readContent } from '../../src/config/read/content.js'
 import { contributionOf } from '../../src/config/combine/contribution.js'
 import { entriesOf } from '../../src/config/complete/entries.js'
@@ -103,12 +103,7 @@ t.test('suggestions for unknown services use a bounded number of name comparison
   )
   const contribution = contributionOf('web', content, entriesOf(content, { checkOutputMaxSize: 4096 }))
   compared = 0
-  const { problems } = combine([contribution], {
-    scriptsAllowed: true,
-    externalServiceIds: () => known,
-    owner: () => undefined,
-  })
-  t.equal(problems.length, shown + 1)
+  t.equal(referenceDiagnostics(contribution.checks, new Map(), known, false).length, shown + 1)
   t.ok(compared > 0 && compared <= 20_000, `${compared} comparisons`)
   t.end()
 })

@@ -184,11 +184,11 @@ t.test('checks, watches and settings dropped from an HCL file are removed once i
     declared.watches.length,
     settings?.nodeMeta,
   ]
-  t.strictSame(counts(at(0, 'node_meta { row = "2" }')), [1, 1, { row: '2', rack: 'r1' }])
+  t.strictSame(counts(at(0, 'node_meta { row = "2" }')), [1, 1, { row: '1', rack: 'r1' }])
   t.match(remembered.get(pathOf('a.hcl')), /rack/, 'the new content is not the last good version yet')
-  t.strictSame(counts(at(1, 'node_meta { row = ')), [1, 1, { row: '2', rack: 'r1' }])
-  t.strictSame(counts(at(2500)), [1, 1, { row: '2', rack: 'r1' }])
-  t.strictSame(counts(at(3000, 'node_meta { row = "3" }')), [1, 1, { row: '3', rack: 'r1' }])
+  t.strictSame(counts(at(1, 'node_meta { row = ')), [1, 1, { row: '1', rack: 'r1' }])
+  t.strictSame(counts(at(2500)), [1, 1, { row: '1', rack: 'r1' }])
+  t.strictSame(counts(at(3000, 'node_meta { row = "3" }')), [1, 1, { row: '1', rack: 'r1' }])
   t.strictSame(counts(at(5000)), [0, 0, { row: '3' }])
   t.equal(remembered.get(pathOf('a.hcl')), 'node_meta { row = "3" }')
   t.end()

@@ -11,7 +11,6 @@ import fc from '../support/fast-check.js'
 
 const rules: CombineRules = {
   scriptsAllowed: true,
-  externalServiceIds: () => new Set(['elsewhere']),
   owner: () => undefined,
 }
 

@@ -24,7 +24,11 @@ t.test('the first load applies all config files and warns about skipped and empt
   t.ok(load.mayStart)
   t.notOk(load.settingsRejected)
   t.equal(load.settings?.nodeName, 'host-1')
-  t.strictSame([...conf.remembered.keys()].sort(), ['-settings', ...['a.hcl', 'b.json', 'empty.json'].map(conf.path)])
+  t.strictSame([...conf.remembered.keys()].sort(), [
+    '-removals',
+    '-settings',
+    ...['a.hcl', 'b.json', 'empty.json'].map(conf.path),
+  ])
   t.strictSame(
     findings(conf.source.load()),
     ['notes.txt:1:1 warning skipped-file', 'empty.json:1:1 warning empty-file'],
@@ -199,7 +203,7 @@ t.test("a config file's check stays declared, with an error, while its service i
   const back = conf.change({ 'a.json': web(1) })
   t.strictSame([findings(back), [...back.savedFiles], back.undeclaredServices.size], [[], [conf.path('a.json')], 0])
   const registered = openConf(t, { 'b.json': bound }, [], { knownServices: () => ['web'] })
-  t.strictSame(findings(registered.source.load()), [], 'a service registered over the API counts too')
+  t.strictSame(findings(registered.source.load()), ['b.json:1:46 warning undeclared-service'])
   t.end()
 })
 

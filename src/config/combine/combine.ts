@@ -1,5 +1,3 @@
-import { didYouMean } from '../../lib/text/hint.js'
-import { nearest } from '../../lib/text/nearest.js'
 import { omittedSummary, maxShown } from '../read/diagnostic-limit.js'
 import type { Claim, Contribution } from './contribution.js'
 import { quote } from '../read/key-diagnostic.js'
@@ -29,8 +27,6 @@ export interface CombineRules {
    * resolve them.
    */
   readonly partial?: boolean
-  /** IDs of services that exist without being declared in a file. */
-  readonly externalServiceIds: () => ReadonlySet<string>
   /** Returns which of two files declared an ID first, if known. */
   readonly owner: (kind: ClaimKind, id: string, files: readonly [string, string]) => string | undefined
 }
@@ -38,7 +34,7 @@ export interface CombineRules {
 /** A problem that appears only when a file is combined with the others. */
 export interface CombineProblem {
   readonly contribution: Contribution
-  readonly kind: 'duplicate' | 'unknown-service' | 'scripts' | 'settings'
+  readonly kind: 'duplicate' | 'scripts' | 'settings'
   readonly diagnostic: Diagnostic
 }
 
@@ -51,8 +47,8 @@ export interface Combined {
 }
 
 /**
- * Combines the declarations of all files. For a duplicate ID only the owner's entry is used, and checks of unknown
- * services and disallowed scripts are reported but left for the caller to handle.
+ * Combines the declarations of all files. For a duplicate ID only the owner's entry is used. Disallowed scripts
+ * are reported but left for the caller to handle.
  */
 export function combine(contributions: readonly Contribution[], rules: CombineRules): Combined {
   const combiner = new Combiner(rules)
@@ -70,9 +66,6 @@ function fileOf(claims: ReadonlyMap<string, Claim>): Combined['checkFile'] {
   return id => files.get(id)
 }
 
-/** Total limit on name comparisons for suggestions. Comparing thousands with thousands would take minutes. */
-const maxComparisons = 20_000
-
 /** The problems of one kind in one file. Those beyond the display limit are only counted. */
 interface ProblemsOfKind {
   readonly contribution: Contribution
@@ -83,7 +76,6 @@ interface ProblemsOfKind {
 
 class Combiner {
   readonly #problems = new Map<Contribution, ProblemsOfKind[]>()
-  #compared = 0
   readonly services = new Map<string, DeclaredService>()
   readonly checks = new Map<string, DeclaredCheck>()
   readonly watches: DeclaredWatch[] = []
@@ -129,12 +121,6 @@ class Combiner {
 
   addChecks(contribution: Contribution): void {
     for (const { declared, claim } of contribution.checks) {
-      const { serviceId } = declared.definition
-      if (serviceId !== '' && !this.services.has(serviceId) && !this.#rules.externalServiceIds().has(serviceId)) {
-        this.#report(claim, 'unknown-service', () =>
-          this.#downgradeIfPartial(unknownService(claim, serviceId, this.#suggestible())),
-        )
-      }
       if (this.#claim('check', this.checkClaims, claim)) this.checks.set(claim.id, declared)
       if (claim.script) this.#checkScriptAllowed(claim)
     }
@@ -165,22 +151,11 @@ class Combiner {
     else ofKind.omitted++
   }
 
-  /** Returns all service IDs, or undefined once the comparison limit is reached. */
-  #suggestible(): readonly string[] | undefined {
-    this.#compared += this.services.size + this.#rules.externalServiceIds().size
-    return this.#compared <= maxComparisons ? [...this.services.keys(), ...this.#rules.externalServiceIds()] : undefined
-  }
-
   /** Returns false if the ID belongs to an earlier entry. */
   #claim(kind: ClaimKind, claims: Map<string, Claim>, claim: Claim): boolean {
     const { id } = claim
     const before = claims.get(id)
     if (before === undefined) {
-      claims.set(id, claim)
-      return true
-    }
-    if (claim.isRetained === true) return false
-    if (before.isRetained === true) {
       claims.set(id, claim)
       return true
     }
@@ -245,26 +220,5 @@ function duplicateTexts(kind: ClaimKind, id: string): readonly [what: string, hi
       return [`template destination ${quote(id)}`, 'give one of them another "destination"']
     case 'object':
       return [id.replace(/\/(.*)/s, (_all, name: string) => ` ${quote(name)}`), 'keep one of them']
-  }
-}
-
-function knownServices(id: string, known: readonly string[]): string {
-  const near = nearest(id, known)
-  if (near !== undefined) return didYouMean(near)
-  const some = known.slice(0, 10).map(quote).join(', ')
-  return known.length === 0
-    ? 'no service is declared'
-    : `the services are ${some}${known.length > 10 ? ` and ${known.length - 10} more` : ''}`
-}
-
-function unknownService({ contribution, path }: Claim, id: string, known: readonly string[] | undefined): Diagnostic {
-  const at = [...path, 'service_id']
-  return {
-    severity: 'error',
-    code: 'unknown-service',
-    at: contribution.content.locate(at),
-    key: contribution.content.name(at),
-    message: `ServiceID ${quote(id)} does not exist`,
-    hint: known === undefined ? 'name a service that is declared' : knownServices(id, known),
   }
 }

@@ -15,8 +15,6 @@ export interface Claim {
   readonly serviceId: string
   /** Whether the check runs a local executable. */
   readonly script: boolean
-  /** The file has dropped this ID and it is only retained briefly, so any other claim wins immediately. */
-  readonly isRetained?: boolean
 }
 
 /** The declarations of one version of a file. Cached until the file changes. */

@@ -1,6 +1,6 @@
 import type { Combined, CombineRules } from './combine.js'
 import type { Contribution } from './contribution.js'
-import type { DeclaredEntries, DeclaredService } from '../types.js'
+import type { DeclaredService } from '../types.js'
 
 /** Maximum replacements over one base map before it is flattened. Few enough to copy on each change. */
 const maxReplaced = 100
@@ -88,7 +88,6 @@ export function recombine(
     || (before.settings !== settings && before.declared.objects.size > 0)
   )
     return undefined
-  if (usesExternalService(before.declared)) return undefined
   const changed: Contribution[] = []
   for (let i = 0; i < contributions.length; i++) {
     const current = contributions[i]
@@ -115,15 +114,6 @@ export function recombine(
   }
 }
 
-/** Whether any check belongs to a service that no file declares. Such a service may have been removed since. */
-function usesExternalService({ services, checks }: DeclaredEntries): boolean {
-  for (const {
-    definition: { serviceId },
-  } of checks.values())
-    if (serviceId !== '' && !services.has(serviceId)) return true
-  return false
-}
-
 /**
  * Whether two versions of a file claim the same IDs in the same order, and neither has watches, templates, objects,
  * top-level checks or scripts, which need further validation.
@@ -135,9 +125,7 @@ function claimsSameIds(a: Contribution, b: Contribution): boolean {
   return a.services.every((service, i) => {
     const other = b.services[i]
     return (
-      service.claim.isRetained !== true
-      && other?.claim.isRetained !== true
-      && service.claim.id === other?.claim.id
+      service.claim.id === other?.claim.id
       && service.checks.length === other.checks.length
       && service.checks.every(
         (check, k) => check.id === other.checks[k]?.id && !check.script && other.checks[k]?.script === false,

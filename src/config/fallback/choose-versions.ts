@@ -1,9 +1,10 @@
-import { combine, type CombineProblem, type CombineRules } from '../combine/combine.js'
+import { combine, type Combined, type CombineProblem, type CombineRules } from '../combine/combine.js'
 import type { ConfigContent } from '../read/content.js'
 import type { Contribution } from '../combine/contribution.js'
 import type { EntryLimits } from '../complete/entries.js'
 import { recombine, type Combination } from '../combine/recombine.js'
-import type { DeclaredCheck, Diagnostic } from '../types.js'
+import { openReferences, serviceOf, type Reference } from '../combine/service-references.js'
+import type { Diagnostic } from '../types.js'
 import type { TrackedFile } from './tracked-file.js'
 
 /** The version of a file that is used; undefined if it was never valid. */
@@ -43,9 +44,22 @@ function usableFallback(file: TrackedFile, limits: EntryLimits): ConfigContent |
   return fallback !== undefined && file.usable(fallback, limits) ? fallback : undefined
 }
 
+export interface ChoiceRules extends CombineRules {
+  /** Whether a new version of `file` may have a check for a service that no chosen version declares. */
+  readonly mayReferTo: (serviceId: string, file: string) => boolean
+}
+
+interface Resolution {
+  readonly combined: Combination
+  /** The conflicts and the checks because of which a version was rejected. */
+  readonly rejections: readonly CombineProblem[]
+  readonly rejectedChecks: readonly Reference[]
+}
+
 /**
  * Finds a set of file versions that do not conflict. A conflicting file falls back to its previous content and is then
- * dropped, until no conflict remains. Choices only move down, so this terminates.
+ * dropped, until no conflict remains. A file gets a second chance if another file's fallback has the service that it
+ * lacked. Otherwise choices only move down, so this terminates.
  *
  * Running configuration is preferred: for a duplicate ID the file that had it first wins, and a running file is not
  * dropped because scripts were disabled or a service disappeared. `before` is the result of the previous load.
@@ -53,21 +67,54 @@ function usableFallback(file: TrackedFile, limits: EntryLimits): ConfigContent |
 export function resolveConflicts(
   choices: readonly VersionChoice[],
   limits: EntryLimits,
-  rules: CombineRules,
+  rules: ChoiceRules,
   before?: Combination,
-): Combination & { readonly demoted: boolean } {
+): Resolution {
   const { scriptsAllowed, settings } = rules
-  for (let demoted = false; ; demoted = true) {
+  const rejections: CombineProblem[] = []
+  const lacking = new Map<VersionChoice, readonly Reference[]>()
+  const retried = new Set<VersionChoice>()
+  for (;;) {
     const contributions: Contribution[] = []
     for (const { file, content } of choices)
       if (content !== undefined) contributions.push(file.contribution(content, limits))
     const combined = recombine(before, contributions, rules) ?? combine(contributions, rules)
-    if (combined.problems.length === 0) return { ...combined, contributions, scriptsAllowed, settings, demoted }
-    const byFile = new Map(choices.map(choice => [choice.file.path, choice]))
-    const toDemote = new Set(combined.problems.flatMap(problem => choiceToDemote(problem, byFile) ?? []))
-    if (toDemote.size === 0) return { ...combined, contributions, scriptsAllowed, settings, demoted }
+    const { problems, declared } = combined
+    const byFile = new Map(problems.length === 0 ? [] : choices.map(choice => [choice.file.path, choice]))
+    const toDemote = new Set(problems.flatMap(problem => choiceToDemote(problem, byFile) ?? []))
+    for (const problem of problems) if (choiceToDemote(problem, byFile) !== undefined) rejections.push(problem)
+    for (const choice of toDemote.size > 0 || rules.partial === true ? [] : choices) {
+      const { file, content } = choice
+      if (content === undefined || content === file.running || file.isStored(content.text)) continue
+      const checks = openReferences(file.contribution(content, limits), declared.services).filter(
+        check => !rules.mayReferTo(serviceOf(check), file.path),
+      )
+      if (checks.length === 0) continue
+      lacking.set(choice, checks)
+      toDemote.add(choice)
+    }
     for (const choice of toDemote) fallBack(choice, limits)
+    if (toDemote.size > 0) continue
+    const toRetry = [...lacking].filter(
+      ([choice, checks]) => !retried.has(choice) && checks.every(check => isDeclaredElsewhere(check, combined)),
+    )
+    if (toRetry.length === 0)
+      return {
+        combined: { ...combined, contributions, scriptsAllowed, settings },
+        rejections,
+        rejectedChecks: [...lacking.values()].flat(),
+      }
+    for (const [choice] of toRetry) {
+      choice.content = choice.file.candidate
+      lacking.delete(choice)
+      retried.add(choice)
+    }
   }
+}
+
+function isDeclaredElsewhere(check: Reference, { declared }: Combined): boolean {
+  const service = declared.services.get(serviceOf(check))
+  return service !== undefined && service.origin.file !== check.declared.origin.file
 }
 
 function choiceToDemote(
@@ -87,28 +134,51 @@ function choiceToDemote(
 /** Includes all conflicts between the newest contents, valid or not, so that one pass reports them all. */
 export function conflictDiagnostics(
   choices: readonly VersionChoice[],
-  { problems, demoted }: ReturnType<typeof resolveConflicts>,
+  { combined: { problems }, rejections }: Resolution,
   limits: EntryLimits,
   rules: CombineRules,
 ): readonly Diagnostic[] {
-  if (!demoted && problems.length === 0 && choices.every(({ file, content }) => content === file.candidate)) return []
+  if (problems.length === 0 && choices.every(({ file, content }) => content === file.candidate)) return []
   const newest = choices.map(({ file }) => file.contribution(file.candidate, limits))
-  return [...problems, ...combine(newest, rules).problems].map(({ diagnostic }) => diagnostic)
+  const found = [...problems, ...combine(newest, rules).problems]
+  const explained = new Set(found.map(({ contribution }) => contribution.file))
+  const outdated = new Set(
+    choices.flatMap(({ file, content }) =>
+      content !== undefined && content !== file.newest && (file.newest.blank || !file.newest.parsed) ? file.path : [],
+    ),
+  )
+  return [...found, ...rejections.filter(({ contribution }) => !explained.has(contribution.file))].map(
+    ({ diagnostic }) => {
+      const other = diagnostic.other?.file ?? ''
+      return outdated.has(other)
+        ? { ...diagnostic, hint: `the previous content of ${other} still runs; fix or remove that file` }
+        : diagnostic
+    },
+  )
 }
 
-/** Returns the services that the checks in the chosen or newest contents refer to, and no chosen content declares. */
-export function undeclaredServices(
+/**
+ * Returns the checks whose service no chosen content declares, and those of them that need a diagnostic.
+ * @param running also has the services whose removal is delayed or held
+ */
+export function unresolvedChecks(
   choices: readonly VersionChoice[],
   limits: EntryLimits,
-  { declared }: Combination,
-): Set<string> {
-  const ids = new Set<string>()
-  const add = ({ definition: { serviceId } }: DeclaredCheck): void => {
-    if (serviceId !== '' && !declared.services.has(serviceId)) ids.add(serviceId)
+  { combined: { declared, contributions }, rejectedChecks }: Resolution,
+  running: Combined['declared']['services'],
+): Readonly<Record<'unresolved' | 'reported', readonly Reference[]>> {
+  const open = (one: Contribution): readonly Reference[] => openReferences(one, declared.services)
+  const isMissing = (check: Reference): boolean => !running.has(serviceOf(check))
+  const rejected = choices
+    .filter(({ file, content }) => content !== file.candidate)
+    .map(({ file }) => file.contribution(file.candidate, limits))
+  const inChosen = declared.checks.size === 0 ? [] : contributions.flatMap(open)
+  const inRejected = rejected.flatMap(open)
+  // If the service is in a rejected file too, the error of that file is enough.
+  const explained = new Set(rejected.flatMap(({ services }) => services.map(({ claim }) => claim.id)))
+  const blocked = [...new Set([...rejectedChecks, ...inRejected.filter(isMissing)])]
+  return {
+    unresolved: [...inChosen, ...inRejected, ...rejectedChecks],
+    reported: [...inChosen.filter(isMissing), ...blocked.filter(check => !explained.has(serviceOf(check)))],
   }
-  declared.checks.forEach(add)
-  for (const { file, content } of choices)
-    if (content !== file.candidate)
-      for (const check of file.contribution(file.candidate, limits).checks) add(check.declared)
-  return ids
 }

@@ -1,4 +1,5 @@
-import type { DeclaredEntries, DeclaredWatch, Origin } from '../types.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Origin } from '../types.js'
 
 const lists = ['services', 'checks', 'templates', 'objects'] as const
 
@@ -19,28 +20,51 @@ export const noEntries: DeclaredEntries = {
 
 export const entryKey = ({ list, id }: Pick<Entry, 'list' | 'id'>): string => `${list}/${id}`
 
-const watchId = ({ written }: DeclaredWatch): string => JSON.stringify(written)
+/** The service of a check; '' for a node check and for other entries. */
+export const serviceIdOf = ({ list, declared }: Entry): string =>
+  list === 'checks' ? (declared as DeclaredCheck).definition.serviceId : ''
 
-/**
- * Whether `all` has a version of an entry. Watches have no ID, so any watch of the same type in the same file counts as
- * a version.
- */
-export function declares(all: DeclaredEntries, { list, id, declared }: Entry): boolean {
-  if (list !== 'watches') return all[list].has(id)
-  const { written, origin } = declared as DeclaredWatch
-  return all.watches.some(
-    watch => watchId(watch) === id || (watch.origin.file === origin.file && watch.written.type === written.type),
+/** Returns the checks inside a service as entries of their own. */
+export const checksIn = ({ definition, origin }: DeclaredService): readonly (Entry & { declared: DeclaredCheck })[] =>
+  definition.checks.map(check => ({ list: 'checks', id: check.id, declared: { definition: check, origin } }))
+
+/** Returns the checks that a service has lost. A check that is only edited or renumbered is not lost. */
+function lostChecks(before: DeclaredService, { definition: { checks } }: DeclaredService): readonly Entry[] {
+  if (checks.length >= before.definition.checks.length) return []
+  return checksIn(before).filter(
+    ({ id, declared }) => !checks.some(check => sameData({ ...check, id }, declared.definition)),
   )
 }
 
-/** Returns the entries that only `before` has. */
+const watchId = ({ written }: DeclaredWatch): string => JSON.stringify(written)
+
+/**
+ * Whether `all` has a version of an entry. Watches have no ID, so a watch of the same type in the same file counts as
+ * a version, unless it already ran `before`.
+ */
+export function declares(all: DeclaredEntries, { list, id, declared }: Entry, before: DeclaredEntries): boolean {
+  if (list !== 'watches') return all[list].has(id)
+  const { written, origin } = declared as DeclaredWatch
+  return all.watches.some(
+    watch =>
+      watchId(watch) === id
+      || (watch.origin.file === origin.file
+        && watch.written.type === written.type
+        && !before.watches.some(old => watchId(old) === watchId(watch))),
+  )
+}
+
+/** Returns the entries that only `before` has, including the checks inside a service that both have. */
 export function removedEntries(before: DeclaredEntries, after: DeclaredEntries): readonly Entry[] {
   const removed: Entry[] = []
   for (const list of lists) {
     if (before[list] === after[list]) continue
     // `forEach` is the only iteration that does not allocate a pair for each entry.
     before[list].forEach((declared, id) => {
-      if (!after[list].has(id)) removed.push({ list, id, declared })
+      const next = after[list].get(id)
+      if (next === undefined) removed.push({ list, id, declared })
+      else if (next !== declared && list === 'services')
+        removed.push(...lostChecks(declared as DeclaredService, next as DeclaredService))
     })
   }
   if (before.watches === after.watches) return removed

@@ -1,8 +1,21 @@
+import fs from 'node:fs'
 import path from 'node:path'
-import { emptyFolderAt, listPath, replacedAt, skippedAt, withName, type PathListing } from '../read/listing.js'
+import { tryStat } from '../../lib/fs/file-signature.js'
+import {
+  emptyFolderAt,
+  formatOf,
+  identityOf,
+  isNotTemporaryFile,
+  listPath,
+  mayWarnAbout,
+  replacedAt,
+  skippedAt,
+  withName,
+  type PathListing,
+} from '../read/listing.js'
 import type { Expansion } from '../read/expand.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
-import { TrackedFile, type LoadTiming } from './tracked-file.js'
+import { entrySignature, TrackedFile } from './tracked-file.js'
 import type { Diagnostic } from '../types.js'
 
 export interface WatchTargets {
@@ -12,6 +25,16 @@ export interface WatchTargets {
   readonly files: readonly string[]
 }
 
+/** Compares the disk with what the loader has read. A load of the reported paths ends the difference. */
+export interface ReadFiles {
+  /** By path. A load may replace the map. */
+  readonly tracked: ReadonlyMap<string, { readonly isLink: boolean }>
+  /** Whether a file was written, added or removed since it was read. */
+  differs(file: string): boolean
+  /** Lists the directories. Returns the untracked paths that differ, and the directories that went or came back. */
+  listDifferences(): readonly string[]
+}
+
 interface Root {
   readonly rawPath: string
   readonly resolved: string
@@ -19,12 +42,12 @@ interface Root {
 }
 
 /** Tracks the config files under the paths given on the command line, with as few reads as possible. */
-export class FileSet {
-  readonly #roots: readonly Root[]
+export class FileSet implements ReadFiles {
+  #roots: readonly Root[]
   readonly #format: ConfigFormat | undefined
   readonly #stored: Map<string, string>
   readonly #expansion: Expansion | undefined
-  #skipped: ReadonlyMap<string, Diagnostic> = new Map()
+  #skipped: ReadonlyMap<string, Diagnostic | undefined> = new Map()
   #tracked = new Map<string, TrackedFile>()
   readonly #deleted = new Map<string, TrackedFile>()
   readonly #changed = new Set<TrackedFile>()
@@ -47,6 +70,59 @@ export class FileSet {
     }))
     this.#format = format
     this.#stored = new Map(stored)
+  }
+
+  /** Returns a copy that can be refreshed without affecting these files. */
+  fork(): FileSet {
+    const copy = new FileSet([], this.#format, this.#stored, this.#expansion)
+    copy.#roots = this.#roots.map(root => ({ ...root }))
+    for (const file of [...this.#files, ...this.#deleted.values()]) copy.#deleted.set(file.path, file.fork())
+    copy.#track()
+    return copy
+  }
+
+  get tracked(): ReadFiles['tracked'] {
+    return this.#tracked
+  }
+
+  differs(file: string): boolean {
+    const known = this.#tracked.get(file)
+    const { root, rawPath = file } = known
+      ? { root: this.#rootOf.get(file) }
+      : (this.#toRawPath(path.resolve(file)) ?? {})
+    if (root === undefined) return false
+    if (rawPath !== file) return this.differs(rawPath)
+    const signature = entrySignature(file)
+    const { folder, error } = root.listing
+    if (folder && error !== undefined) return signature !== undefined && this.#errorDiffers(root)
+    if (known !== undefined) return signature !== known.signature
+    const name = path.basename(file)
+    if (!folder || !mayWarnAbout(name)) return false
+    if (!this.#skipped.has(file)) return signature !== undefined
+    // A directory, or a link to one, may have become a config file.
+    return signature === undefined || (this.#isConfigName(name) && tryStat(file)?.isFile() !== false)
+  }
+
+  listDifferences(): readonly string[] {
+    return this.#roots.flatMap(root => {
+      const { rawPath, listing } = root
+      const names = listing.folder && listing.error === undefined ? namesIn(rawPath) : undefined
+      if (names === undefined) return this.#errorDiffers(root) ? rawPath : []
+      // Join the directory only once, since there may be thousands of names.
+      const prefix = path.join(rawPath, ' ').slice(0, -1)
+      const others = new Set(names.filter(name => !this.#tracked.has(prefix + name) && mayWarnAbout(name)))
+      const gone = listing.skipped.filter(name => !others.has(name))
+      const added = [...others].filter(name => this.#isConfigName(name) || !this.#skipped.has(prefix + name))
+      return [...gone, ...added].map(name => prefix + name).filter(file => this.differs(file))
+    })
+  }
+
+  #isConfigName(name: string): boolean {
+    return isNotTemporaryFile(name) && formatOf(name, this.#format) !== undefined
+  }
+
+  #errorDiffers(root: Root): boolean {
+    return this.#listingError(root, listPath(root.rawPath, this.#format), true)?.code !== root.listing.error?.code
   }
 
   /** All files in merge order; later ones take precedence. */
@@ -100,13 +176,12 @@ export class FileSet {
   /**
    * Rereads the files whose metadata changed, or only those in `changed` if nothing else can be affected. If a
    * directory is missing, its previous files are retained. They are also retained if it was replaced by an empty
-   * directory, unless `timing` is `at once`. Returns warnings for skipped file names.
+   * directory, provided that the load `mayDelay`. Returns warnings for skipped file names.
    */
-  refresh(changed: ReadonlySet<string> | undefined, timing: LoadTiming): readonly Diagnostic[] {
-    if (changed?.size === 0 && this.#listed) return [...this.#skipped.values()]
+  refresh(changed: ReadonlySet<string> | undefined, mayDelay: boolean): readonly Diagnostic[] {
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))
     const isIncremental = changed !== undefined && this.#listIncrementally(resolved)
-    if (!isIncremental) this.#list(timing)
+    if (!isIncremental) this.#list(mayDelay)
     const forced = new Set(resolved.flatMap(file => this.#toRawPath(file)?.rawPath ?? []))
     const removed = new Set<string>()
     for (const file of isIncremental ? [...forced].flatMap(rawPath => this.#tracked.get(rawPath) ?? []) : this.#files) {
@@ -122,22 +197,30 @@ export class FileSet {
     }
     for (const root of new Set([...removed].flatMap(file => this.#rootOf.get(file) ?? []))) {
       // Also keep the files if the whole directory has disappeared.
-      const error = this.#listingError(root, listPath(root.rawPath, this.#format), timing)
+      const error = this.#listingError(root, listPath(root.rawPath, this.#format), mayDelay)
       if (error === undefined) continue
       root.listing = { ...root.listing, error }
       for (const { path: file } of root.listing.files) removed.delete(file)
     }
     if (removed.size > 0) {
-      for (const root of this.#roots)
-        root.listing = { ...root.listing, files: root.listing.files.filter(file => !removed.has(file.path)) }
+      for (const root of this.#roots) {
+        const { files, skipped } = root.listing
+        // What still exists is no regular file, such as a link to a directory.
+        const others = files.filter(file => removed.has(file.path) && entrySignature(file.path) !== undefined)
+        root.listing = {
+          ...root.listing,
+          files: files.filter(file => !removed.has(file.path)),
+          skipped: [...skipped, ...others.map(file => path.basename(file.path))],
+        }
+      }
       this.#track()
     }
-    return this.#skippedNames(removed)
+    return this.#skippedNames(isIncremental ? this.#skipped : new Map())
   }
 
   /** Adds new paths to the listings. Returns false if a full listing is needed. */
   #listIncrementally(changed: readonly string[]): boolean {
-    if (!this.#listed || this.#roots.some(root => root.listing.error !== undefined)) return false
+    if (!this.#listed || this.#roots.some(root => needsListing(root, changed))) return false
     let added = false
     let lowerCase: ReadonlySet<string> | undefined
     for (const resolved of changed) {
@@ -169,10 +252,10 @@ export class FileSet {
     )
   }
 
-  #list(timing: LoadTiming): void {
+  #list(mayDelay: boolean): void {
     for (const root of this.#roots) {
       const listing = listPath(root.rawPath, this.#format)
-      const error = this.#listingError(root, listing, timing)
+      const error = this.#listingError(root, listing, mayDelay)
       root.listing = error === undefined ? listing : { ...root.listing, error }
     }
     this.#listed = true
@@ -180,10 +263,10 @@ export class FileSet {
   }
 
   /** Returns the reason to keep a root's previous files instead of using the new listing, if any. */
-  #listingError({ rawPath, listing: before }: Root, now: PathListing, timing: LoadTiming): Diagnostic | undefined {
+  #listingError({ rawPath, listing: before }: Root, now: PathListing, mayDelay: boolean): Diagnostic | undefined {
     if (now.error !== undefined) return now.error
     const replaced = now.folder && now.files.length === 0 && before.files.length > 0 && now.identity !== before.identity
-    return replaced && timing !== 'at once' ? replacedAt(rawPath) : undefined
+    return replaced && mayDelay ? replacedAt(rawPath) : undefined
   }
 
   #track(): void {
@@ -214,22 +297,33 @@ export class FileSet {
       for (const file of this.#stored.keys()) if (!tracked.has(file)) this.#stored.delete(file)
   }
 
-  /**
-   * Returns warnings for skipped names, including dangling links (`removed`). Each name is examined only once while it
-   * exists.
-   */
-  #skippedNames(removed: ReadonlySet<string>): readonly Diagnostic[] {
+  /** Returns warnings for skipped names. Those in `before` are not examined again. */
+  #skippedNames(before: ReadonlyMap<string, Diagnostic | undefined>): readonly Diagnostic[] {
     const named = this.#roots.flatMap(root => root.listing.skipped.map(name => path.join(root.rawPath, name)))
     const rawPath = new Set(this.#roots.flatMap(root => [path.resolve(root.rawPath), path.resolve(root.rawPath, '..')]))
-    const before = this.#skipped
     this.#skipped = new Map(
-      [...named, ...removed].flatMap(file => {
-        // Another path of the command line reads it.
-        if (rawPath.has(path.resolve(file))) return []
-        const finding = before.get(file) ?? skippedAt(file, this.#format)
-        return finding === undefined ? [] : [[file, finding] as const]
+      named.map(file => {
+        if (before.has(file)) return [file, before.get(file)]
+        // Another path of the command line may read it.
+        return [file, rawPath.has(path.resolve(file)) ? undefined : skippedAt(file, this.#format)]
       }),
     )
-    return [...this.#skipped.values()]
+    return [...this.#skipped.values()].filter(warning => warning !== undefined)
+  }
+}
+
+/** A directory that was replaced, as by a link swap, is read as a whole, so that its two versions never mix. */
+function needsListing({ rawPath, resolved, listing }: Root, changed: readonly string[]): boolean {
+  if (listing.error !== undefined) return true
+  const stats = tryStat(rawPath)
+  if (!listing.folder) return stats?.isFile() !== true
+  return stats === undefined || identityOf(stats) !== listing.identity || changed.includes(resolved)
+}
+
+function namesIn(directory: string): readonly string[] | undefined {
+  try {
+    return fs.readdirSync(directory)
+  } catch {
+    return undefined
   }
 }

@@ -27,7 +27,6 @@ export function lastGoodIds(file: TrackedFile | undefined, limits: EntryLimits):
 export function lastGoodEntries(file: TrackedFile, limits: EntryLimits, rules: CombineRules): readonly Entry[] {
   const { fallback } = file
   if (fallback === undefined || !file.usable(fallback, limits)) return []
-  // With `partial`, checks of services in other files are included.
-  const { declared, problems } = combine([file.contribution(fallback, limits)], { ...rules, partial: true })
-  return problems.every(({ kind }) => kind === 'unknown-service') ? removedEntries(declared, noEntries) : []
+  const { declared, problems } = combine([file.contribution(fallback, limits)], rules)
+  return problems.length === 0 ? removedEntries(declared, noEntries) : []
 }

@@ -1,154 +1,172 @@
 import type { Combined } from '../combine/combine.js'
-import type { DeclaredEntries, Diagnostic } from '../types.js'
+import type { ConfigContent } from '../read/content.js'
+import type { DeclaredEntries } from '../types.js'
 import type { VersionChoice } from './choose-versions.js'
-import { entryKey, noEntries, removedEntries, withEntries, type Entry } from './declared-entries.js'
-import { Deployments, pastEvent, type DeploymentEvent } from './deployments.js'
+import { entryKey, removedEntries, serviceIdOf, withEntries, type Entry } from './declared-entries.js'
+import { Deployments, type DeploymentEvent } from './deployments.js'
 import type { FileSet } from './file-set.js'
-import { decodeRemovals, encodeRemovals, removalRecordKey, type ReadEntries } from './removal-record.js'
-import { advanceRemovals, heldRemovalWarnings, isRunning, type InvalidFile, type Removal } from './removals.js'
-import type { LoadTiming, TrackedFile } from './tracked-file.js'
+import { advanceRemovals, isRunning, type Removal } from './removals.js'
+import { lacksKeys } from './settings-guards.js'
+import type { TrackedFile } from './tracked-file.js'
+import { unfinishedFiles, type UnfinishedFile } from './unfinished-files.js'
 
-interface RemovalState {
+/** How long a changed HCL file may still be incomplete, in ms. A partly written HCL file can be valid. */
+const settleDelayMs = 2000
+
+/** What one load passes on to the next. */
+export interface RemovalState {
   /** What runs, including the entries whose removal is delayed or held. */
   readonly declared: DeclaredEntries
-  readonly invalid: ReadonlyMap<string, InvalidFile>
   readonly removals: readonly Removal[]
+  readonly unfinished: ReadonlyMap<string, UnfinishedFile>
+  /** The blank file that holds the removal of agent settings. */
+  readonly settingsHeldBy: string | undefined
 }
-
-export interface RemovalResult extends RemovalState {
-  readonly warnings: readonly Diagnostic[]
-  /** The files with delayed removals, and when those are due in monotonic ms. */
-  readonly waiting: ReadonlyMap<string, number>
-}
-
-export interface RemovalInput {
-  readonly combined: Combined
-  readonly choices: readonly VersionChoice[]
-  readonly timing: LoadTiming
-  readonly now: number
-  /** Returns what an earlier process persisted, by path. */
-  readonly stored: () => ReadonlyMap<string, string>
-  readonly read: ReadEntries
-}
-
-/** A preview must not prolong a deployment. */
-const previewEvent: DeploymentEvent = { endsAt: Infinity }
 
 /**
- * Decides when entries that were removed from the files stop running. The entries of a deleted file run until the
- * deployment ends. If the same deployment made a file invalid, all removed entries run for as long as that file is
- * invalid, since they may have moved into it.
+ * Decides when something that the files no longer declare stops running:
+ * - A blank file removes nothing.
+ * - What an HCL file drops runs until the file has settled.
+ * - The entries of a deleted file run until the deployment ends.
+ * - If a deployment leaves a file invalid or blank, whatever the deployment removed runs until that file is fixed.
  */
 export class RemovalTracker {
   readonly #files: FileSet
   readonly #deployments = new Deployments()
-  /** The deleted files that have not taken effect yet, by path. */
-  #deleted = new Map<string, { readonly file: TrackedFile; readonly event: DeploymentEvent }>()
-  #state: RemovalState | undefined
+  /** The deletions that have not taken effect yet, by path. */
+  #deletions = new Map<string, DeploymentEvent>()
+  /** The HCL files that may be incomplete, and until when. */
+  readonly #settling = new Map<string, { readonly content: ConfigContent; readonly endsAt: number }>()
+  #now = 0
+  #mayDelay = false
+  readonly #record = (): DeploymentEvent => this.#deployments.record(this.#now)
 
   constructor(files: FileSet) {
     this.#files = files
   }
 
-  /** Call it at the start of a load, once the files have been read. Returns the deleted files that still count. */
-  recordChanges(
-    changed: readonly TrackedFile[],
-    timing: LoadTiming,
-    now: number,
-  ): { readonly deleted: readonly TrackedFile[]; readonly isDelayed: boolean } {
-    if (timing === 'preview') return { deleted: [], isDelayed: false }
-    const before = this.#deleted
-    for (const { path } of changed) this.#deployments.recordChange(path, now)
-    this.#deleted = new Map()
-    if (timing === 'at once') return { deleted: [], isDelayed: false }
+  /** The deleted files that have not taken effect yet. */
+  get deleted(): readonly TrackedFile[] {
+    return [...this.#deletions.keys()].flatMap(path => this.#files.get(path) ?? [])
+  }
+
+  isSettling(path: string): boolean {
+    return this.#settling.has(path)
+  }
+
+  /**
+   * Starts a load, and sets each file's candidate. Returns whether any file was written or deleted.
+   * @param mayDelay false for a requested reload, which ends all delays
+   */
+  start(changed: readonly TrackedFile[], now: number, mayDelay: boolean): boolean {
+    this.#now = now
+    this.#mayDelay = mayDelay
+    for (const { path, format, newest, running } of changed) {
+      this.#deployments.recordChange(path, now)
+      if (format !== 'hcl' || newest === (this.#settling.get(path)?.content ?? running)) continue
+      if (!newest.ok || newest.blank || /^\s*\{/.test(newest.text)) this.#settling.delete(path)
+      else this.#settling.set(path, { content: newest, endsAt: now + settleDelayMs })
+    }
+    for (const [path, { endsAt }] of this.#settling) if (!mayDelay || now >= endsAt) this.#settling.delete(path)
+    for (const file of this.#files.files) file.candidate = this.#candidateOf(file)
+    const before = this.#deletions
     const renamed = new Set(changed.flatMap(({ hash }) => (hash === '' ? [] : hash)))
-    for (const [path, file] of this.#files.deleted) {
-      const event = before.get(path)?.event ?? this.#deployments.recordDeletion(path, now)
-      if (now < event.endsAt && !renamed.has(file.hash)) this.#deleted.set(path, { file, event })
+    this.#deletions = new Map()
+    for (const [path, { hash }] of mayDelay ? this.#files.deleted : []) {
+      const event = before.get(path) ?? this.#deployments.recordDeletion(path, now)
+      if (now < event.endsAt && !renamed.has(hash)) this.#deletions.set(path, event)
     }
-    return {
-      deleted: [...this.#deleted.values()].map(({ file }) => file),
-      isDelayed: changed.length === 0 && [...this.#files.deleted.keys()].every(path => before.has(path)),
-    }
+    return changed.length > 0 || [...this.#files.deleted.keys()].some(path => !before.has(path))
   }
 
-  /** The IDs of the services whose removal is delayed, which checks in other files may still refer to. */
-  delayedServices(timing: LoadTiming, now: number): readonly string[] {
-    if (typeof timing !== 'number' || this.#state === undefined) return []
-    const { declared, removals } = this.#state
-    return [
-      ...[...declared.services].flatMap(([id, { origin }]) => (this.#deleted.has(origin.file) ? id : [])),
-      ...removals.flatMap(({ list, id, state, event }) =>
-        list === 'services' && state === 'delayed' && now < event.endsAt ? id : [],
-      ),
-    ]
+  #candidateOf(file: TrackedFile): ConfigContent {
+    const { newest, running, path } = file
+    // Settings apply together, so a version that drops one waits as a whole.
+    const dropsSettings =
+      newest !== running && this.#settling.has(path) && lacksKeys(newest.settings, running?.settings)
+    return (newest.blank || dropsSettings) && file.fallback?.ok === true ? file.fallback : newest
   }
 
-  /** Returns what should run. It takes effect only through {@link commit}. */
-  evaluate(input: RemovalInput): RemovalResult {
-    const { combined, timing, now } = input
-    const mayDelay = typeof timing === 'number'
-    const record = (): DeploymentEvent => (timing === 'preview' ? previewEvent : this.#deployments.record(now))
-    const before = this.#state ?? restoredState(input)
-    const deleted = mayDelay ? this.#deleted : new Map<string, never>()
-    const invalid = invalidFiles(before.invalid, input.choices, record)
-    for (const [path, known] of before.invalid) if (deleted.has(path)) invalid.set(path, known)
-    const removed =
-      this.#state !== undefined
-        ? removedEntries(before.declared, combined.declared).map(entry => this.#withText(entry))
-        : [...invalid.keys()].some(path => !before.invalid.has(path))
-          ? previousEntries(input)
-          : []
+  /** Returns a blank file into which agent settings may have moved, if this load finds that any are gone. */
+  settingsHolder(
+    before: Pick<RemovalState, 'unfinished' | 'settingsHeldBy'>,
+    choices: readonly VersionChoice[],
+  ): string | undefined {
+    return [...unfinishedFiles(before.unfinished, choices, this.#record)].find(
+      ([path, { isBlank, event }]) => path === before.settingsHeldBy || (isBlank && this.#now < event.endsAt),
+    )?.[0]
+  }
+
+  /**
+   * Whether a check in `file` may refer to a service that the files no longer declare. The file would have been
+   * accepted just before the service's removal. If it were rejected now, it would hold that removal, and the service
+   * would run without the check.
+   */
+  wasJustDeclared({ declared, removals }: RemovalState, id: string, file: string): boolean {
+    const isPending = (removal: Removal): boolean => isRunning(removal) || this.#now < removal.event.endsAt
+    return (
+      (declared.services.get(id)?.origin.file ?? file) !== file
+      || removals.some(one => one.id === id && one.list === 'services' && isPending(one))
+    )
+  }
+
+  /**
+   * Ends a load. Returns what should run, and the files with delayed removals with their due times in monotonic ms.
+   * @param stored what an earlier process persisted, by path
+   */
+  finish(
+    before: RemovalState,
+    combined: Combined,
+    choices: readonly VersionChoice[],
+    stored: ReadonlyMap<string, string>,
+  ): Omit<RemovalState, 'settingsHeldBy'> & { readonly waiting: ReadonlyMap<string, number> } {
+    const unfinished = unfinishedFiles(before.unfinished, choices, this.#record)
+    for (const [path, known] of before.unfinished) if (this.#deletions.has(path)) unfinished.set(path, known)
     const all = new Map(before.removals.map(removal => [entryKey(removal), removal]))
-    // While any file is missing, removals from edited files are delayed too. A deployment may be replacing all files,
-    // and a file that is deleted and copied again at once looks edited.
-    const state = deleted.size > 0 ? 'delayed' : 'new'
-    for (const entry of removed) {
-      if (!all.has(entryKey(entry))) all.set(entryKey(entry), { ...entry, state, event: record(), heldBy: [] })
+    const textOf = (entry: Entry): string => {
+      const { origin } = entry.declared
+      const service = all.get(entryKey({ list: 'services', id: serviceIdOf(entry) }))
+      if (service?.declared.origin === origin) return service.text
+      return this.#files.get(origin.file)?.running?.text ?? stored.get(origin.file) ?? ''
     }
-    const removals = advanceRemovals([...all.values()], { combined, invalid, now, mayDelay, record })
-    const waiting = new Map([...deleted].map(([path, { event }]) => [path, event.endsAt]))
-    for (const { state, declared, event } of removals)
-      if (state === 'delayed' && now < event.endsAt) waiting.set(declared.origin.file, event.endsAt)
+    for (const entry of removedEntries(before.declared, combined.declared))
+      if (!all.has(entryKey(entry)))
+        all.set(entryKey(entry), {
+          ...entry,
+          text: textOf(entry),
+          state: 'settling',
+          event: this.#record(),
+          heldBy: [],
+        })
+    const removals = advanceRemovals([...all.values()], {
+      before: before.declared,
+      combined,
+      unfinished,
+      settling: this.#settling,
+      hasDeletions: this.#deletions.size > 0,
+      now: this.#now,
+      mayDelay: this.#mayDelay,
+      record: this.#record,
+    })
+    for (const path of this.#files.deleted.keys()) if (!this.#deletions.has(path)) this.#files.forget(path)
+    if (!this.#mayDelay) this.#deployments.end()
     const declared = withEntries(combined.declared, removals.filter(isRunning))
-    return { declared, invalid, removals, waiting, warnings: heldRemovalWarnings(removals) }
+    return { declared, unfinished, removals, waiting: this.#waiting(removals) }
   }
 
-  /** Accepts the result of a load. Returns what a later process needs to hold the same removals. */
-  commit({ declared, invalid, removals }: RemovalResult, timing: LoadTiming): string | undefined {
-    this.#state = { declared, invalid, removals }
-    for (const path of this.#files.deleted.keys()) if (!this.#deleted.has(path)) this.#files.forget(path)
-    if (timing === 'at once') this.#deployments.end()
-    return encodeRemovals([...invalid.keys()], removals)
+  #waiting(removals: readonly Removal[]): ReadonlyMap<string, number> {
+    const waiting = new Map<string, number>()
+    const add = (path: string, event: DeploymentEvent | undefined): void => {
+      if (event !== undefined && this.#now < event.endsAt)
+        waiting.set(path, Math.min(event.endsAt, waiting.get(path) ?? Infinity))
+    }
+    for (const [path, event] of this.#deletions) add(path, event)
+    for (const [path, event] of this.#settling) if (this.#files.get(path)?.candidate !== event.content) add(path, event)
+    for (const { state, declared, event } of removals) {
+      const { file } = declared.origin
+      if (state === 'delayed') add(file, event)
+      if (state === 'settling') add(file, this.#settling.get(file))
+    }
+    return waiting
   }
-
-  #withText(entry: Entry): Entry & Pick<Removal, 'text'> {
-    return { ...entry, text: this.#files.get(entry.declared.origin.file)?.running?.text ?? '' }
-  }
-}
-
-function invalidFiles(
-  before: RemovalState['invalid'],
-  choices: readonly VersionChoice[],
-  record: () => DeploymentEvent,
-): Map<string, InvalidFile> {
-  const invalid = new Map<string, InvalidFile>()
-  for (const { file, content } of choices)
-    // An invalid file is empty for a moment when it is overwritten.
-    if (content !== file.candidate || (file.newest.blank && before.has(file.path)))
-      invalid.set(file.path, { event: before.get(file.path)?.event ?? record(), content: file.newest })
-  return invalid
-}
-
-function restoredState({ stored, read }: RemovalInput): RemovalState {
-  const { invalid, removals } = decodeRemovals(stored().get(removalRecordKey), read)
-  return { declared: noEntries, invalid: new Map(invalid.map(path => [path, { event: pastEvent }])), removals }
-}
-
-/** The entries of the files that were changed or deleted while the agent was stopped. */
-function previousEntries({ stored, read, choices }: RemovalInput): readonly (Entry & Pick<Removal, 'text'>)[] {
-  const current = new Map(choices.map(({ file, content }) => [file.path, content?.text]))
-  return [...stored()].flatMap(([path, text]) =>
-    current.get(path) === text ? [] : read(path, text).map(entry => ({ ...entry, text })),
-  )
 }

@@ -2,9 +2,13 @@ import { grouped } from '../../lib/data/grouped.js'
 import { count } from '../../lib/text/count.js'
 import type { Combined } from '../combine/combine.js'
 import type { ConfigContent } from '../read/content.js'
-import type { DeclaredCheck, DeclaredObject, DeclaredService, Diagnostic } from '../types.js'
-import { declares, type Entry } from './declared-entries.js'
+import type { DeclaredEntries, DeclaredObject, DeclaredService, Diagnostic } from '../types.js'
+import { declares, serviceIdOf, type Entry } from './declared-entries.js'
 import type { DeploymentEvent } from './deployments.js'
+import type { UnfinishedFile } from './unfinished-files.js'
+
+/** An HCL file that never settles retains the entries of at most this many versions. */
+const maxSettlingVersions = 16
 
 /** An entry that the files no longer declare, for as long as it may turn out to have moved. */
 export interface Removal extends Entry {
@@ -12,23 +16,21 @@ export interface Removal extends Entry {
   readonly text: string
   readonly event: DeploymentEvent
   /**
-   * The entry runs until the state is `applied`. The state is `held` while `heldBy` lists any invalid file, and
-   * `delayed` while the removal waits for its event to end.
+   * The entry runs until the state is `applied`. The state is `held` while `heldBy` lists any unfinished file,
+   * `delayed` while the removal waits for its event to end, and `settling` while its own file may be incomplete.
    */
-  readonly state: 'new' | 'delayed' | 'held' | 'applied'
+  readonly state: 'settling' | 'delayed' | 'held' | 'applied'
   readonly heldBy: readonly string[]
 }
 
-export interface InvalidFile {
-  /** When it became invalid. */
-  readonly event: DeploymentEvent
-  readonly content?: ConfigContent
-}
-
-export interface RemovalContext {
+interface RemovalContext {
+  /** What ran before this load. */
+  readonly before: DeclaredEntries
   readonly combined: Pick<Combined, 'declared' | 'checkFile'>
   /** By path. */
-  readonly invalid: ReadonlyMap<string, InvalidFile>
+  readonly unfinished: ReadonlyMap<string, UnfinishedFile>
+  readonly settling: ReadonlyMap<string, unknown>
+  readonly hasDeletions: boolean
   /** In monotonic ms. */
   readonly now: number
   /** False for a requested reload, which ends all delays. */
@@ -41,46 +43,73 @@ export const isRunning = ({ state }: Removal): boolean => state !== 'applied'
 
 /** Returns the state of the removals after a load, without those that are final or whose entries are back. */
 export function advanceRemovals(removals: readonly Removal[], context: RemovalContext): readonly Removal[] {
-  const { combined, invalid, now } = context
-  const justBroken = [...invalid].filter(([, { event }]) => now < event.endsAt)
-  const advanced = removals
-    .filter(removal => !isReplaced(removal, combined))
-    .map(removal => advance(removal, justBroken, context))
+  if (removals.length === 0) return removals
+  const { unfinished, now } = context
+  const justBroken = [...unfinished].filter(([, { event }]) => now < event.endsAt)
+  const advanced = withoutOldVersions(withoutReplaced(removals, context).map(one => advance(one, justBroken, context)))
   const services = new Map(advanced.flatMap(one => (one.list === 'services' && isRunning(one) ? [[one.id, one]] : [])))
   return advanced
     .map(removal => {
-      // A service must not run without a check that another file declares for it.
+      // A check runs at least as long as its service.
       const service = services.get(serviceIdOf(removal))
-      return service === undefined ? removal : { ...removal, state: service.state, heldBy: service.heldBy }
+      if (service === undefined || (isRunning(removal) && service.state !== 'held')) return removal
+      return { ...removal, state: service.state, heldBy: [...new Set([...removal.heldBy, ...service.heldBy])] }
     })
     .filter(removal => isRunning(removal) || now < removal.event.endsAt)
 }
 
 function advance(
   removal: Removal,
-  justBroken: readonly (readonly [string, InvalidFile])[],
-  { invalid, now, mayDelay, record }: RemovalContext,
+  justBroken: readonly (readonly [string, UnfinishedFile])[],
+  { unfinished, settling, hasDeletions, now, mayDelay, record }: RemovalContext,
 ): Removal {
-  const isRecent = now < removal.event.endsAt
-  const heldBy = new Set(removal.heldBy.filter(path => invalid.has(path)))
+  const { state, event, declared } = removal
+  const isRecent = now < event.endsAt || state === 'settling'
+  const heldBy = new Set(removal.heldBy.filter(path => unfinished.has(path)))
   for (const [path, { content }] of isRecent ? justBroken : [])
     if (isRunning(removal) || (content !== undefined && mayDeclare(content, removal))) heldBy.add(path)
   if (heldBy.size > 0) return { ...removal, state: 'held', heldBy: [...heldBy] }
-  // The files that held this removal are no longer invalid. Their correction is a deployment too and may not be
-  // complete yet, so the removal is delayed once more.
-  if (removal.state === 'held' && mayDelay) return { ...removal, state: 'delayed', heldBy: [], event: record() }
-  const isDelayed = removal.state === 'delayed' && isRecent && mayDelay
-  return { ...removal, state: isDelayed ? 'delayed' : 'applied', heldBy: [] }
+  if (!mayDelay || state === 'applied') return { ...removal, state: 'applied', heldBy: [] }
+  // The correction of the files that held a removal is a deployment too, and may not be complete yet. While any file is
+  // missing, removals from edited files wait as well, since a file that is deleted and copied again looks edited.
+  if (state === 'held' || (state === 'settling' && hasDeletions))
+    return { ...removal, state: 'delayed', heldBy: [], event: record() }
+  if (state === 'delayed' && isRecent) return removal
+  return { ...removal, state: settling.has(declared.origin.file) ? 'settling' : 'applied' }
 }
 
-const serviceIdOf = ({ list, declared }: Entry): string =>
-  list === 'checks' ? (declared as DeclaredCheck).definition.serviceId : ''
+/** Drops the entries that the files declare again, and the services that have lost a check's ID to something else. */
+function withoutReplaced(removals: readonly Removal[], { before, combined }: RemovalContext): readonly Removal[] {
+  const { declared, checkFile } = combined
+  const incomplete = new Set<string>()
+  const compareOwner = (check: string, service: string): void => {
+    if (checkFile(check) !== undefined && declared.checks.get(check)?.definition.serviceId !== service)
+      incomplete.add(service)
+  }
+  for (const [id, { definition }] of before.checks) compareOwner(id, definition.serviceId)
+  for (const removal of removals) if (removal.list === 'checks') compareOwner(removal.id, serviceIdOf(removal))
+  return removals.filter(entry => {
+    if (entry.list === 'checks') return checkFile(entry.id) === undefined
+    if (declares(declared, entry, before)) return false
+    if (entry.list !== 'services') return true
+    return (
+      !incomplete.has(entry.id)
+      && (entry.declared as DeclaredService).definition.checks.every(({ id }) => checkFile(id) === undefined)
+    )
+  })
+}
 
-/** Whether the files declare the entry again, or give one of its checks to something else. */
-function isReplaced(entry: Entry, { declared, checkFile }: RemovalContext['combined']): boolean {
-  if (entry.list === 'checks') return checkFile(entry.id) !== undefined
-  const checks = entry.list === 'services' ? (entry.declared as DeclaredService).definition.checks : []
-  return declares(declared, entry) || checks.some(({ id }) => checkFile(id) !== undefined)
+function withoutOldVersions(removals: readonly Removal[]): readonly Removal[] {
+  const byFile = grouped(
+    removals.filter(({ state }) => state === 'settling'),
+    ({ declared }) => declared.origin.file,
+  )
+  const old = new Set(
+    [...byFile.values()].flatMap(ofFile =>
+      [...grouped(ofFile, ({ text }) => text).values()].slice(0, -maxSettlingVersions).flat(),
+    ),
+  )
+  return removals.map(removal => (old.has(removal) ? { ...removal, state: 'applied' } : removal))
 }
 
 /**
@@ -111,16 +140,20 @@ function describe(removals: readonly Removal[]): string {
 }
 
 /** Returns a warning for each file that holds removals. It names no entry, since a key's name needs a permission. */
-export function heldRemovalWarnings(removals: readonly Removal[]): readonly Diagnostic[] {
+export function heldRemovalWarnings(
+  removals: readonly Removal[],
+  unfinished: RemovalContext['unfinished'],
+): readonly Diagnostic[] {
   return [...new Set(removals.flatMap(({ heldBy }) => heldBy))].map((file): Diagnostic => {
     const held = removals.filter(({ heldBy }) => heldBy.includes(file))
     const sources = [...new Set(held.map(({ declared }) => declared.origin.file))]
     const from = sources.length > 3 ? count(sources.length, 'file') : sources.join(', ')
+    const reason = unfinished.get(file)?.isBlank === true ? 'was left empty by' : 'became invalid with'
     return {
       severity: 'warning',
       code: 'removal-held',
       at: { file, line: 1, column: 1 },
-      message: `the removal of ${describe(held)} from ${from} is held, because ${file} became invalid with the same change`,
+      message: `the removal of ${describe(held)} from ${from} is held, because ${file} ${reason} the same change`,
       hint: 'fix or remove that file; after that, the entries that no file declares are removed',
     }
   })

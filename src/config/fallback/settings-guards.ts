@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { fieldsOf } from '../../lib/data/plain-data.js'
+import { fieldsOf, isObject } from '../../lib/data/plain-data.js'
 import type { ConfigContent } from '../read/content.js'
 import { declaringKeys } from '../read/keys.js'
 import type { Diagnostic } from '../types.js'
@@ -24,6 +24,13 @@ export function mayHideSettings({ file: { candidate }, content }: VersionChoice)
 /** Returns the top-level keys whose values differ. */
 export const changedKeys = (before: RawSettings, after: RawSettings): readonly string[] =>
   Object.keys({ ...before, ...after }).filter(key => !isDeepStrictEqual(before[key], after[key]))
+
+/** Whether `before` has a key, at any depth, that `current` lacks. */
+export const lacksKeys = (current: RawSettings = {}, before: RawSettings = {}): boolean =>
+  Object.entries(before).some(([key, value]) => {
+    const other = current[key]
+    return other === undefined || (isObject(value) && isObject(other) && lacksKeys(other, value))
+  })
 
 const securityKey =
   /^(acl|enable_acl|encrypt|auto_encrypt|join_token_file|tls|verify_|server_name|(ca|cert|key)_(file|path))/

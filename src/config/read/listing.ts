@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { errorCode, errorMessage } from '../../lib/errors.js'
+import { tryStat } from '../../lib/fs/file-signature.js'
 import type { ConfigFormat } from './syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
@@ -15,7 +16,7 @@ export interface PathListing {
   readonly files: readonly ListedFile[]
   /** Other directories that symbolic links point into. */
   readonly linked: readonly string[]
-  /** Skipped names that may have been meant as config files. */
+  /** The other names that {@link mayWarnAbout} accepts. */
   readonly skipped: readonly string[]
   /** Identifies the directory itself, to detect when it is replaced by another. */
   readonly identity?: string
@@ -95,11 +96,8 @@ function listFolder(rawPath: string, forced: ConfigFormat | undefined): PathList
   for (const entry of fs.readdirSync(rawPath, { withFileTypes: true })) {
     const { name } = entry
     const plain = entry.isFile() || entry.isSymbolicLink()
-    if (plain && hidden.test(name)) skipped.push(name)
-    if (!isNotTemporaryFile(name)) continue
-    // Subfolders are ignored silently, unless they hold configuration files or are named like one.
-    if (!plain && formatOf(name, undefined) === undefined && !containsConfigFiles(path.join(rawPath, name))) continue
-    if (!plain || formatOf(name, forced) === undefined) {
+    if (!mayWarnAbout(name)) continue
+    if (!plain || hidden.test(name) || formatOf(name, forced) === undefined) {
       skipped.push(name)
       continue
     }
@@ -149,7 +147,7 @@ export function withName(
     if (Buffer.compare(Buffer.from(listing.files[middle]?.path ?? ''), bytes) < 0) low = middle + 1
     else high = middle
   }
-  return { ...listing, files: listing.files.toSpliced(low, 0, { path: file, format }) }
+  return { ...listing, skipped: others, files: listing.files.toSpliced(low, 0, { path: file, format }) }
 }
 
 /** Returns the directories that links point into, where changes affect the configuration too. */
@@ -199,7 +197,7 @@ export const tooLargeAt = (file: string, size: number, limit: number): Diagnosti
 
 /** Returns the warning for a skipped directory entry, or undefined if it needs none. */
 export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagnostic | undefined {
-  const found = fs.lstatSync(file, { throwIfNoEntry: false })
+  const found = tryStat(file, fs.lstatSync)
   // The sources of templates may be next to their declarations, and a disabled file is skipped on purpose.
   if (found === undefined || /\.(ctmpl|tmpl|tpl|disabled)$/.test(file)) return undefined
   const finding = (reason: string, hint: string): Diagnostic => ({
@@ -213,16 +211,18 @@ export function skippedAt(file: string, forced: ConfigFormat | undefined): Diagn
     return containsConfigFiles(file)
       ? finding('subdirectories are not searched', 'move its files up, or add a -config-dir for it')
       : undefined
+  const isPlain = found.isFile() || found.isSymbolicLink()
+  if (!isPlain && !isConfigFile(path.basename(file))) return undefined
   if (hidden.test(path.basename(file)))
     return finding('it is hidden', 'rename it so that it does not begin with a dot, or remove it')
-  if ((found.isFile() || found.isSymbolicLink()) && formatOf(file, forced) === undefined) {
+  if (isPlain && formatOf(file, forced) === undefined) {
     return finding(
       'its name does not end in .json, .json5 or .hcl',
       'rename it, or pass -config-format to read every file; to turn it off without this warning, end its name in .disabled',
     )
   }
   if (!found.isSymbolicLink()) return finding(`it is ${kindOf(found)}`, 'remove it, or replace it with a file')
-  const target = fs.statSync(file, { throwIfNoEntry: false })
+  const target = tryStat(file)
   return target && finding(`it is a symbolic link to ${kindOf(target)}`, 'point it at a file')
 }
 
@@ -249,7 +249,7 @@ export function danglingAt(file: string): Diagnostic | undefined {
  * A new inode may reuse the number of a deleted one, so the birth time is compared as well (0 where the file system has
  * none).
  */
-const identityOf = ({ dev, ino, birthtimeMs }: fs.Stats): string => `${dev}:${ino}:${birthtimeMs}`
+export const identityOf = ({ dev, ino, birthtimeMs }: fs.Stats): string => `${dev}:${ino}:${birthtimeMs}`
 
 /** Describes a file type for messages, with an article. */
 function kindOf(found: fs.Stats): string {

@@ -8,14 +8,19 @@ export const signatureOf = ({ dev, ino, size, mtimeMs, ctimeMs }: fs.Stats): str
   // `join` yields a flat string; V8 would retain a template literal as a tree of its parts.
   [dev, ino, size, mtimeMs, ctimeMs].join(':')
 
-/** Follows symbolic links. Returns undefined if the path is missing or inaccessible. */
-export function readSignature(path: string): string | undefined {
+/** Follows symbolic links, unless `stat` is `lstatSync`. Returns undefined if the path is missing or inaccessible. */
+export function tryStat(path: string, stat = fs.statSync): fs.Stats | undefined {
   try {
-    const stats = fs.statSync(path, { throwIfNoEntry: false })
-    return stats && signatureOf(stats)
+    return stat(path, { throwIfNoEntry: false })
   } catch {
     return undefined
   }
+}
+
+/** Returns the signature of what {@link tryStat} finds. */
+export function readSignature(path: string, stat = fs.statSync): string | undefined {
+  const stats = tryStat(path, stat)
+  return stats && signatureOf(stats)
 }
 
 /** The part of a signature that changes only when the file is replaced by another one. */

@@ -109,7 +109,7 @@ function optionsOf(settings: CertificateSettings): HandshakeOptions {
 /** Returns a string that changes whenever one of the files does. */
 function filesFingerprint({ caFile, caPath, certFile, keyFile }: TlsFiles): string {
   const caFiles = caFile !== '' ? [caFile] : caPath !== '' ? listed(caPath) : []
-  return [...caFiles, certFile, keyFile].map(readSignature).join()
+  return [...caFiles, certFile, keyFile].map(file => readSignature(file)).join()
 }
 
 const listed = (folder: string): readonly string[] => {

@@ -6,7 +6,7 @@ import { readSmallFile } from '../../../lib/fs/small-files.js'
 import { platform } from '../../../lib/platform/index.js'
 
 /** The part of `ConfigSource` that an agent uses. */
-export type ReloadSource = Pick<ConfigSource, 'load' | 'preview' | 'watchTargets'>
+export type ReloadSource = Pick<ConfigSource, 'load' | 'preview' | 'watchTargets' | 'readFiles'>
 
 interface ConfigReaderDependencies {
   readonly source: ReloadSource
@@ -56,14 +56,15 @@ export class ConfigReader {
 
   /** Call it with every load that is applied, including the first one and those that {@link read} did not return. */
   schedule({ waiting, files }: ConfigLoad): void {
-    const { clock, autoReloads, onDue } = this.#deps
+    const { source, clock, autoReloads, onDue } = this.#deps
     this.#cancelTimers()
     if (this.#isClosed) return
     if (autoReloads()) this.#retry(files.filter(isUnreadable).map(({ path }) => path))
     if (waiting.length === 0) return
     const due = Math.min(...waiting.map(({ at }) => at))
     this.#removalTimer = clock.after(Math.max(due - clock.monotonic(), 1), () => {
-      onDue(new Set(autoReloads() ? waiting.map(({ path }) => path) : []))
+      // An entry may have moved to a file whose event was lost, so all directories are compared before it is removed.
+      onDue(new Set(autoReloads() ? [...waiting.map(({ path }) => path), ...source.watchTargets.folders] : []))
     })
   }
 
@@ -92,8 +93,8 @@ const mayBeUnfinished = (load: ConfigLoad, changed: ReadonlySet<string>, saved: 
     ({ severity, code, at }) =>
       severity === 'error'
       && at !== undefined
-      && changed.has(at.file)
-      && (saved.has(at.file) || (code === 'unreadable' && platform.files.inUseCodes.length > 0)),
+      && (saved.has(at.file)
+        || (code === 'unreadable' && changed.has(at.file) && platform.files.inUseCodes.length > 0)),
   )
 
 const isUnreadable = ({ hash, diagnostics }: LoadedFile): boolean =>

@@ -1,15 +1,15 @@
-import { readdirSync } from 'node:fs'
+import { existsSync, lstatSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import type { Clock, Timer } from '../../../lib/async/clock.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import { isConfigFile, isNotTemporaryFile, mayWarnAbout, type ConfigLoad } from '../../../config/index.js'
+import { isConfigFile, isNotTemporaryFile } from '../../../config/index.js'
 import type { ReloadSource } from './config-reader.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
-import { FileSignatures } from './file-signatures.js'
+import { tryStat } from '../../../lib/fs/file-signature.js'
 import { followLinks, type LinkChain } from '../../../lib/fs/link-chain.js'
 import { FilePoller } from '../../../lib/fs/file-poller.js'
 
@@ -21,7 +21,6 @@ export interface WatchTarget {
 
 export interface WatcherDependencies {
   readonly source: ReloadSource
-  readonly initial: { readonly load: ConfigLoad; readonly at: number }
   readonly configPaths: readonly string[]
   /** Whether `-config-format` makes every name a config file. */
   readonly readsAnyName: boolean
@@ -36,15 +35,18 @@ const sliceSize = 100
 const maxLinkDirectories = 128
 
 /**
- * Detects changes to config files. Uses native watches on directories (never on files, whose inodes editors replace),
- * including those that contain symlinks on the path. Each event costs one stat, regardless of directory size. Slow
- * polling catches what the watches miss: bind mounts, hard links and network file systems.
+ * Reports the config files that differ from what the loader has read. Uses native watches on directories (never on
+ * files, whose inodes editors replace), including those that contain symlinks on the path. An event's cost does not
+ * depend on the directory's size. Slow polling catches what the watches miss: lost events, bind mounts, hard links and
+ * network file systems.
  */
 export class ConfigWatcher {
   readonly #deps: WatcherDependencies
   readonly #targets: readonly WatchTarget[]
   readonly #isConfigFile: (name: string) => boolean
-  readonly #signatures = new FileSignatures()
+  readonly #read: ReloadSource['readFiles']
+  /** The config files that are symlinks, dangling or not. */
+  readonly #links = new Set<string>()
   readonly #debouncer: ChangeDebouncer
   readonly #watches = new Map<string, DirectoryWatch>()
   /** Relevant names by real directory: symlinks on the path to a target or linked file, and target files. */
@@ -55,8 +57,6 @@ export class ConfigWatcher {
   #recheckTimer: Timer | undefined
   #poller: FilePoller | undefined
   #staleWatches = new Set<string>()
-  /** The paths in the directories that are no readable config files, such as `web.yaml` or a dangling link. */
-  #skipped: ReadonlySet<string> = new Set()
   #started = false
   #closed = false
 
@@ -66,34 +66,33 @@ export class ConfigWatcher {
     const folders = new Set(deps.source.watchTargets.folders)
     this.#targets = deps.configPaths.map(path => ({ path, kind: folders.has(path) ? 'directory' : 'file' }))
     this.#isConfigFile = deps.readsAnyName ? isNotTemporaryFile : isConfigFile
-    this.#debouncer = new ChangeDebouncer(deps.clock, path => this.#signatures.has(path), onChange)
+    this.#read = deps.source.readFiles
+    this.#debouncer = new ChangeDebouncer(deps.clock, onChange)
   }
 
   /** Resolves when the watches are established. Changes made since the files were loaded are reported. */
   async start(): Promise<void> {
-    const { load, at: since } = this.#deps.initial
-    await this.#inSlices(this.#everyFile(), path => {
-      this.#signatures.check(path)
-    })
+    const read = this.#read
+    for (const [path, { isLink }] of read.tracked) if (isLink) this.#links.add(path)
     this.#updateWatches()
     await Promise.all([...this.#watches.values()].map(watch => watch.ready))
-    const before = new Set(load.files.map(({ path }) => path))
-    await this.#inSlices(new Set([...this.#everyFile(), ...before, ...this.#signatures.known.keys()]), path => {
-      // File timestamps have a granularity of up to 10 ms.
-      const moved = (this.#signatures.changedAt(path) ?? 0) >= since - 10
-      if (!this.#checkFile(path) && (moved || before.has(path) !== this.#signatures.has(path)))
-        this.#debouncer.add(path)
-    })
-    this.#skipped = new Set(this.#unknownPaths())
     this.#started = true
+    let checked = 0
+    for (const path of read.tracked.keys()) {
+      if (++checked % sliceSize === 0) await nextTurn()
+      this.#checkFile(path)
+    }
     if (this.#closed) return
+    this.#checkListings()
     this.#poller = new FilePoller(this.#deps.clock, {
-      known: this.#signatures.known,
+      get known() {
+        return read.tracked
+      },
       check: path => {
         this.#checkFile(path)
       },
       onRoundEnd: () => {
-        this.#checkUnknownPaths()
+        this.#checkListings()
         this.#recheckMoved()
       },
     })
@@ -109,16 +108,6 @@ export class ConfigWatcher {
     await Promise.all(watches.map(watch => watch.close()))
   }
 
-  /** Yields to the event loop after each slice. */
-  async #inSlices(paths: Iterable<string>, run: (path: string) => void): Promise<void> {
-    let done = 0
-    for (const path of paths) {
-      if (++done % sliceSize === 0) await nextTurn()
-      if (this.#closed) return
-      run(path)
-    }
-  }
-
   #event(directory: string, name: string | undefined): void {
     if (this.#closed) return
     const targets = this.#directories.get(directory) ?? []
@@ -129,22 +118,30 @@ export class ConfigWatcher {
     if (isLinkEntry || name === basename(directory)) this.#recheckSoon()
   }
 
-  /** Checks a file and queues any change. Returns whether it changed. */
-  #checkFile(path: string): boolean {
-    const wasLink = this.#signatures.isLink(path)
-    const change = this.#signatures.check(path)
-    if (change === 'same') return false
-    if (change === 'gone') this.#debouncer.remove(path)
-    else this.#debouncer.add(path)
-    if (wasLink || this.#signatures.isLink(path)) this.#recheckSoon()
-    return true
+  #checkFile(path: string): void {
+    if (this.#closed) return
+    if (this.#read.differs(path)) this.#report(path)
+    // A requested reload may have read a new link before the watcher saw it.
+    else if (this.#read.tracked.get(path)?.isLink === true && !this.#links.has(path)) this.#updateLink(path)
+  }
+
+  #report(path: string): void {
+    this.#debouncer.add(path, !existsSync(path))
+    this.#updateLink(path)
+  }
+
+  #updateLink(path: string): void {
+    const wasLink = this.#links.delete(path)
+    if (tryStat(path, lstatSync)?.isSymbolicLink() === true) this.#links.add(path)
+    if (wasLink || this.#links.has(path)) this.#recheckSoon()
   }
 
   /** Schedules a recheck after a symlink or directory was replaced. A burst of events causes only one. */
   #recheckSoon(): void {
     this.#recheckTimer ??= this.#deps.clock.after(2, () => {
-      this.#recheckTimer = undefined
       this.#recheck()
+      // Cleared last: a link differs until it is loaded, and must not schedule one recheck after another.
+      this.#recheckTimer = undefined
     })
   }
 
@@ -153,8 +150,10 @@ export class ConfigWatcher {
     const renewed = this.#staleWatches.size > 0
     this.#updateWatches()
     const moved = renewed || this.#targets.some(({ path }) => before.get(path)?.real !== this.#chains.get(path)?.real)
+    const links = this.#links.size
     if (moved) this.#checkAllFiles()
-    else for (const path of [...this.#linkedFiles(), ...this.#targetFiles()]) this.#checkFile(path)
+    else for (const path of [...this.#links, ...this.#targetFiles()]) this.#checkFile(path)
+    if (this.#links.size !== links) this.#updateWatches()
   }
 
   /** Adds the watches that are needed and removes the rest. */
@@ -170,7 +169,7 @@ export class ConfigWatcher {
       this.#addLinkEntries(chain, kind)
       if (kind === 'directory' && chain.real !== undefined) addTo(this.#directories, chain.real, path)
     }
-    for (const path of this.#linkedFiles())
+    for (const path of this.#links)
       if (this.#linkEntries.size < maxLinkDirectories) this.#addLinkEntries(followLinks(path, memo), 'file')
     const needed = new Set([...this.#linkEntries.keys(), ...this.#directories.keys()])
     for (const [directory, watch] of this.#watches) {
@@ -222,7 +221,8 @@ export class ConfigWatcher {
   }
 
   #checkAllFiles(): void {
-    for (const path of new Set([...this.#everyFile(), ...this.#signatures.known.keys()])) this.#checkFile(path)
+    for (const path of this.#read.tracked.keys()) this.#checkFile(path)
+    this.#checkListings()
   }
 
   /**
@@ -235,46 +235,11 @@ export class ConfigWatcher {
     if (moved) this.#recheck()
   }
 
-  /** Finds new config files, and the skipped paths that have appeared or gone. */
-  #checkUnknownPaths(): void {
-    const named = this.#targetFiles()
-    const isNewFile = (path: string): boolean =>
-      (named.includes(path) || this.#isConfigFile(basename(path))) && this.#checkFile(path)
-    const before = this.#skipped
-    this.#skipped = new Set(this.#unknownPaths().filter(path => !isNewFile(path)))
-    for (const path of [...before, ...this.#skipped])
-      if (before.has(path) !== this.#skipped.has(path) && !this.#signatures.has(path) && !named.includes(path))
-        this.#debouncer.add(path)
-  }
-
-  #unknownPaths(): readonly string[] {
-    return this.#everyFile(mayWarnAbout).filter(path => !this.#signatures.has(path))
-  }
-
-  #everyFile(isIncluded = this.#isConfigFile): readonly string[] {
-    return this.#targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : filesIn(path, isIncluded)))
-  }
-
-  #linkedFiles(): readonly string[] {
-    return this.#signatures.links()
+  #checkListings(): void {
+    for (const path of this.#read.listDifferences()) this.#report(path)
   }
 
   #targetFiles(): readonly string[] {
     return this.#targets.flatMap(({ path, kind }) => (kind === 'file' ? [path] : []))
-  }
-}
-
-function filesIn(directory: string, isConfigFile: (name: string) => boolean): readonly string[] {
-  // Join the directory only once, since there may be thousands of names.
-  const before = join(directory, ' ').slice(0, -1)
-  return namesIn(directory).flatMap(name => (isConfigFile(name) ? before + name : []))
-}
-
-function namesIn(directory: string): readonly string[] {
-  try {
-    return readdirSync(directory)
-  } catch {
-    // The directory is missing or unreadable. Checking its known files reports them as gone.
-    return []
   }
 }

@@ -35,7 +35,7 @@ async function watching(
   let wake: () => void = () => undefined
   const log = new RecordingLog()
   const deps = loaded(targets.map(({ name }) => path.join(directory, name)))
-  const watcher = new ConfigWatcher({ ...deps, log, initial: { ...deps.initial, at: Date.now() + 1000 } }, changed => {
+  const watcher = new ConfigWatcher({ ...deps, log }, changed => {
     deps.source.load(changed, 0)
     batches.push([...changed].map(file => path.relative(directory, file)).sort())
     for (const file of changed) reported.add(path.relative(directory, file))
@@ -65,8 +65,8 @@ async function watching(
 function loaded(paths: readonly string[]) {
   const flags = { values: new Map(), positional: [] }
   const source = new ConfigSource({ paths, flags, hostname: 'h', lastGood: { all: () => [], set: () => undefined } })
-  const initial = { at: Date.now(), load: source.load() }
-  return { source, initial, configPaths: paths, readsAnyName: false, clock: systemClock, log: new RecordingLog() }
+  source.load()
+  return { source, configPaths: paths, readsAnyName: false, clock: systemClock, log: new RecordingLog() }
 }
 
 /** A directory `conf` with one file in it. */
@@ -194,7 +194,7 @@ t.test('the config watcher ignores editor backups, other extensions and subdirec
   const { directory, seen, reported } = await watching(t, conf, oneFile)
   for (const name of ['.web.json.swp', 'notes.txt', 'web.json~', '#web.json#'])
     fs.writeFileSync(path.join(directory, 'conf', name), 'x')
-  fs.mkdirSync(path.join(directory, 'conf/directory.json'))
+  fs.mkdirSync(path.join(directory, 'conf/directory'))
   await seen(() => {
     fs.writeFileSync(path.join(directory, 'conf/last.json'), '{}')
   }, 'conf/last.json')
@@ -358,7 +358,6 @@ t.test('changes made between loading the config and starting the watcher are rep
   const old = new Date(Date.now() - 60_000)
   fs.utimesSync(at('web.json'), old, old)
   fs.writeFileSync(at('untouched.json'), '{}')
-  await new Promise(resolve => setTimeout(resolve, 30))
   fs.writeFileSync(at('removed.json'), '{}')
   const deps = loaded([path.join(directory, 'conf')])
   fs.rmSync(at('removed.json'))
