@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import path from 'node:path'
-import fc from 'fast-check'
 import t from 'tap'
 import { ConfigWatcher } from '../../../../src/agent/sources/files/watcher.js'
 import { ConfigSource, type ConfigLoad } from '../../../../src/config/index.js'
 import { FakeClock } from '../../../support/fake-clock.js'
+import fc from '../../../support/fast-check.js'
 import { needsSymlinks } from '../../../support/needs.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
@@ -61,5 +61,5 @@ t.test('without file events, polling finds every change and then stays quiet', n
   const parent = temporaryDirectory(t)
   const rounds = fc.array(fc.array(edit, { minLength: 1, maxLength: 3 }))
   const property = fc.asyncProperty(rounds, edits => run(fs.mkdtempSync(path.join(parent, 'run')), edits))
-  await t.resolves(fc.assert(property, { seed: 1, numRuns: 30, includeErrorInReport: true }))
+  await t.resolves(fc.assert(property, { numRuns: 30, includeErrorInReport: true }))
 })
