@@ -84,6 +84,7 @@ const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts
 /** For the problems that concern a whole file or directory, by their `kind`. */
 const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['emptied-file', 'is empty, so its previous content runs'],
+  ['removal-held', 'holds back the removal of definitions'],
   ['empty-file', 'is empty'],
   ['empty-directory', 'has no config files'],
   ['skipped-file', 'is not read'],
@@ -92,7 +93,7 @@ const wholeFileTexts: ReadonlyMap<string, string> = new Map([
 ])
 
 export const affectsFiles = (code: string, kind: string | undefined): boolean =>
-  Object.hasOwn(fileTexts, code) || kind === 'emptied-file'
+  Object.hasOwn(fileTexts, code) || kind === 'emptied-file' || kind === 'removal-held'
 
 export function problemText(code: string, subject: string, kind = ''): string {
   const ofFile = wholeFileTexts.get(kind)

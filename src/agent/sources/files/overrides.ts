@@ -56,9 +56,14 @@ export class Overrides {
   }
 
   #changedByApi(): ReadonlySet<string> {
-    const { services, checks, removedChecks } = this.#deps.reconciler.records
+    const { services, checks, removedServices, removedChecks } = this.#deps.reconciler.records
     const overridden = [...removedChecks.values(), ...[...checks.values()].flatMap(({ overrides }) => overrides ?? [])]
-    return new Set([...this.#current.keys(), ...services.keys(), ...overridden.map(one => one.definition.serviceId)])
+    return new Set([
+      ...this.#current.keys(),
+      ...services.keys(),
+      ...removedServices.keys(),
+      ...overridden.map(one => one.definition.serviceId),
+    ])
   }
 
   /** Compares a service with its desired state as it would be without the API's records. */
