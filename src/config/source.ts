@@ -215,7 +215,8 @@ export class ConfigSource {
     const { combined } = resolution
     const { waiting, ...removals } = this.#removals.finish(before, combined, choices, stored)
     const { services } = removals.declared
-    const { unresolved, reported } = unresolvedChecks(choices, limits, resolution, services)
+    const isFirstStart = this.#state === undefined && !this.#restart
+    const { unresolved, reported } = unresolvedChecks(choices, limits, resolution, services, isFirstStart)
     this.#combined = combined
     this.#state = { ...removals, settingsHeldBy: loadedSettings.heldBy }
     const conflicts = [

@@ -133,3 +133,8 @@ t.test("a file that conflicts with another file's previous content names that fi
     t.strictSame(states(conf.change({ 'a.json': undefined })), ['b.json applied'])
   }
 })
+
+t.test('a file that waits for the service of a rejected file has an error of its own', async t => {
+  const load = watchedConf(t, {}).change({ 'a.json': { ...web, ...checkOf('nothing', 'x') }, 'c.json': checkOf('web') })
+  t.match(load.files[1], { state: 'refused', diagnostics: [{ code: 'unknown-service' }] })
+})

@@ -160,12 +160,14 @@ export function conflictDiagnostics(
 /**
  * Returns the checks whose service no chosen content declares, and those of them that need a diagnostic.
  * @param running also has the services whose removal is delayed or held
+ * @param isFirstStart any rejected file prevents a first start, so errors that follow from another one are omitted
  */
 export function unresolvedChecks(
   choices: readonly VersionChoice[],
   limits: EntryLimits,
   { combined: { declared, contributions }, rejectedChecks }: Resolution,
   running: Combined['declared']['services'],
+  isFirstStart: boolean,
 ): Readonly<Record<'unresolved' | 'reported', readonly Reference[]>> {
   const open = (one: Contribution): readonly Reference[] => openReferences(one, declared.services)
   const isMissing = (check: Reference): boolean => !running.has(serviceOf(check))
@@ -174,11 +176,13 @@ export function unresolvedChecks(
     .map(({ file }) => file.contribution(file.candidate, limits))
   const inChosen = declared.checks.size === 0 ? [] : contributions.flatMap(open)
   const inRejected = rejected.flatMap(open)
-  // If the service is in a rejected file too, the error of that file is enough.
   const explained = new Set(rejected.flatMap(({ services }) => services.map(({ claim }) => claim.id)))
   const blocked = [...new Set([...rejectedChecks, ...inRejected.filter(isMissing)])]
   return {
     unresolved: [...inChosen, ...inRejected, ...rejectedChecks],
-    reported: [...inChosen.filter(isMissing), ...blocked.filter(check => !explained.has(serviceOf(check)))],
+    reported: [
+      ...inChosen.filter(isMissing),
+      ...blocked.filter(check => !isFirstStart || !explained.has(serviceOf(check))),
+    ],
   }
 }
