@@ -138,3 +138,9 @@ t.test('a file that waits for the service of a rejected file has an error of its
   const load = watchedConf(t, {}).change({ 'a.json': { ...web, ...checkOf('nothing', 'x') }, 'c.json': checkOf('web') })
   t.match(load.files[1], { state: 'refused', diagnostics: [{ code: 'unknown-service' }] })
 })
+
+t.test('a deletion still waits if a check that the service no longer had is declared elsewhere', async t => {
+  const conf = watchedConf(t, { 'a.json': { ...web, ...checkOf('web') } })
+  conf.change({ 'a.json': web })
+  t.equal(ids(conf.change({ 'a.json': undefined, 'b.json': { ...db, ...checkOf('db') } })), 'c db web')
+})

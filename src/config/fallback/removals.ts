@@ -87,7 +87,10 @@ function withoutReplaced(removals: readonly Removal[], { before, combined }: Rem
       incomplete.add(service)
   }
   for (const [id, { definition }] of before.checks) compareOwner(id, definition.serviceId)
-  for (const removal of removals) if (removal.list === 'checks') compareOwner(removal.id, serviceIdOf(removal))
+  // A service whose removal was applied could otherwise return without its check.
+  for (const removal of removals)
+    if (removal.list === 'checks' && !before.services.has(serviceIdOf(removal)))
+      compareOwner(removal.id, serviceIdOf(removal))
   return removals.filter(entry => {
     if (entry.list === 'checks') return checkFile(entry.id) === undefined
     if (declares(declared, entry, before)) return false
