@@ -2,6 +2,7 @@ import { spawnSync, type ChildProcess } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
+import { setTimeout } from 'node:timers/promises'
 import { program } from '../test/support/agent-process.js'
 import { waitForPorts, connect, type Resolver, startAgent } from './support/agent.js'
 import { launchArguments } from './support/launch.js'
@@ -9,8 +10,10 @@ import { quantiles, row } from './support/row.js'
 
 const count = 5000
 const edits = 200
+/** Long enough for a full sync. */
+const idleSeconds = 60
 
-/** Measures validation, startup, adding and editing a file, and memory with 5,000 services; and CLI startup time. */
+/** Measures validation, startup, adding and editing a file, memory and idle CPU with 5,000 services; and CLI startup. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const conf = path.join(directory, 'conf')
@@ -103,10 +106,18 @@ async function measureAgent(directory: string, conf: string): Promise<void> {
       'before garbage collection',
     )
     dns.close()
+    await measureIdle(agent)
   } finally {
     agent.kill('SIGKILL')
     await new Promise(resolve => agent.once('exit', resolve))
   }
+}
+
+async function measureIdle({ pid = 0 }: ChildProcess): Promise<void> {
+  const cpuMs = (): number => Number(fs.readFileSync(`/proc/${pid}/schedstat`, 'utf8').split(' ')[0]) / 1e6
+  const before = cpuMs()
+  await setTimeout(idleSeconds * 1000)
+  row('files', 'CPU time of the idle agent per second', ms((cpuMs() - before) / idleSeconds), 'main thread')
 }
 
 interface Edit {
