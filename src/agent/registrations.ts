@@ -5,7 +5,7 @@ import type { Logger } from '../lib/telemetry/index.js'
 import type { LocalCheck, LocalReads, ServiceRegistration } from './api.js'
 import { maintenanceCheckId, maintenanceReason } from './checks/maintenance.js'
 import type { Persistence } from './persistence/persistence.js'
-import type { RemovedService } from './reconcile/api-records.js'
+import { substituteId, type RemovedService } from './reconcile/api-records.js'
 import type { Reconciler } from './reconcile/reconciler.js'
 import { awaitSave } from './reconcile/record-store.js'
 import { fileKind } from './sources/files/kind.js'
@@ -162,6 +162,11 @@ export class Registrations {
     const { id, serviceId } = definition
     const overrides = declared.check(id)
     if (overrides?.definition.serviceId === serviceId) records.removedChecks.delete(id)
+    const other = records.checks.get(id)
+    if (other?.inheritedFrom !== undefined && other.definition && other.serviceId !== serviceId) {
+      const substitute = { id: substituteId(other) }
+      records.setCheck({ ...other, ...substitute, definition: { ...other.definition, ...substitute } })
+    }
     records.setCheck({ id, serviceId, definition, overrides })
   }
 
@@ -170,7 +175,8 @@ export class Registrations {
     const { records, declared } = this.#deps.reconciler
     const id = check.origin.originalId ?? check.id
     const overrides = declared.check(id)
-    if (records.checks.get(id)?.serviceId === check.serviceId) records.deleteCheck(id)
+    for (const one of [id, check.id])
+      if (records.checks.get(one)?.serviceId === check.serviceId) records.deleteCheck(one)
     if (overrides?.definition.serviceId === check.serviceId) records.removedChecks.set(id, overrides)
   }
 }

@@ -54,7 +54,7 @@ export interface PersistedStatus {
   /** Both are missing in data from older versions. */
   readonly identity?: CheckIdentity
   readonly bootId?: string
-  /** Set if the check runs under another ID than its own. */
+  /** The ID that a retained check was defined with. */
   readonly originalId?: string
 }
 

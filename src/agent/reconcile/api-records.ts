@@ -32,6 +32,15 @@ export interface CheckRecord {
   readonly waitsUntil?: number | undefined
 }
 
+/** The ID of a check whose own ID a check of another service has taken. */
+export const substituteId = ({ id, serviceId }: Pick<CheckRecord, 'id' | 'serviceId'>): string => `${id}@${serviceId}`
+
+/** The ID of the declared check that an inherited record is a copy of. */
+export function originalIdOf({ id, serviceId }: CheckRecord): string {
+  const suffix = substituteId({ id: '', serviceId })
+  return id.endsWith(suffix) ? id.slice(0, -suffix.length) : id
+}
+
 /** A declared service that a client or `deregister_critical_service_after` has removed. */
 export interface RemovedService {
   readonly overrides: Entry<ServiceDefinition>

@@ -1,7 +1,7 @@
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { apiOrigin } from '../sources/api/kind.js'
 import type { Entry } from '../sources/source.js'
-import type { ApiRecords, CheckRecord, Marker } from './api-records.js'
+import { originalIdOf, substituteId, type ApiRecords, type CheckRecord, type Marker } from './api-records.js'
 import type { DeclaredIndex } from './declared-index.js'
 
 /** Everything that the desired state depends on. */
@@ -55,7 +55,11 @@ function desiredService({ declared, records }: DesiredInputs, id: string): Entry
 function registeredCheck(inputs: DesiredInputs, record: CheckRecord): readonly Entry<CheckDefinition>[] {
   const { definition, overrides, inheritedFrom } = record
   if (definition === undefined) return []
-  const check = { definition, origin: inheritedFrom === undefined ? apiOrigin : { ...apiOrigin, inheritedFrom } }
+  // A copy runs only once the declaration of its service is gone.
+  if (inheritedFrom !== undefined && inputs.declared.service(record.serviceId) !== undefined) return []
+  const origin =
+    inheritedFrom === undefined ? apiOrigin : { ...apiOrigin, inheritedFrom, originalId: originalIdOf(record) }
+  const check = { definition, origin }
   const winner = overrides === undefined ? inputs.declared.check(definition.id) : undefined
   return winner === undefined ? [check] : afterLosingId(inputs, check, winner.definition.serviceId)
 }
@@ -71,7 +75,12 @@ function afterLosingId(
 ): readonly Entry<CheckDefinition>[] {
   const { id: originalId, serviceId } = definition
   if (serviceId === winningService || serviceId === '') return []
-  let id = `${originalId}@${serviceId}`
-  while (records.checks.has(id) || declared.check(id) !== undefined) id += '@'
+  const isTaken = (id: string): boolean => {
+    const record = records.checks.get(id)
+    const isOwnCopy = record?.inheritedFrom !== undefined && record.serviceId === serviceId
+    return (record !== undefined && !isOwnCopy) || declared.check(id) !== undefined
+  }
+  let id = substituteId(definition)
+  while (isTaken(id)) id += '@'
   return [{ definition: { ...definition, id }, origin: { ...origin, originalId } }]
 }

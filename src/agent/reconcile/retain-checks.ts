@@ -2,7 +2,7 @@ import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import { originText } from '../sources/source.js'
-import type { CheckRecord } from './api-records.js'
+import { originalIdOf, substituteId, type CheckRecord } from './api-records.js'
 import type { DesiredInputs } from './desired-state.js'
 
 /** How long maintenance mode and the checks of clients outlast the file of their service, in ms. */
@@ -38,22 +38,30 @@ export function forgetContainer(id: string, context: RetentionContext): void {
  */
 function inheritChecks({ id: serviceId, port }: ServiceDefinition, { declared, records }: DesiredInputs): void {
   const service = declared.service(serviceId)?.definition
-  // On another port than the container's, the client has registered a different instance.
-  const inherits = service !== undefined && (service.container === undefined || service.port === port)
-  for (const { id, inheritedFrom } of records.checksOf(serviceId)) {
-    if (inheritedFrom === undefined) continue
-    const isDeclared = declared.check(id)?.definition.serviceId === serviceId
-    if (service === undefined ? isDeclared : !(inherits && isDeclared)) records.deleteCheck(id)
+  const copies = records.checksOf(serviceId).filter(({ inheritedFrom }) => inheritedFrom !== undefined)
+  const isRegistered = (id: string): boolean => {
+    const record = records.checks.get(id)
+    return record?.serviceId === serviceId && record.inheritedFrom === undefined
   }
-  for (const check of inherits ? declared.checksOf(serviceId) : []) {
-    const definition = copyOf(check.definition, service?.container)
-    const { id } = definition
-    if (records.removedChecks.has(id)) continue
+  if (service === undefined) {
+    for (const copy of copies) {
+      const id = originalIdOf(copy)
+      if (isRegistered(id) || declared.check(id)?.definition.serviceId === serviceId) records.deleteCheck(copy.id)
+    }
+    return
+  }
+  const outdated = new Set(copies.map(({ id }) => id))
+  // On another port than the container's, the client has registered a different instance.
+  for (const check of service.container === undefined || service.port === port ? declared.checksOf(serviceId) : []) {
+    let { id } = check.definition
+    if (records.removedChecks.has(id) || isRegistered(id)) continue
+    if ((records.checks.get(id)?.serviceId ?? serviceId) !== serviceId) id = substituteId(check.definition)
     const known = records.checks.get(id)
-    const isCopy = known?.inheritedFrom !== undefined && known.serviceId === serviceId
-    if (known === undefined || (isCopy && !sameData(known.definition, definition)))
+    const definition = { ...copyOf(check.definition, service.container), id }
+    if (known === undefined || (outdated.delete(id) && !sameData(known.definition, definition)))
       records.setCheck({ id, serviceId, definition, inheritedFrom: originText(check.origin) })
   }
+  for (const id of outdated) records.deleteCheck(id)
 }
 
 /** The copy uses the token of the registration. By the time it runs, the container no longer vouches for the service. */

@@ -25,7 +25,7 @@ export interface EntryOrigin {
   readonly at?: Origin
   /** Set for a check that has outlasted its declaration: where it was declared. */
   readonly inheritedFrom?: string
-  /** Set for a check that runs under another ID, because a check of another service has this one. */
+  /** The ID that a retained check was defined with. If another service has taken it, the check runs under another. */
   readonly originalId?: string
 }
 

@@ -45,11 +45,11 @@ interface Move {
 
 /**
  * Returns the services that would lack a check between the removal of a moving check and its new registration: those
- * that both lose and gain one, and those that exchange one with the node.
+ * that lose one while they or the node gain one, and those that gain one from the node.
  */
 function exposedBy(moves: readonly Move[]): readonly string[] {
   const gaining = new Set(moves.map(({ to }) => to))
-  return moves.flatMap(({ from, to }) => (from === '' ? to : to === '' || gaining.has(from) ? from : []))
+  return moves.flatMap(({ from, to }) => (from === '' ? to : gaining.has('') || gaining.has(from) ? from : []))
 }
 
 class OrderedWrite {
@@ -72,16 +72,16 @@ class OrderedWrite {
   async run(withNode: boolean): Promise<WriteOutcome> {
     const { put, remove } = this.#changes
     const { published } = this.#context
-    const moving = new Set(this.#moves.map(({ id }) => id))
     const affected = new Set([...this.#withdrawn, ...this.#moves.map(({ to }) => to)])
-    const waiting = new Set(put.services.map(({ id }) => id).filter(id => affected.has(id)))
+    // Nothing may become healthy before a check arrives that applies to it. A check of the node applies to all services.
+    const isWaiting = (serviceId: string): boolean => affected.has(serviceId) || affected.has('')
     const select = (waits: boolean): SyncRequest['put'] => ({
-      services: put.services.filter(({ id }) => waiting.has(id) === waits),
-      checks: put.checks.filter(({ id, serviceId }) => (moving.has(id) || waiting.has(serviceId)) === waits),
+      services: put.services.filter(({ id }) => isWaiting(id) === waits),
+      checks: put.checks.filter(({ serviceId }) => isWaiting(serviceId) === waits),
     })
     const unknown = remove.checks.filter(id => published.get(id) === undefined)
     await this.#put(select(false), { services: [...remove.services, ...this.#withdrawn], checks: unknown }, withNode)
-    if (moving.size > 0) await this.#move(select(true))
+    if (this.#moves.length > 0) await this.#move(select(true))
     const retained = await this.#removeChecks(remove.checks)
     return { denied: [...this.#denied.values()], retained }
   }

@@ -1,6 +1,7 @@
 import {
   difference,
   type ChangeOf,
+  type CheckDefinition,
   type Declared,
   type DeclaredChange,
   type DeclaredService,
@@ -31,8 +32,16 @@ export function reportedChanges(
       serviceIds.add(desired.definition.serviceId)
   }
   return [
-    ...removals('check', checks, before.checks),
-    ...removals('service', services, before.services),
+    ...removals(
+      'check',
+      checks.filter(one => isCheckRemoved(one, after)),
+      before.checks,
+    ),
+    ...removals(
+      'service',
+      services.filter(({ desired }) => desired === undefined),
+      before.services,
+    ),
     ...services.flatMap(one => handover(one, before.services.get(one.id))),
     ...[...serviceIds].flatMap(id => additionOrChange('service', id, before.services.get(id), after.services.get(id))),
     ...checkIds.flatMap(id => additionOrChange('check', id, before.checks.get(id), after.checks.get(id))),
@@ -41,14 +50,22 @@ export function reportedChanges(
   ]
 }
 
+/** A different check may get the ID of a removed one. */
+function isCheckRemoved({ id, running, desired }: Difference<CheckDefinition>, after: Declared): boolean {
+  if (desired === undefined) return true
+  if (running?.origin.source !== fileKind || (desired.origin.source === fileKind && after.checks.has(id))) return false
+  const continues = desired.origin.source === fileKind || desired.origin.inheritedFrom !== undefined
+  return !continues || desired.definition.serviceId !== running.definition.serviceId
+}
+
 const removals = <Kind extends string, Item>(
   kind: Kind,
   differences: readonly Difference<unknown>[],
   declared: ReadonlyMap<string, Item>,
 ): readonly ChangeOf<Kind, Item>[] =>
-  differences.flatMap(({ id, desired }) => {
+  differences.flatMap(({ id }) => {
     const before = declared.get(id)
-    return desired === undefined && before !== undefined ? [{ kind, op: 'remove', id, before } as const] : []
+    return before === undefined ? [] : [{ kind, op: 'remove', id, before } as const]
   })
 
 /** A service that the files give up stays if a container has been waiting for its ID. */
