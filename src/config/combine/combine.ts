@@ -34,7 +34,7 @@ export interface CombineRules {
 /** A problem that appears only when a file is combined with the others. */
 export interface CombineProblem {
   readonly contribution: Contribution
-  readonly kind: 'duplicate' | 'scripts' | 'settings'
+  readonly kind: 'duplicate' | 'changed-id' | 'scripts' | 'settings'
   readonly diagnostic: Diagnostic
 }
 

@@ -5,6 +5,7 @@ import type { EntryLimits } from '../complete/entries.js'
 import { recombine, type Combination } from '../combine/recombine.js'
 import { openReferences, serviceOf, type Reference } from '../combine/service-references.js'
 import type { Diagnostic } from '../types.js'
+import { changedIdProblem, orphanedChecks } from './changed-ids.js'
 import type { TrackedFile } from './tracked-file.js'
 
 /** The version of a file that is used; undefined if it was never valid. */
@@ -93,6 +94,10 @@ export function resolveConflicts(
       lacking.set(choice, checks)
       toDemote.add(choice)
     }
+    for (const [choice, problem] of toDemote.size > 0 ? [] : changedIds(choices, limits, combined)) {
+      rejections.push(problem)
+      toDemote.add(choice)
+    }
     for (const choice of toDemote) fallBack(choice, limits)
     if (toDemote.size > 0) continue
     const toRetry = [...lacking].filter(
@@ -110,6 +115,17 @@ export function resolveConflicts(
       retried.add(choice)
     }
   }
+}
+
+function changedIds(choices: readonly VersionChoice[], limits: EntryLimits, { declared }: Combined) {
+  const orphans = orphanedChecks(declared)
+  return (orphans.size === 0 ? [] : choices).flatMap(choice => {
+    const { file, content } = choice
+    const before = usableFallback(file, limits)
+    if (content === undefined || before === undefined || before === content) return []
+    const problem = changedIdProblem(file.contribution(before, limits), file.contribution(content, limits), orphans)
+    return problem === undefined ? [] : [[choice, problem] as const]
+  })
 }
 
 function isDeclaredElsewhere(check: Reference, { declared }: Combined): boolean {

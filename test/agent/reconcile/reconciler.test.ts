@@ -86,3 +86,17 @@ t.test('a reload reports no removal of a service that a client has registered', 
   t.match(problems(callerAllowed('service:read:web')), [{ code: 'check-retained', cause: /web\.json:1/ }])
   t.strictSame(problems(callerAllowed()), [])
 })
+
+t.test('a new ID of a service waits for the check in another file, also across a restart', async t => {
+  const probeOf = (id: string) => ({ check: { name: 'probe', ttl: '1h', service_id: id } })
+  const dirs = agentDirs(t, { 'web.json': { service: { name: 'web' } }, 'probe.json': probeOf('web') })
+  const first = await startNode(t, dirs)
+  dirs.write('web.json', { service: { name: 'web', id: 'web-1' } })
+  t.match((await first.agent.reload('api')).diagnostics, [{ severity: 'error', hint: /"service_id" .* to "web-1"/ }])
+  await first.stop()
+  const { agent } = await startNode(t, dirs)
+  const running = () => [...agent.services().keys(), agent.checks().get('probe')?.serviceId]
+  t.strictSame(running(), ['web', 'web'])
+  dirs.write('probe.json', probeOf('web-1'))
+  t.strictSame([(await agent.reload('api')).outcome, running()], ['applied', ['web-1', 'web-1']])
+})
