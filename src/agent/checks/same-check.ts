@@ -11,15 +11,21 @@ export interface IdentifiedCheck extends CheckIdentity {
 
 const identities = new WeakMap<CheckDefinition, CheckIdentity>()
 
-/** The hash covers what decides a check's result. TTL checks have no target, so their names and notes tell them apart. */
+const digestOf = (value: unknown): string => hash('sha256', JSON.stringify(value), 'base64url').slice(0, 10)
+
+/** TTL checks have no target, so their names and notes tell them apart. */
 export function identityOf(definition: CheckDefinition): CheckIdentity {
   const known = identities.get(definition)
   if (known !== undefined) return known
   const { serviceId, kind, name, notes, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical } =
     definition
   const labels = kind.type === 'ttl' ? [/^Service '.*' check$/.test(name) ? '' : name, notes] : []
-  const text = JSON.stringify([kind, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical, labels])
-  const identity = { serviceId, type: kind.type, hash: hash('sha256', text, 'base64url').slice(0, 10) }
+  const identity = {
+    serviceId,
+    type: kind.type,
+    hash: digestOf([kind, successBeforePassing, failuresBeforeWarning, failuresBeforeCritical, labels]),
+    ...('interval' in kind && { target: digestOf({ ...kind, interval: 0, timeout: 0 }) }),
+  }
   identities.set(definition, identity)
   return identity
 }
@@ -34,6 +40,8 @@ function hasGeneratedId({ id, serviceId, hasFixedId = false }: IdentifiedCheck):
 const criteria: readonly ((check: IdentifiedCheck) => readonly string[])[] = [
   check => [check.id, check.serviceId, check.hash],
   check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.hash],
+  check => [check.id, check.serviceId, check.target ?? check.hash],
+  check => [hasGeneratedId(check) ? '' : check.id, check.serviceId, check.target ?? check.hash],
   check => [check.id, check.serviceId, check.type],
   check => [check.id, check.hash],
 ]

@@ -38,7 +38,10 @@ export type PersistedCheck =
 export interface CheckIdentity {
   readonly serviceId: string
   readonly type: string
+  /** Of everything that decides the result. */
   readonly hash: string
+  /** The hash of a polled check without its times and thresholds. */
+  readonly target?: string
 }
 
 /**

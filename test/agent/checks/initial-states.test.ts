@@ -7,7 +7,7 @@ import { RecordingLog } from '../../support/recording-log.js'
 import { temporaryDirectory } from '../../support/temporary-directory.js'
 import { startReconciler } from '../reconcile/reconciling.js'
 
-const tcp = (port: number) => ({ TCP: `127.0.0.1:${port}`, Interval: '10s' })
+const tcp = (port: number, Interval = '10s') => ({ TCP: `127.0.0.1:${port}`, Interval })
 const http = { HTTP: 'http://127.0.0.1:1/', Interval: '10s' }
 const ttl = (Name: string) => ({ Name, TTL: '1h' })
 const web = (Checks: readonly object[]) => serviceFromApi({ Name: 'web', Checks }, settingsWith(), '')
@@ -32,6 +32,8 @@ const edits = [
   ['two checks are swapped', [tcp(1), tcp(2)], [tcp(2), tcp(1)], ['1', '0']],
   ['a new check gets the ID of one that moved', [tcp(1), tcp(2)], [tcp(2), tcp(3)], ['1', '']],
   ['a check is edited', [tcp(1), tcp(2)], [tcp(1), tcp(3)], ['0', '1']],
+  ['two checks are swapped and get a new interval', [tcp(1), tcp(2)], [tcp(2, '5s'), tcp(1, '5s')], ['1', '0']],
+  ['one check is removed, and the other gets a new interval', [tcp(1), tcp(2)], [tcp(2, '5s')], ['1']],
   ['the kind changes', [tcp(1)], [http], ['']],
   ['the kind changes under an explicit ID', [{ ...tcp(1), CheckID: 'a' }], [{ ...ttl('a'), CheckID: 'a' }], ['']],
   ['an explicit ID changes', [{ ...tcp(1), CheckID: 'a' }], [{ ...tcp(1), CheckID: 'b' }], ['']],
