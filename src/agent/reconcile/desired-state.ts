@@ -34,7 +34,7 @@ export function desiredState(inputs: DesiredInputs, serviceId: string): DesiredS
     const { id } = check.definition
     if (records.removedChecks.has(id)) continue
     const record = records.checks.get(id)
-    if (record?.overrides === undefined) checks.push(check)
+    if (record?.overrides === undefined || record.waitsUntil !== undefined) checks.push(check)
     else checks.push(...afterLosingId(inputs, check, record.serviceId))
   }
   for (const record of records.checksOf(serviceId)) {

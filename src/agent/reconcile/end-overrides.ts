@@ -29,7 +29,7 @@ export function endOverrides(context: OverrideContext): void {
     if (current !== undefined && !isStillNeeded(record, current.definition.serviceId, context)) {
       if (record.overrides === undefined) logTakeover('check', id, current.origin, context)
       records.deleteCheck(id)
-    } else if (record.overrides !== undefined)
+    } else if (record.overrides !== undefined || record.hasLostId !== true)
       records.setCheck({ ...record, overrides: undefined, hasLostId: current !== undefined })
   }
   for (const [id, { overrides }] of records.removedServices)

@@ -45,11 +45,15 @@ interface Move {
 
 /**
  * Returns the services that would lack a check between the removal of a moving check and its new registration: those
- * that lose one while they or the node gain one, and those that gain one from the node.
+ * that lose one while they or the node gain one, and those that gain one while the node loses one.
  */
 function exposedBy(moves: readonly Move[]): readonly string[] {
   const gaining = new Set(moves.map(({ to }) => to))
-  return moves.flatMap(({ from, to }) => (from === '' ? to : gaining.has('') || gaining.has(from) ? from : []))
+  const nodeLoses = moves.some(({ from }) => from === '')
+  return moves.flatMap(({ from, to }) => [
+    ...(nodeLoses ? [to] : []),
+    ...(gaining.has('') || gaining.has(from) ? [from] : []),
+  ])
 }
 
 class OrderedWrite {

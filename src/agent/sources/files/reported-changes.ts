@@ -23,7 +23,7 @@ export function reportedChanges(
   before: Declarations & Partial<Declared>,
   after: Declared,
 ): readonly DeclaredChange[] {
-  const [services, checks] = [differences.services.filter(isChange), differences.checks.filter(isChange)]
+  const [services, checks] = [differences.services.filter(isChange), byDeclaredId(differences.checks).filter(isChange)]
   const serviceIds = new Set(services.filter(isDesiredByFile).map(({ id }) => id))
   const checkIds: string[] = []
   for (const { id, desired } of checks.filter(isDesiredByFile)) {
@@ -48,6 +48,15 @@ export function reportedChanges(
     // Templates, watches and declared data.
     ...difference({ ...before, services: after.services, checks: after.checks }, after),
   ]
+}
+
+/** A file's check that appears or disappears under a substitute ID is reported under its own. */
+function byDeclaredId(checks: Differences['checks']): Differences['checks'] {
+  const desiredIds = new Set(checks.filter(isDesiredByFile).map(({ id }) => id))
+  return checks.map(check => {
+    const { source, originalId: id } = (check.desired ?? check.running)?.origin ?? {}
+    return source === fileKind && id !== undefined && !desiredIds.has(id) ? { ...check, id } : check
+  })
 }
 
 /** A different check may get the ID of a removed one. */
