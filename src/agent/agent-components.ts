@@ -62,7 +62,7 @@ export interface AgentDependencies {
   readonly stop: () => void
 }
 
-/** The slots for prompt checks. Together with those for slow checks, they stay well below any open file limit. */
+/** The slots for fast checks. Together with those for slow checks, they stay well below any open file limit. */
 const checkConcurrency = 128
 export interface AgentComponents {
   readonly local: LocalState

@@ -105,7 +105,7 @@ export class PolledChecks {
       this.#enqueue(check)
     })
     const { clock, concurrency } = deps
-    const common = { clock, promptSlots: concurrency, run: (check: PolledCheck) => void this.#run(check) }
+    const common = { clock, fastSlots: concurrency, run: (check: PolledCheck) => void this.#run(check) }
     this.#network = new RunQueue({ ...common, slowSlots: 2 * concurrency, interrupt: check => check.run?.abort() })
     this.#programs = new RunQueue({ ...common, slowSlots: concurrency })
   }
@@ -182,7 +182,7 @@ export class PolledChecks {
       this.#containerQueues.get(container)
       ?? new RunQueue<PolledCheck>({
         clock: this.#deps.clock,
-        promptSlots: containerConcurrency,
+        fastSlots: containerConcurrency,
         slowSlots: 0,
         run: check => void this.#run(check, container),
       })

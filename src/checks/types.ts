@@ -115,8 +115,8 @@ export interface RunnerDependencies {
   readonly tls: CheckTls
   readonly proxies?: WebProxies | undefined
   /**
-   * The number of slots for prompt network checks. Slow network checks have twice as many. Checks that start a program
-   * have this many prompt slots and this many slow slots of their own.
+   * The number of slots for fast network checks. Slow network checks have twice as many. Checks that start a program
+   * have this many fast slots and this many slow slots of their own.
    */
   readonly concurrency: number
   /** Runs a polled check once. By default, it contacts the check's target. */

@@ -10,7 +10,6 @@ const fileTexts = {
   'sync-denied': 'ACLs deny the registration of %',
   'sync-behind': 'its changes do not reach the catalog',
   'check-retained': '% is retained, although nothing declares it under that ID',
-  'checks-late': 'its checks run late',
   'service-deregistered': '% was deregistered because it was critical for too long',
   'template-failed': 'the template for % fails',
   'template-waiting': 'the template for % waits for a key',
@@ -23,6 +22,7 @@ const fileTexts = {
 
 const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, string>> = {
   'config-warning': '% has a warning',
+  'checks-late': 'its checks run late',
   'address-lost': 'the machine has lost the address %',
   'address-family': 'a cluster port does not listen on %',
   'certificate-expiring': 'a certificate in % expires soon',
@@ -84,7 +84,7 @@ const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts
 /** For the problems that concern a whole file or directory, by their `kind`. */
 const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['emptied-file', 'is empty, so its previous content runs'],
-  ['removal-held', 'holds back the removal of definitions'],
+  ['removal-held', 'delays the removal of definitions'],
   ['empty-file', 'is empty'],
   ['empty-directory', 'has no config files'],
   ['skipped-file', 'is not read'],

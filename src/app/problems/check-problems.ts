@@ -2,6 +2,7 @@ import type { LocalCheck, LocalReads } from '../../agent/index.js'
 import type { CheckRunner } from '../../checks/index.js'
 import type { Problem } from '../../lib/problem.js'
 import { count } from '../../lib/text/count.js'
+import { shellWord } from '../../lib/text/shell-word.js'
 import type { ProblemSource } from './problem-list.js'
 
 /** Names no check, so that every caller may see it. */
@@ -45,10 +46,10 @@ function whyRetained({ id, serviceId, origin }: LocalCheck): Pick<Problem, 'caus
   if (origin.inheritedFrom === undefined)
     return {
       cause: `a check of ${service} runs under this ID, because another check has taken its ID ${JSON.stringify(origin.originalId)}`,
-      remedy: `give one of the two checks another ID, or remove this one with ${removal}`,
+      remedy: `give the declared check another ID; if you change the ID in the client instead, also remove this check with ${removal}`,
     }
   return {
     cause: `it is no longer declared at ${origin.inheritedFrom}, but ${service} stays because a client has registered it through the API`,
-    remedy: `remove the service with "muster services deregister", declare it again, or remove only the check with ${removal}`,
+    remedy: `remove the service with "muster services deregister -id=${shellWord(serviceId)}", declare it again, or remove only the check with ${removal}`,
   }
 }
