@@ -140,7 +140,7 @@ export class Agent implements AgentApi {
     const preparing = sources.flatMap(source => source.prepare() ?? [])
     if (preparing.length > 0) await Promise.all(preparing)
     if (this.#phase === 'closed') return
-    for (const source of sources) source.start(isRenewed => reconciler.reconcile(isRenewed))
+    for (const source of sources) source.start(isRenewed => reconciler.reconcile(isRenewed, 'affected'))
     reloader.start()
     const { clock } = this.#deps
     const tagsKnown = tagChecks.start(restored.statuses, clock.now())

@@ -3,6 +3,7 @@ import { grouped } from '../../lib/data/grouped.js'
 import type { Declarations, Entry, SourceKind } from '../sources/source.js'
 
 const none: readonly never[] = []
+export const noDeclarations: Declarations = { services: new Map(), checks: new Map() }
 
 /**
  * Finds what some sources declare. Each index adds one source to the `earlier` ones, and no two sources declare the same
@@ -33,6 +34,19 @@ export class DeclaredIndex {
     return (this.#earlier?.serviceIds() ?? []).concat([...this.#declared.services.keys()])
   }
 
+  /** The IDs of the services for which another index of the same sources may return something else. */
+  differingFrom(other: DeclaredIndex | undefined): readonly string[] {
+    const { services, checks } = other ? other.#declared : noDeclarations
+    const differing = [
+      ...differingValues(this.#declared.services, services),
+      ...differingValues(this.#declared.checks, checks),
+    ]
+    return [
+      ...(this.#earlier?.differingFrom(other && other.#earlier) ?? none),
+      ...differing.map(({ definition }) => ('serviceId' in definition ? definition.serviceId : definition.id)),
+    ]
+  }
+
   service(id: string): Entry<ServiceDefinition> | undefined {
     const found = this.#declared.services.get(id)
     if (found === undefined) return this.#earlier?.service(id)
@@ -60,6 +74,20 @@ export class DeclaredIndex {
       checks.push({ definition, origin: { source: this.#source, at: origin } })
     return checks
   }
+}
+
+/** Returns the values that only one of two maps has. */
+function differingValues<Value>(a: ReadonlyMap<string, Value>, b: ReadonlyMap<string, Value>): readonly Value[] {
+  if (a === b) return none
+  const values: Value[] = []
+  let sharedKeys = 0
+  a.forEach((value, key) => {
+    const other = b.get(key)
+    if (other !== undefined) sharedKeys++
+    if (other !== value) values.push(value, other ?? value)
+  })
+  if (sharedKeys < b.size) for (const [key, value] of b) if (!a.has(key)) values.push(value)
+  return values
 }
 
 function enclosingServices({ services }: Declarations): Map<string, string> {

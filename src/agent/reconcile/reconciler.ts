@@ -6,7 +6,7 @@ import type { Declarations, IsRenewed, OwnerOf, ServiceSource, SourceKind } from
 import type { ApiRecords } from './api-records.js'
 import { apply, type ApplyDependencies } from './apply.js'
 import { compare, isChange, type Differences } from './compare.js'
-import { DeclaredIndex } from './declared-index.js'
+import { DeclaredIndex, noDeclarations } from './declared-index.js'
 import type { DesiredInputs } from './desired-state.js'
 import { endOverrides } from './end-overrides.js'
 import { persistRecords, type RecordStoreDependencies } from './record-store.js'
@@ -18,10 +18,13 @@ export interface ReconcilerDependencies extends ApplyDependencies, RecordStoreDe
   readonly files: () => Declarations
   /** In order of precedence. */
   readonly sources: () => readonly ServiceSource[]
-  /** Called after each reconciliation, with the IDs of the services that were compared unless all were. */
+  /** Called after each reconciliation, with the IDs of the affected services if only records have changed. */
   readonly onReconciled: (serviceIds: ReadonlySet<string> | undefined) => void
   readonly log: Logger
 }
+
+/** The services to compare. An edit of one file among thousands need not wait for those whose inputs are the same. */
+type Scope = 'all' | 'affected'
 
 const maxLoggedEntries = 20
 
@@ -33,7 +36,7 @@ const maxLoggedEntries = 20
 export class Reconciler implements DesiredInputs {
   readonly records: ApiRecords
   readonly #deps: ReconcilerDependencies
-  #files = new DeclaredIndex(fileKind, { services: new Map(), checks: new Map() })
+  #files = new DeclaredIndex(fileKind, noDeclarations)
   #declared = this.#files
 
   constructor(deps: ReconcilerDependencies) {
@@ -49,9 +52,9 @@ export class Reconciler implements DesiredInputs {
     return this.#declared
   }
 
-  /** Reconciles all services: at the start, at a reload, and when a source has changed. */
-  reconcile(isRenewed: IsRenewed = () => false): Differences {
-    const differences = this.#reconcileAll(isRenewed)
+  /** Reconciles with the current declarations: at the start, at a reload, and when a source has changed. */
+  reconcile(isRenewed: IsRenewed = () => false, scope: Scope = 'all'): Differences {
+    const differences = this.#reconcile(isRenewed, scope)
     this.#persistInBackground()
     this.#deps.onReconciled(undefined)
     return differences
@@ -67,7 +70,7 @@ export class Reconciler implements DesiredInputs {
     const affectsAll =
       this.#declared.hasConflicts
       && ([...services].some(id => !records.services.has(id)) || [...checks].some(id => !records.checks.has(id)))
-    if (affectsAll) this.#reconcileAll(() => false, checks)
+    if (affectsAll) this.#reconcile(() => false, 'all', checks)
     else {
       for (const id of serviceIds) retainChecks(id, this.#context())
       apply(compare(this, this.#deps.local, serviceIds), this.#deps, checks)
@@ -96,6 +99,18 @@ export class Reconciler implements DesiredInputs {
     this.#deps.log.warn('repaired a difference between the desired and the running state', fields)
   }
 
+  /** The IDs of the services whose desired state depends on a record. */
+  servicesWithRecords(): readonly string[] {
+    const { checks, removedServices, removedChecks, retagged } = this.records
+    const overridden = [...removedChecks.values(), ...[...checks.values()].flatMap(({ overrides }) => overrides ?? [])]
+    return [
+      ...this.records.serviceIds(),
+      ...removedServices.keys(),
+      ...retagged.keys(),
+      ...overridden.map(({ definition }) => definition.serviceId),
+    ]
+  }
+
   /** Whether a service comes from the API or from another source than the files. */
   isKnown(id: string): boolean {
     return this.records.services.has(id) || (this.#declared.service(id)?.origin.source ?? fileKind) !== fileKind
@@ -116,11 +131,13 @@ export class Reconciler implements DesiredInputs {
     this.#persistInBackground()
   }
 
-  #reconcileAll(isRenewed: IsRenewed, registered?: ReadonlySet<string>): Differences {
+  #reconcile(isRenewed: IsRenewed, scope: Scope, registered?: ReadonlySet<string>): Differences {
+    const [previous, withRecords] = [this.#declared, this.servicesWithRecords()]
     const { files, declared, accepted } = this.#collect(this.#deps.files(), this.#context(), isRenewed)
     this.#files = files
     this.#declared = declared
-    const differences = compare(this, this.#deps.local)
+    const serviceIds = scope === 'all' ? undefined : new Set([...declared.differingFrom(previous), ...withRecords])
+    const differences = compare(this, this.#deps.local, serviceIds)
     apply(differences, this.#deps, registered)
     for (const [source, declarations] of accepted) source.applied(declarations)
     return differences

@@ -37,7 +37,8 @@ export class Overrides {
 
   /** Compares these services with their files, or all that the API has changed. Call it after each reconciliation. */
   refresh(serviceIds?: ReadonlySet<string>): void {
-    for (const serviceId of serviceIds ?? this.#changedByApi()) {
+    for (const serviceId of serviceIds
+      ?? new Set([...this.#current.keys(), ...this.#deps.reconciler.servicesWithRecords()])) {
       const before = this.#current.get(serviceId) ?? []
       const overrides = this.#differences(serviceId).map(found => {
         const { kind, id, action, at } = found
@@ -53,17 +54,6 @@ export class Overrides {
 
   close(): void {
     this.#log.flush()
-  }
-
-  #changedByApi(): ReadonlySet<string> {
-    const { services, checks, removedServices, removedChecks } = this.#deps.reconciler.records
-    const overridden = [...removedChecks.values(), ...[...checks.values()].flatMap(({ overrides }) => overrides ?? [])]
-    return new Set([
-      ...this.#current.keys(),
-      ...services.keys(),
-      ...removedServices.keys(),
-      ...overridden.map(one => one.definition.serviceId),
-    ])
   }
 
   /** Compares a service with its desired state as it would be without the API's records. */

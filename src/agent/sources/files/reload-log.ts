@@ -85,7 +85,7 @@ export class ReloadLog {
       if (!before.has(key) || (diagnostic.severity === 'error' && cause !== 'file')) this.#logDiagnostic(diagnostic)
     }
     const broken = filesWithErrors(this.#known.values())
-    const present = new Set(files.map(({ path }) => path))
+    const present = new Set(before.size === 0 ? [] : files.map(({ path }) => path))
     for (const file of filesWithErrors(before.values())) {
       if (!broken.has(file))
         this.#bursts.resolved.log(

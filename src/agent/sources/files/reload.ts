@@ -14,6 +14,7 @@ import {
 import type { Logger, Metrics } from '../../../lib/telemetry/index.js'
 import type { AgentApi, AutomaticReload, ReloadReport, ReloadSummary } from '../../api.js'
 import { applyLiveSettings, type SettingsUpdate } from './live-settings.js'
+import { noDeclarations } from '../../reconcile/declared-index.js'
 import type { Reconciler } from '../../reconcile/reconciler.js'
 import { ReloadLog, type LoadTotals } from './reload-log.js'
 import { ConfigReader, type ReloadSource } from './config-reader.js'
@@ -146,8 +147,7 @@ export class Reloader {
   start(): void {
     const load = this.#load
     const known = this.#knownTo(load)
-    const nothing = { services: new Map(), checks: new Map() }
-    const changes = reportedChanges(this.#deps.reconciler.reconcile(), nothing, load.declared)
+    const changes = reportedChanges(this.#deps.reconciler.reconcile(), noDeclarations, load.declared)
     this.#fileLog.record({ ...this.#last, changes })
     this.#log.record(this.#last, totalsOf(load))
     this.#reader.schedule(load)
@@ -259,7 +259,8 @@ export class Reloader {
     const [before, known] = [this.#load, this.#knownTo(load)]
     this.#load = load
     this.#known = undefined
-    const differences = reconciler.reconcile(this.#renewed(load, scope === 'everything' || startsRejecting))
+    const isRenewed = this.#renewed(load, scope === 'everything' || startsRejecting)
+    const differences = reconciler.reconcile(isRenewed, scope === 'everything' ? 'all' : 'affected')
     const changes = reportedChanges(differences, before.declared, load.declared)
     if (update.settings !== this.#settings) {
       this.#settings = update.settings
