@@ -95,10 +95,16 @@ class OrderedWrite {
     const { published } = this.#context
     await this.#removeChecks(this.#moves.map(({ id }) => id))
     const written = new Set(services.map(({ id }) => id))
-    for (const { id, serviceId } of checks.filter(check => published.movesFrom(check) !== undefined)) {
+    const blocked = checks.filter(check => published.movesFrom(check) !== undefined)
+    // Without its critical check, the catalog would go on serving a service.
+    const failing = new Set(
+      blocked.flatMap(one => (one.status === 'critical' && one.serviceId !== '' ? one.serviceId : [])),
+    )
+    await this.#send({ services: [], checks: [] }, { services: [...failing], checks: [] })
+    for (const { id, serviceId } of blocked) {
       const reason = `check ${JSON.stringify(id)} still has its previous owner in the catalog, whose change is denied`
       this.#deny({ kind: 'check', id, reason })
-      if (written.has(serviceId)) this.#deny({ kind: 'service', id: serviceId, reason })
+      if (written.has(serviceId) || failing.has(serviceId)) this.#deny({ kind: 'service', id: serviceId, reason })
     }
     const mayWrite = ({ id, serviceId, status }: CheckData): boolean =>
       !this.#isDenied('check', id)
