@@ -22,6 +22,8 @@ export interface ConfigLoad {
   readonly waiting: readonly { readonly path: string; readonly at: number }[]
   /** The existing files whose signature or content differs from what the previous load had read. */
   readonly savedFiles: ReadonlySet<string>
+  /** The `origin` objects of the entries that the files no longer declare. */
+  readonly removedOrigins: ReadonlySet<Origin>
   /**
    * The service IDs that top-level checks refer to, also in rejected files, and that no running file declares. When
    * such a service appears or disappears in `knownServices`, call `load(new Set(), now)`.

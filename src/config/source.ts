@@ -186,6 +186,7 @@ export class ConfigSource {
         && (this.#restart || reports.every(report => report.state !== 'refused')),
       isDelayed: mayDelay && !hasChanges,
       savedFiles: new Set(saved.flatMap(({ path, hash }) => (hash === '' ? [] : path))),
+      removedOrigins: new Set(state.removals.map(({ declared }) => declared.origin)),
       undeclaredServices,
       waiting: [...waiting].map(([path, at]) => ({ path, at })),
       settingOrigin: originsOf(merged),

@@ -35,6 +35,8 @@ export class RemovalTracker {
   readonly #deployments = new Deployments()
   /** The deletions that have not taken effect yet, by path. */
   #deletions = new Map<string, DeploymentEvent>()
+  /** A renamed file counts as deleted only if it is rejected under its new name. */
+  #renames: { readonly from: string; readonly to: string; readonly event: DeploymentEvent }[] = []
   /** The HCL files that may be incomplete, and until when. */
   readonly #settling = new Map<string, { readonly content: ConfigContent; readonly endsAt: number }>()
   #now = 0
@@ -70,11 +72,15 @@ export class RemovalTracker {
     for (const [path, { endsAt }] of this.#settling) if (!mayDelay || now >= endsAt) this.#settling.delete(path)
     for (const file of this.#files.files) file.candidate = this.#candidateOf(file)
     const before = this.#deletions
-    const renamed = new Set(changed.flatMap(({ hash }) => (hash === '' ? [] : hash)))
+    const renamed = new Map(changed.filter(({ newest }) => newest.ok && !newest.blank).map(one => [one.hash, one.path]))
+    this.#renames = []
     this.#deletions = new Map()
     for (const [path, { hash }] of mayDelay ? this.#files.deleted : []) {
       const event = before.get(path) ?? this.#deployments.recordDeletion(path, now)
-      if (now < event.endsAt && !renamed.has(hash)) this.#deletions.set(path, event)
+      if (now >= event.endsAt) continue
+      const to = renamed.get(hash)
+      if (to === undefined) this.#deletions.set(path, event)
+      else this.#renames.push({ from: path, to, event })
     }
     return changed.length > 0 || [...this.#files.deleted.keys()].some(path => !before.has(path))
   }
@@ -121,6 +127,7 @@ export class RemovalTracker {
     stored: ReadonlyMap<string, string>,
   ): Omit<RemovalState, 'settingsHeldBy'> & { readonly waiting: ReadonlyMap<string, number> } {
     const unfinished = unfinishedFiles(before.unfinished, choices, this.#record)
+    for (const { from, to, event } of this.#renames) if (unfinished.has(to)) this.#deletions.set(from, event)
     for (const [path, known] of before.unfinished) if (this.#deletions.has(path)) unfinished.set(path, known)
     const all = new Map(before.removals.map(removal => [entryKey(removal), removal]))
     const textOf = (entry: Entry): string => {

@@ -86,8 +86,6 @@ export class Reloader {
   readonly #fileLog: FileLog
   /** Which of the load's `undeclaredServices` existed when it was validated. Undefined while a load is being applied. */
   #known: ReadonlySet<string> | undefined
-  /** The saved files whose overrides have not ended yet. */
-  readonly #saved = new Set<string>()
   #load: ConfigLoad
   #settings: Settings
   /** The initially loaded settings. Getting the same object again means that no file changed them. */
@@ -259,7 +257,7 @@ export class Reloader {
     const [before, known] = [this.#load, this.#knownTo(load)]
     this.#load = load
     this.#known = undefined
-    const isRenewed = this.#renewed(load, scope === 'everything' || startsRejecting)
+    const isRenewed = renewedBy(load, scope === 'everything' || startsRejecting)
     const differences = reconciler.reconcile(isRenewed, scope === 'everything' ? 'all' : 'affected')
     const changes = reportedChanges(differences, before.declared, load.declared)
     if (update.settings !== this.#settings) {
@@ -277,17 +275,6 @@ export class Reloader {
     this.#deps.onReload?.(report, scope === 'nothing')
     this.#known = known
     return report
-  }
-
-  /**
-   * Saving a file ends its overrides. That waits for the file's pending removals, so that an entry does not replace a
-   * client's registration just before it is removed.
-   */
-  #renewed({ savedFiles, waiting }: ConfigLoad, renewsAll: boolean): IsRenewed {
-    const renewed = new Set([...this.#saved, ...savedFiles])
-    this.#saved.clear()
-    for (const { path } of waiting) if (renewed.delete(path)) this.#saved.add(path)
-    return ({ source, at }) => source === fileKind && (renewsAll || renewed.has(at?.file ?? ''))
   }
 
   #knownTo({ undeclaredServices }: ConfigLoad): ReadonlySet<string> {
@@ -328,6 +315,12 @@ export class Reloader {
     }
   }
 }
+
+/** Saving a file ends its overrides. An entry that is about to be removed must not replace a client's registration. */
+const renewedBy =
+  ({ savedFiles, removedOrigins }: ConfigLoad, renewsAll: boolean): IsRenewed =>
+  ({ source, at }) =>
+    source === fileKind && (renewsAll || (at !== undefined && savedFiles.has(at.file) && !removedOrigins.has(at)))
 
 const invalidPaths = ({ diagnostics }: Pick<ConfigLoad, 'diagnostics'>): ReadonlySet<string> =>
   new Set(diagnostics.flatMap(({ severity, at }) => (severity === 'error' && at !== undefined ? at.file : [])))
