@@ -13,7 +13,7 @@ const edits = 200
 /** Long enough for a full sync. */
 const idleSeconds = 60
 
-/** Measures validation, startup, adding and editing a file, memory and idle CPU with 5,000 services; and CLI startup. */
+/** Measures validation, startup, additions, edits, memory and idle CPU with 5,000 services; and CLI startup. */
 export async function run(): Promise<void> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const conf = path.join(directory, 'conf')

@@ -136,7 +136,7 @@ export class Registrations {
     return check !== undefined
   }
 
-  /** Enables or disables maintenance mode for a service or the node. Resolves to false if the service does not exist. */
+  /** Enables or disables maintenance mode for a service or the node. Resolves to false for an unknown service. */
   async setMaintenance(serviceId: string | undefined, enable: boolean, reason: string): Promise<boolean> {
     const { local, reconciler, clock, log } = this.#deps
     const id = maintenanceCheckId(serviceId)

@@ -2,8 +2,6 @@ import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/ca
 import type { LocalCheck, LocalService } from '../api.js'
 import { apiOrigin } from '../sources/api/kind.js'
 
-export const maintenanceType = 'maintenance'
-
 /** Returns the check ID of a service's maintenance marker, or the node's if `serviceId` is undefined. */
 export const maintenanceCheckId = (serviceId: string | undefined): string =>
   serviceId === undefined ? nodeMaintenanceCheckId : `${serviceMaintenancePrefix}${serviceId}`
@@ -27,7 +25,7 @@ export function maintenanceMarker(service: LocalService | undefined, reason: str
     serviceId: service?.definition.id ?? '',
     serviceName: service?.definition.name ?? '',
     serviceTags: service?.definition.tags ?? [],
-    type: maintenanceType,
+    type: 'maintenance',
     definition: undefined,
     origin: apiOrigin,
     since,

@@ -6,8 +6,8 @@ const none: readonly never[] = []
 export const noDeclarations: Declarations = { services: new Map(), checks: new Map() }
 
 /**
- * Finds what some sources declare. Each index adds one source to the `earlier` ones, and no two sources declare the same
- * ID. A check inside a service has the position of that service.
+ * Finds what some sources declare. Each index adds one source to the `earlier` ones, and no two sources declare the
+ * same ID. A check inside a service has the position of that service.
  */
 export class DeclaredIndex {
   readonly #source: SourceKind

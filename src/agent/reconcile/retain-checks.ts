@@ -64,7 +64,7 @@ function inheritChecks({ id: serviceId, port }: ServiceDefinition, { declared, r
   for (const id of outdated) records.deleteCheck(id)
 }
 
-/** The copy uses the token of the registration. By the time it runs, the container no longer vouches for the service. */
+/** The copy uses the token of the registration. It runs only after its container has stopped. */
 function copyOf(check: CheckDefinition, container: string | undefined): CheckDefinition {
   if (check.kind.type !== 'container' || container === undefined) return { ...check, token: '' }
   return { ...placeholderFor(check, 'The container of this service has stopped.'), container }

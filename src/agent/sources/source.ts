@@ -53,7 +53,7 @@ export type OwnerOf = (
   serviceId: string,
 ) => { readonly origin: EntryOrigin; readonly isOverride: boolean } | undefined
 
-/** Selects the declarations that apply again even if they are unchanged, as after a reload. That ends their overrides. */
+/** Selects the declarations that apply again even if unchanged, as after a reload. That ends their overrides. */
 export type IsRenewed = (origin: EntryOrigin) => boolean
 
 /** The state of a source that reads from another program. */

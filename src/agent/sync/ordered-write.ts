@@ -77,7 +77,7 @@ class OrderedWrite {
     const { put, remove } = this.#changes
     const { published } = this.#context
     const affected = new Set([...this.#withdrawn, ...this.#moves.map(({ to }) => to)])
-    // Nothing may become healthy before a check arrives that applies to it. A check of the node applies to all services.
+    // Nothing may become healthy before a check arrives that applies to it. A node check applies to all services.
     const isWaiting = (serviceId: string): boolean => affected.has(serviceId) || affected.has('')
     const select = (waits: boolean): SyncRequest['put'] => ({
       services: put.services.filter(({ id }) => isWaiting(id) === waits),

@@ -84,7 +84,7 @@ export class Reloader {
   readonly #reader: ConfigReader
   readonly #log: ReloadLog
   readonly #fileLog: FileLog
-  /** Which of the load's `undeclaredServices` existed when it was validated. Undefined while a load is being applied. */
+  /** Which of the load's `undeclaredServices` existed when it was validated. Undefined while a load is applied. */
   #known: ReadonlySet<string> | undefined
   #load: ConfigLoad
   #settings: Settings
