@@ -1,0 +1,107 @@
+import path from 'node:path'
+import { Agent } from '../../../src/agent/index.js'
+import { createCheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
+import type { Membership } from '../../../src/cluster/index.js'
+import { ConfigSource, agentFlags, configPaths } from '../../../src/config/index.js'
+import { pause } from '../../../src/lib/async/pause.js'
+import { parseFlags } from '../../../src/lib/process/flags.js'
+import { plainTls } from '../../checks/definition.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { RecordingMetrics } from '../../support/recording-metrics.js'
+import { seeded } from '../../support/seeded.js'
+import type { SteppedClock } from './clock.js'
+import { Disk } from './disk.js'
+import { settingsContent, settingsFile } from './edits.js'
+import { FakeEngine } from './engine.js'
+import { probeOf, timeoutMs } from './entries.js'
+import { memoryPersistence } from './memory-persistence.js'
+import { nodeName, type Servers } from './servers.js'
+import type { StepOf } from './steps.js'
+
+/** The start or the result of a check's run. */
+export interface ProbeEvent {
+  readonly probe: string
+  readonly status: 'started' | 'passing' | 'critical'
+}
+
+/** The agent needs only the size of its cluster. */
+const membership: Pick<Membership, 'members'> = { members: () => [] }
+
+/** Everything that outlasts an agent's process. */
+export class Machine {
+  readonly disk: Disk
+  readonly engine = new FakeEngine()
+  readonly log = new RecordingLog()
+  /** The targets of checks, by port. They are up by default. */
+  readonly targets = new Map<number, StepOf<'target'>['is']>([[2, 'down']])
+  /** The next snapshot empties this list. */
+  readonly probeEvents: ProbeEvent[] = []
+  dataDir = new Map<string, string>()
+  boots = 1
+  readonly #random = seeded(1)
+
+  constructor(
+    readonly root: string,
+    readonly clock: SteppedClock,
+    readonly servers: Servers,
+  ) {
+    this.disk = new Disk(root, clock)
+    this.disk.write(settingsFile, settingsContent(false), {})
+  }
+
+  /** Wires an agent as the daemon does. */
+  createAgent(autoReload: boolean): Agent {
+    const flags = parseFlags(agentFlags, [
+      `-config-dir=${this.disk.conf}`,
+      `-data-dir=${path.join(this.root, 'data')}`,
+      `-node=${nodeName}`,
+      '-bind=127.0.0.1',
+      '-retry-join=127.0.0.1',
+      ...(autoReload ? [] : ['-hcl', 'auto_reload_config = false']),
+    ])
+    const persistence = memoryPersistence(this.dataDir)
+    const created: { agent?: Agent } = {}
+    const source = new ConfigSource({
+      paths: configPaths(flags),
+      flags,
+      hostname: 'host',
+      lastGood: persistence.lastGood,
+      knownServices: () => created.agent?.knownServices() ?? persistence.restore().services.map(({ id }) => id),
+    })
+    const load = source.load()
+    if (load.settings === undefined || !load.mayStart)
+      throw new Error(`the agent may not start: ${JSON.stringify(load.diagnostics)}`)
+    return (created.agent = new Agent({
+      settings: load.settings,
+      nodeId: '11111111-2222-4333-8444-555555555555',
+      initial: { load, at: this.clock.now(), took: 0 },
+      source,
+      configPaths: configPaths(flags),
+      readsAnyName: false,
+      catalog: this.servers.catalog,
+      target: this.servers.target,
+      tokens: { agent: 'agent', configFileServiceRegistration: 'files', default: 'default' },
+      membership: membership as Membership,
+      persistence,
+      createRunner: deps => createCheckRunner({ ...deps, tls: plainTls, runCheck: this.#runCheck }),
+      bootId: `boot-${this.boots}`,
+      watchDirectory: this.disk.watch,
+      connectEngine: this.engine.connect,
+      clock: this.clock,
+      random: this.#random,
+      log: this.log,
+      metrics: new RecordingMetrics(),
+      stop: () => undefined,
+    }))
+  }
+
+  readonly #runCheck: NonNullable<RunnerDependencies['runCheck']> = async (options, { signal }) => {
+    const probe = probeOf(options)
+    const target = this.targets.get(Number(probe.split(':')[1])) ?? 'up'
+    this.probeEvents.push({ probe, status: 'started' })
+    if (target === 'hanging') await pause(this.clock, timeoutMs, signal)
+    const status = target === 'up' ? 'passing' : 'critical'
+    if (!signal.aborted) this.probeEvents.push({ probe, status })
+    return { status, output: status }
+  }
+}

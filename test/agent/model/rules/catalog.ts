@@ -1,0 +1,87 @@
+// From the agent to the catalog: what the health query may return at each revision.
+import type { Instance } from '../../../../src/catalog/index.js'
+import { describe } from '../entries.js'
+import type { Servers } from '../servers.js'
+import { checksOf, type Snapshot } from '../snapshot.js'
+import { violated } from './violation.js'
+
+export const isServed = ({ checks }: Instance): boolean => checks.every(({ status }) => status !== 'critical')
+
+/** The reasons not to serve an instance. */
+export const failuresOf = (state: Snapshot, id: string): readonly string[] =>
+  state.services.has(id)
+    ? [...checksOf(state, id), ...checksOf(state, '')].filter(({ status }) => status === 'critical').map(describe)
+    : ['its removal']
+
+const unitOf = (state: Snapshot, id: string): string => JSON.stringify([state.services.get(id), checksOf(state, id)])
+
+export class CatalogRules {
+  /** The states of the agent from which a request in flight may have been made. */
+  #recent: Snapshot[] = []
+  /** The states since the agent last had nothing to sync. */
+  #unsynced: Snapshot[] = []
+  #instances: readonly Instance[] = []
+
+  constructor(readonly servers: Servers) {}
+
+  observed(state: Snapshot): void {
+    this.#recent.push(state)
+    this.#unsynced.push(state)
+  }
+
+  verify(hasBacklog: boolean): void {
+    const { revisions, writes, inFlight, hasLastRequestFailed } = this.servers
+    for (const { put } of writes.splice(0))
+      for (const { id } of put.services)
+        if (this.#isUntouched(id)) violated('rewritten', `service ${id} was sent again without a change`)
+    for (const instances of revisions.splice(0)) {
+      for (const instance of instances) this.#verifyInstance(instance)
+      for (const old of this.#instances)
+        if (!instances.some(({ service }) => service.id === old.service.id)) this.#verifyRemoval(old)
+      this.#instances = instances
+    }
+    if (inFlight > 0) return
+    this.#recent = this.#recent.slice(-1)
+    if (!hasBacklog && !hasLastRequestFailed) this.#unsynced = this.#unsynced.slice(-1)
+  }
+
+  #isUntouched(id: string): boolean {
+    const isRequested = this.#unsynced.slice(1).some(({ request }) => request !== undefined)
+    return !isRequested && new Set(this.#unsynced.map(state => unitOf(state, id))).size === 1
+  }
+
+  #wasDeregistered(id: string): boolean {
+    return this.#unsynced.some(({ request }) => request?.do === 'deregister-check' && request.id === id)
+  }
+
+  #verifyInstance(instance: Instance): void {
+    const { service } = instance
+    const has = ({ id }: { readonly id: string }): boolean => instance.checks.some(check => check.id === id)
+    const old = this.#instances.find(one => describe(one.service) === describe(service))
+    const lost = old?.checks.filter(check => check.serviceId !== '' && !has(check) && !this.#wasDeregistered(check.id))
+    // While its new definition is denied, an instance may recover, but it must retain its checks.
+    const isIntact = lost?.length === 0
+    const states = this.#recent.filter(
+      state => isIntact || describe(state.services.get(service.id)) === describe(service),
+    )
+    const failures = states.map(state => failuresOf(state, service.id))
+    if (isServed(instance) && !(old && isServed(old)) && failures.every(({ length }) => length > 0))
+      violated('served', `${describe(service)} is served despite ${failures.at(-1)?.[0] ?? 'being outdated'}`)
+    const missing = states.map(state => checksOf(state, service.id).find(one => one.source !== 'api' && !has(one)))
+    if (!isIntact && missing.every(check => check !== undefined))
+      violated(
+        'unit',
+        `${describe(service)} is in the catalog without the check ${(missing.at(-1) ?? lost?.[0])?.id ?? ''}`,
+      )
+  }
+
+  #verifyRemoval(old: Instance): void {
+    const { id, name } = old.service
+    const isAlive = (state: Snapshot): boolean =>
+      state.services.get(id)?.name === name
+      && failuresOf(state, id).length === 0
+      && old.checks.every(check => state.checks.get(check.id)?.service === check.serviceId)
+    if (isServed(old) && this.#unsynced.every(isAlive))
+      violated('dropped', `the healthy ${describe(old.service)} was removed from the catalog`)
+  }
+}

@@ -1,0 +1,46 @@
+// A reload reports what has really happened, and `plan` predicts that report.
+import type { DeclaredChange } from '../../../../src/config/index.js'
+import { describe } from '../entries.js'
+import { checksOf, type Snapshot } from '../snapshot.js'
+import { violated } from './violation.js'
+
+const textOf = (changes: readonly DeclaredChange[]): string =>
+  changes
+    .map(({ op, kind, id }) => `${op} ${kind} ${id}`)
+    .sort()
+    .join(', ') || 'nothing'
+
+export function verifyPlan(planned: readonly DeclaredChange[], applied: readonly DeclaredChange[]): void {
+  if (textOf(planned) !== textOf(applied))
+    violated('plan', `planned ${textOf(planned)}, but applied ${textOf(applied)}`)
+}
+
+export function verifyReport(before: Snapshot, now: Snapshot, changes: readonly DeclaredChange[]): void {
+  for (const change of changes) {
+    const [old, entry] = [before, now].map(state => state.services.get(change.id) ?? state.checks.get(change.id))
+    const isTrue =
+      fingerprint(before, change.id) !== fingerprint(now, change.id)
+      && (change.op === 'remove'
+        ? old !== undefined && (entry?.source !== old.source || change.kind === 'check')
+        : entry !== undefined)
+    if (!isTrue) violated('report', `reported "${textOf([change])}", but ${describe(old)} became ${describe(entry)}`)
+  }
+  for (const entry of [before, now].flatMap(({ services, checks }) => [...services.values(), ...checks.values()])) {
+    const both = [before, now].map(state => state.services.get(entry.id) ?? state.checks.get(entry.id))
+    const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [one.id, one.service] : one.id))
+    if (
+      entry.source === 'file'
+      && describe(both[0]) !== describe(both[1])
+      && !changes.some(({ id }) => ids.includes(id))
+    )
+      violated('unreported', `${describe(both[0])} became ${describe(both[1])}, but the report has ${textOf(changes)}`)
+  }
+}
+
+const fingerprint = (state: Snapshot, id: string): string =>
+  JSON.stringify([
+    state.services.get(id),
+    checksOf(state, id),
+    state.checks.get(id),
+    state.checks.has(id) && state.declared.checks.get(id)?.isInside,
+  ])

@@ -1,0 +1,149 @@
+// Once everything has settled, each difference between the files, the agent and the catalog has a listed problem, and
+// each listed problem is true.
+import path from 'node:path'
+import type { Agent } from '../../../../src/agent/index.js'
+import { configProblems, overrideProblems } from '../../../../src/app/problems/config-problems.js'
+import { reapedServiceProblems, sourceProblems } from '../../../../src/app/problems/source-problems.js'
+import { deniedSyncProblems, syncLagProblems } from '../../../../src/app/problems/sync-problems.js'
+import { nodeContents } from '../../../../src/catalog/index.js'
+import { validatePaths } from '../../../../src/config/index.js'
+import type { Problem } from '../../../../src/lib/problem.js'
+import { unrestrictedCaller } from '../../../../src/policy/index.js'
+import { hashOf, type Disk } from '../disk.js'
+import { describe, describeWithChecks } from '../entries.js'
+import type { Machine } from '../machine.js'
+import { nodeName } from '../servers.js'
+import { checksOf, hasService, type Snapshot } from '../snapshot.js'
+import { failuresOf, isServed } from './catalog.js'
+import type { EntryRules } from './entries.js'
+import { entriesOf, idsOf } from './files.js'
+import { violated } from './violation.js'
+
+export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, records: EntryRules): void {
+  const sources = [overrideProblems, reapedServiceProblems, sourceProblems, deniedSyncProblems, syncLagProblems]
+  const problems = sources.flatMap(source => source(agent)(unrestrictedCaller))
+  const ofFiles = configProblems(agent, () => true)(unrestrictedCaller)
+  verifyFiles(machine.disk, now, ofFiles)
+  verifyValidation(machine.disk, now, ofFiles)
+  verifyOverrides(now, records, problems, ofFiles)
+  verifyContainers(machine, now, records, problems)
+  if (machine.servers.state !== 'down' && machine.servers.inFlight === 0) verifyCatalog(machine, now, problems)
+}
+
+const fileOf = ({ at }: Problem): string => path.basename(at?.file ?? '')
+
+const untrue = ({ code, subject, cause }: Problem): void => {
+  violated('untrue-problem', `${code} of ${subject}: ${cause}`)
+}
+
+function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[]): void {
+  const hasProblem = (file: string): boolean => problems.some(problem => fileOf(problem) === file)
+  for (const [file, content] of disk.enabled) {
+    const loaded = now.files.find(one => path.basename(one.path) === file)
+    if ((loaded?.hash ?? '') !== hashOf(file, content)) violated('unread', `the agent has not read ${file}`)
+    const isOrphan = content.checks.some(
+      ({ service }) => !hasService(now, service) && !now.declared.services.has(service),
+    )
+    if ((content.damage !== undefined || loaded?.state !== 'applied' || isOrphan) && !hasProblem(file))
+      violated('no-problem', `${file} does not run as it is written`)
+  }
+  const isHeld = problems.some(({ kind }) => kind === 'removal-held')
+  const standalone = [...now.declared.checks.values()].filter(({ isInside }) => !isInside)
+  for (const entry of [...now.declared.services.values(), ...standalone]) {
+    const isWritten = entriesOf(disk.files.get(entry.file)).map(describeWithChecks).includes(describeWithChecks(entry))
+    if (!isWritten && !isHeld && !hasProblem(entry.file))
+      violated('no-problem', `${describeWithChecks(entry)} is no longer in ${entry.file}`)
+  }
+  for (const problem of problems) if (!isTrueOfFile(problem, disk, now)) untrue(problem)
+}
+
+function isTrueOfFile(problem: Problem, disk: Disk, now: Snapshot): boolean {
+  const file = fileOf(problem)
+  const content = disk.files.get(file)
+  const declared = [...now.declared.services.values(), ...now.declared.checks.values()]
+  if (content === undefined) return declared.some(entry => entry.file === file)
+  if (content.damage !== undefined) return true
+  const ids = [
+    ...disk.enabled.flatMap(([, other]) => idsOf(other)),
+    ...declared.filter(entry => entry.file !== file).map(({ id }) => id),
+  ]
+  if (idsOf(content).some(id => ids.indexOf(id) !== ids.lastIndexOf(id))) return true
+  const isWritten = (id: string): boolean => {
+    const owner = disk.files.get(now.declared.services.get(id)?.file ?? '')
+    return id === '' || (owner?.damage === undefined && idsOf(owner).includes(id))
+  }
+  const isExternal = (id: string): boolean => now.services.has(id) && !now.declared.services.has(id)
+  return content.checks.some(
+    ({ service }) => !isWritten(service) && !(isExternal(service) && problem.code === 'config-error'),
+  )
+}
+
+function verifyValidation(disk: Disk, now: Snapshot, problems: readonly Problem[]): void {
+  const { diagnostics, settings } = validatePaths([disk.conf])
+  const error = diagnostics.find(({ severity }) => severity === 'error')
+  if (error !== undefined && problems.length === 0) violated('validate', `no problem is listed for: ${error.message}`)
+  if (error !== undefined || disk.enabled.some(([, { damage }]) => damage !== undefined)) return
+  problems.forEach(untrue)
+  if (settings?.rejectApiOverrides !== now.rejectsOverrides) violated('unread', 'the settings are not applied')
+}
+
+function verifyOverrides(
+  now: Snapshot,
+  records: EntryRules,
+  problems: readonly Problem[],
+  ofFiles: readonly Problem[],
+): void {
+  const listed = problems.filter(({ code }) => code === 'config-overridden' || code === 'service-deregistered')
+  for (const entry of [...now.declared.services.values(), ...now.declared.checks.values()]) {
+    if ('service' in entry && !hasService(now, entry.service)) continue
+    const running = now.services.get(entry.id) ?? now.checks.get(entry.id)
+    if (describe(running) !== describe(entry) && !listed.some(({ subject }) => subject.endsWith(`"${entry.id}"`)))
+      violated('no-problem', `${entry.file} has ${describe(entry)}, but the agent runs ${describe(running)}`)
+    const record = records.services.get(entry.id) ?? records.checks.get(entry.id)
+    if (record?.isSaved === true && ofFiles.length === 0)
+      violated('override-stays', `${describe(entry)} is still overridden after ${entry.file} was saved`)
+  }
+  for (const problem of listed) {
+    const id = problem.subject.split('"')[1] ?? ''
+    const isDeclared = now.declared.services.has(id) || now.declared.checks.has(id) || records.containers.has(id)
+    const running = now.services.get(id)
+    const isEqual = running && describeWithChecks(running) === describeWithChecks(now.declared.services.get(id))
+    if (!isDeclared || isEqual === true || !(records.services.has(id) || records.checks.has(id))) untrue(problem)
+  }
+}
+
+function verifyContainers({ engine }: Machine, now: Snapshot, records: EntryRules, problems: readonly Problem[]): void {
+  if (engine.running.length !== now.containers.size || engine.running.some(({ id }) => !now.containers.has(id)))
+    violated('unread', 'the agent has not inspected a container')
+  const rejected = engine.running
+    .filter(({ id, service }) => records.containers.get(service.id)?.id !== id)
+    .map(({ name }) => `docker:${name}`)
+  const errors = problems.filter(({ code }) => code === 'source-error')
+  for (const name of rejected)
+    if (!errors.some(({ subject }) => subject === name)) violated('no-problem', `${name} is not registered`)
+  errors.filter(({ subject }) => !rejected.includes(subject)).forEach(untrue)
+}
+
+function verifyCatalog({ servers }: Machine, now: Snapshot, problems: readonly Problem[]): void {
+  const stored = nodeContents(servers.catalog, nodeName, undefined)
+  const isRestricted = [...servers.permissions.values()].some(writes => writes !== '*')
+  const listed = problems.filter(({ code }) => code.startsWith('sync-'))
+  listed.filter(({ code }) => code !== 'sync-denied' || !isRestricted).forEach(untrue)
+  const denied = listed.map(({ subject }) => subject.split('"')[1])
+  for (const id of new Set(['', ...now.services.keys(), ...stored.services.map(service => service.id)])) {
+    const [local, remote] = [checksOf(now, id), stored.checks.filter(({ serviceId }) => serviceId === id)]
+    const expected = textOf(describe(now.services.get(id)), local)
+    const found = textOf(describe(stored.services.find(service => service.id === id)), remote)
+    // A check that has moved ties its two services together.
+    const related = [...local, ...remote].flatMap(check => [check.id, now.checks.get(check.id)?.service])
+    if (expected !== found && ![id, ...related].some(one => denied.includes(one)))
+      violated('unsynced', `the agent has ${expected}, but the catalog has ${found}`)
+  }
+  for (const { service } of servers.instances().filter(isServed)) {
+    const [failure] = failuresOf(now, service.id)
+    if (failure !== undefined) violated('still-served', `${describe(service)} is served despite ${failure}`)
+  }
+}
+
+const textOf = (service: string, checks: readonly { readonly id: string; readonly status: string }[]): string =>
+  [service, ...checks.map(({ id, status }) => `${id} ${status}`).sort()].join(', ')

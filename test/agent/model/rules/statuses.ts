@@ -1,0 +1,129 @@
+// A status is the evidence of one check since the boot. A check that nothing has touched keeps its status and timers.
+import { describe, intervalMs, isPolled, kindOf, reapAfterMs, timeoutMs, ttlMs } from '../entries.js'
+import { checksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
+import { violated } from './violation.js'
+
+/** The scheduler staggers and rounds its times by less than this. */
+const slackMs = 500
+const reapScanMs = 30_000
+
+interface Timing {
+  /** When a polled check runs next, or when a TTL expires. */
+  readonly earliest: number
+  readonly latest: number
+  readonly criticalSince: number
+  readonly touchedAt: number
+}
+
+export class StatusRules {
+  #timings = new Map<string, Timing>()
+
+  /** The services that `deregister_critical_service_after` may remove at that time. */
+  reapable({ checks }: Snapshot, at: number): readonly string[] {
+    return [...checks.values()]
+      .filter(({ id, reaps }) => reaps && at - (this.#timings.get(id)?.criticalSince ?? at) >= reapAfterMs)
+      .map(({ service }) => service)
+  }
+
+  verify(before: Snapshot, now: Snapshot): void {
+    const timings = new Map<string, Timing>()
+    for (const check of now.checks.values()) {
+      if (check.probe !== 'ttl' && !isPolled(check)) continue
+      const origins = now.start === 'reboot' && isPolled(check) ? [undefined] : predecessors(check, before, now)
+      this.#verifyStatus(check, origins, now)
+      const timing = merged(origins.map(origin => this.#inherit(check, origin, now)))
+      timings.set(check.id, advance(check, timing, now))
+    }
+    this.#timings = timings
+  }
+
+  #verifyStatus(check: RunningCheck, origins: readonly (RunningCheck | undefined)[], now: Snapshot): void {
+    const allowed = [
+      ...(isReported(check, now) ? ['passing'] : origins.map(origin => origin?.status ?? 'critical')),
+      ...now.probeEvents.filter(({ probe }) => probe === check.probe).map(({ status }) => status),
+    ]
+    const mayExpire = (origin?: RunningCheck): boolean =>
+      origin?.probe !== 'ttl' || now.at >= (this.#timings.get(origin.id)?.earliest ?? 0)
+    if (check.probe === 'ttl' && origins.some(mayExpire)) allowed.push('critical')
+    if (allowed.includes(check.status)) return
+    const when = now.start === undefined ? '' : ` after a ${now.start}`
+    if (check.status === 'passing') violated('evidence', `${describe(check)} passes without a result of its own${when}`)
+    else violated('status-lost', `${describe(check)} is ${check.status} without a result${when}`)
+  }
+
+  #inherit(check: RunningCheck, origin: RunningCheck | undefined, { at, start, request }: Snapshot): Timing {
+    const old = origin && this.#timings.get(origin.id)
+    const first = { earliest: 0, latest: at + (isPolled(check) ? 0 : ttlMs), criticalSince: at, touchedAt: at }
+    if (origin === undefined || old === undefined) return first
+    const isTouched =
+      describe(origin) !== describe(check)
+      || origin.source !== check.source
+      || (check.source === 'api' && request?.do.startsWith('register') === true)
+      || check.source === 'container'
+    if (!isTouched && start === undefined) return old
+    if (!isPolled(check))
+      return {
+        ...old,
+        touchedAt: at,
+        ...(origin.probe !== 'ttl' && { earliest: 0 }),
+        ...(isTouched && { latest: first.latest }),
+      }
+    const latest = origin.probe === check.probe ? at + intervalMs + timeoutMs : at
+    return { ...first, latest, criticalSince: old.criticalSince }
+  }
+}
+
+const isReported = ({ id }: RunningCheck, { request }: Snapshot): boolean =>
+  request?.do === 'pass-ttl' && request.id === id
+
+const merged = (timings: readonly Timing[]): Timing => ({
+  earliest: Math.min(...timings.map(({ earliest }) => earliest)),
+  latest: Math.max(...timings.map(({ latest }) => latest)),
+  criticalSince: Math.min(...timings.map(({ criticalSince }) => criticalSince)),
+  touchedAt: Math.max(...timings.map(({ touchedAt }) => touchedAt)),
+})
+
+/** Verifies that a check runs or expires on time, and returns its next times. */
+function advance(check: RunningCheck, old: Timing, now: Snapshot): Timing {
+  const { at } = now
+  const timing = { ...old, criticalSince: check.status === 'passing' ? Infinity : Math.min(old.criticalSince, at) }
+  if (isReported(check, now)) return { ...timing, earliest: at + ttlMs, latest: at + ttlMs }
+  if (at > timing.latest + slackMs && (isPolled(check) || check.status === 'passing'))
+    violated('late', `${describe(check)} should have run or expired ${at - timing.latest} ms ago`)
+  const criticalMs = at - Math.max(timing.criticalSince, timing.touchedAt)
+  if (check.reaps && check.service !== '' && criticalMs > ttlMs + reapAfterMs + reapScanMs + slackMs)
+    violated('not-reaped', `${describe(check)} has been critical for ${criticalMs} ms`)
+  if (!now.probeEvents.some(({ probe, status }) => probe === check.probe && status === 'started')) return timing
+  const latest = at + timeoutMs + intervalMs
+  // A target cannot tell which of several equal checks has contacted it.
+  if ([...now.checks.values()].some(other => other !== check && other.probe === check.probe))
+    return { ...timing, latest }
+  if (at < timing.earliest - slackMs) violated('early', `${describe(check)} ran ${timing.earliest - at} ms early`)
+  return { ...timing, earliest: at + intervalMs, latest }
+}
+
+/** The checks whose status this one may continue. Undefined means that it may start without a status. */
+function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): readonly (RunningCheck | undefined)[] {
+  const sameId = before.checks.get(check.id)
+  if (check.source === 'api' && now.request !== undefined) return [sameId]
+  const [olds, news] = [checksOf(before, check.service), checksOf(now, check.service)]
+  const equal = equalTo(check, olds)
+  const isSameKind = sameId?.service === check.service && kindOf(sameId) === kindOf(check)
+  const edited = isSameKind ? sameId : undefined
+  const isMoved = before.services.get(check.service)?.container !== now.services.get(check.service)?.container
+  if (isMoved && check.source === 'container') return [...equal, edited, undefined]
+  if (check.source !== 'file') return sameId?.source === check.source ? [edited] : [...equal, edited, undefined]
+  if (olds.map(describe).join() === news.map(describe).join() && sameId?.source === 'file') return [sameId]
+  if ([...equal, edited].some(old => old !== undefined && old.source !== 'file')) return [...equal, edited, undefined]
+  if (equal.length > 0) return equal.length < equalTo(check, news).length ? [...equal, edited, undefined] : equal
+  if (edited === undefined || equalTo(edited, news).length === 0) return [edited]
+  // The check that had this ID continues under another ID, unless it had a twin.
+  return equalTo(edited, olds).length > 1 ? [edited, undefined] : [undefined]
+}
+
+/** The checks that differ from this one at most in a generated ID. A check with an explicit ID has it as its name. */
+const equalTo = (check: RunningCheck, others: readonly RunningCheck[]): readonly RunningCheck[] =>
+  others.filter(
+    ({ id, name, probe, reaps }) =>
+      id !== name && check.id !== check.name && probe === check.probe && reaps === check.reaps,
+  )

@@ -1,0 +1,96 @@
+import path from 'node:path'
+import type { Agent, ReloadReport } from '../../../src/agent/index.js'
+import type { Declared, LoadedFile } from '../../../src/config/index.js'
+import type { FakeContainer } from './engine.js'
+import { byId, markerOf, readCheck, readService, type Check, type Service } from './entries.js'
+import type { Machine, ProbeEvent } from './machine.js'
+
+interface InFile {
+  readonly file: string
+}
+
+/** What the loader has made of the files. `checks` includes those inside services. */
+export interface Declarations {
+  readonly services: ReadonlyMap<string, Service & InFile>
+  readonly checks: ReadonlyMap<string, Check & InFile & { readonly isInside: boolean }>
+}
+
+export interface RunningService extends Service {
+  /** `file`, `container` or `api`. */
+  readonly source: string
+  readonly container: string | undefined
+}
+
+export interface RunningCheck extends Check {
+  readonly source: string
+  readonly name: string
+  readonly status: string
+}
+
+/** What an agent shows at one moment, and what has happened since the previous snapshot. */
+export interface Snapshot {
+  readonly at: number
+  readonly services: ReadonlyMap<string, RunningService>
+  readonly checks: ReadonlyMap<string, RunningCheck>
+  readonly declared: Declarations
+  readonly files: readonly LoadedFile[]
+  readonly containers: ReadonlyMap<string, FakeContainer>
+  readonly rejectsOverrides: boolean
+  readonly probeEvents: readonly ProbeEvent[]
+  readonly reload?: ReloadReport
+  readonly start?: 'restart' | 'reboot'
+  readonly request?: Request
+}
+
+/** A request that the agent has accepted. */
+export type Request =
+  | { readonly do: 'register'; readonly service: Service; readonly replaceChecks: boolean }
+  | { readonly do: 'register-check'; readonly check: Check }
+  | { readonly do: 'deregister' | 'deregister-check' | 'pass-ttl'; readonly id: string }
+
+export function takeSnapshot(agent: Agent, { clock, engine, probeEvents }: Machine): Snapshot {
+  const services = [...agent.services().values()].map(({ definition, origin }) => ({
+    ...readService(definition),
+    source: origin.source.name,
+    container: definition.container,
+  }))
+  const checks = [...agent.checks().values()].map(({ definition, serviceId, origin, name, status }) => ({
+    ...(definition === undefined ? markerOf(serviceId) : readCheck(definition)),
+    source: origin.source.name,
+    name,
+    status,
+  }))
+  return {
+    at: clock.monotonic(),
+    services: byId(services),
+    checks: byId(checks),
+    declared: declarationsOf(agent.declared),
+    files: agent.files,
+    containers: engine.inspected,
+    rejectsOverrides: agent.settings.rejectApiOverrides,
+    probeEvents: probeEvents.splice(0),
+  }
+}
+
+function declarationsOf(declared: Declared): Declarations {
+  const services = [...declared.services.values()].map(({ definition, origin }) => ({
+    ...readService(definition),
+    file: path.basename(origin.file),
+  }))
+  const standalone = [...declared.checks.values()].map(({ definition, origin }) => ({
+    ...readCheck(definition),
+    file: path.basename(origin.file),
+    isInside: false,
+  }))
+  const inside = services.flatMap(({ checks, file }) => checks.map(check => ({ ...check, file, isInside: true })))
+  return { services: byId(services), checks: byId([...inside, ...standalone]) }
+}
+
+export const checksOf = ({ checks }: Snapshot, service: string): readonly RunningCheck[] =>
+  [...checks.values()].filter(check => check.service === service)
+
+/** Whether a check of this service can run. '' is the node. */
+export const hasService = ({ services }: Snapshot, id: string): boolean => id === '' || services.has(id)
+
+/** Whether the agent has just read all files, at its start or on request. */
+export const isFullLoad = ({ start, reload }: Snapshot): boolean => start !== undefined || reload?.cause === 'api'
