@@ -80,11 +80,21 @@ export const readService = ({ id, name, port, checks }: ServiceDefinition): Serv
   checks: checks.map(readCheck),
 })
 
+/** A check runs as `ID@SERVICE` while another service has its ID. */
+export const ownIdOf = ({ id }: Pick<Check, 'id'>): string => id.replace(/@.*/, '')
+
+/** Identifies a service, or a check within its service. */
+export const keyOf = (entry: Service | Check): string =>
+  'port' in entry ? entry.id : `${ownIdOf(entry)}@${entry.service}`
+
+export const byKey = <Entry extends Service | Check>(entries: Iterable<Entry>): Map<string, Entry> =>
+  new Map([...entries].map(entry => [keyOf(entry), entry]))
+
 /** Describes an entry, for comparisons and messages. A service's checks are left out. */
 export function describe(entry: Check | Omit<Service, 'checks'> | undefined): string {
   if (entry === undefined) return 'nothing'
   if ('port' in entry) return `service ${entry.id} (${entry.name}:${entry.port})`
-  return `check ${entry.id} (${entry.probe}${entry.reaps ? ', reaps' : ''}) of ${entry.service || 'the node'}`
+  return `check ${ownIdOf(entry)} (${entry.probe}${entry.reaps ? ', reaps' : ''}) of ${entry.service || 'the node'}`
 }
 
 export const describeWithChecks = (entry: Check | Service | undefined): string =>

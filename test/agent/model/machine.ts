@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { Agent } from '../../../src/agent/index.js'
-import { createCheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
+import { createCheckRunner, type CheckRunner, type RunnerDependencies } from '../../../src/checks/index.js'
 import type { Membership } from '../../../src/cluster/index.js'
 import { ConfigSource, agentFlags, configPaths } from '../../../src/config/index.js'
 import { pause } from '../../../src/lib/async/pause.js'
@@ -34,7 +34,8 @@ export class Machine {
   readonly log = new RecordingLog()
   /** The targets of checks, by port. They are up by default. */
   readonly targets = new Map<number, StepOf<'target'>['is']>([[2, 'down']])
-  /** The next snapshot empties this list. */
+  /** The next snapshot empties these lists. */
+  readonly reaped: string[] = []
   readonly probeEvents: ProbeEvent[] = []
   dataDir = new Map<string, string>()
   boots = 1
@@ -83,7 +84,7 @@ export class Machine {
       tokens: { agent: 'agent', configFileServiceRegistration: 'files', default: 'default' },
       membership: membership as Membership,
       persistence,
-      createRunner: deps => createCheckRunner({ ...deps, tls: plainTls, runCheck: this.#runCheck }),
+      createRunner: deps => this.#createRunner(deps),
       bootId: `boot-${this.boots}`,
       watchDirectory: this.disk.watch,
       connectEngine: this.engine.connect,
@@ -93,6 +94,14 @@ export class Machine {
       metrics: new RecordingMetrics(),
       stop: () => undefined,
     }))
+  }
+
+  #createRunner(deps: Omit<RunnerDependencies, 'tls'>): CheckRunner {
+    const reap = (serviceId: string, checkId: string): void => {
+      this.reaped.push(serviceId)
+      deps.reports.reap(serviceId, checkId)
+    }
+    return createCheckRunner({ ...deps, reports: { ...deps.reports, reap }, tls: plainTls, runCheck: this.#runCheck })
   }
 
   readonly #runCheck: NonNullable<RunnerDependencies['runCheck']> = async (options, { signal }) => {

@@ -2,7 +2,7 @@ import type { Agent } from '../../../src/agent/index.js'
 import { checkFromApi, serviceFromApi } from '../../../src/config/index.js'
 import type { Disk } from './disk.js'
 import { find } from './edits.js'
-import { checkOf, markerOf, serviceOf, writtenCheck, writtenService, type ServiceSpec } from './entries.js'
+import { checkOf, markerOf, ownIdOf, serviceOf, writtenCheck, writtenService, type ServiceSpec } from './entries.js'
 import { checksOf, hasService, type Request, type Snapshot } from './snapshot.js'
 import type { RequestStep } from './steps.js'
 
@@ -54,7 +54,8 @@ function register(agent: Agent, service: ServiceSpec, replaceChecks = false): Se
 
 /** Whether `reject_api_overrides` is on, and the request concerns an entry of a file. */
 export function mayBeRejected(request: Request, now: Snapshot): boolean {
-  const isDeclared = ({ id }: { readonly id: string }) => now.declared.services.has(id) || now.declared.checks.has(id)
+  const isDeclared = ({ id }: { readonly id: string }) =>
+    now.declared.services.has(id) || now.declared.checks.has(ownIdOf({ id }))
   if (!now.rejectsOverrides || request.do === 'pass-ttl') return false
   if (request.do === 'register-check')
     return isDeclared(request.check) || (request.check.reaps && isDeclared({ id: request.check.service }))

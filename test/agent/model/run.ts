@@ -233,7 +233,7 @@ class Run {
       const before = this.#last
       this.#last = now
       this.#files.verify(before, now)
-      this.#entries.verify(before, now, this.#statuses.reapable(before, now.at))
+      this.#entries.verify(before, now)
       this.#statuses.verify(before, now)
       if (now.reload !== undefined && now.request === undefined) verifyReport(before, now, now.reload.changes)
       this.#catalog.observed(now)

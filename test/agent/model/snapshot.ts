@@ -2,7 +2,7 @@ import path from 'node:path'
 import type { Agent, ReloadReport } from '../../../src/agent/index.js'
 import type { Declared, LoadedFile } from '../../../src/config/index.js'
 import type { FakeContainer } from './engine.js'
-import { byId, markerOf, readCheck, readService, type Check, type Service } from './entries.js'
+import { byId, byKey, keyOf, markerOf, readCheck, readService, type Check, type Service } from './entries.js'
 import type { Machine, ProbeEvent } from './machine.js'
 
 interface InFile {
@@ -23,6 +23,7 @@ export interface RunningService extends Service {
 
 export interface RunningCheck extends Check {
   readonly source: string
+  readonly container: string | undefined
   readonly name: string
   readonly status: string
 }
@@ -37,6 +38,8 @@ export interface Snapshot {
   readonly containers: ReadonlyMap<string, FakeContainer>
   readonly rejectsOverrides: boolean
   readonly probeEvents: readonly ProbeEvent[]
+  /** The services that were removed because they were critical for too long. */
+  readonly reaped: readonly string[]
   readonly reload?: ReloadReport
   readonly start?: 'restart' | 'reboot'
   readonly request?: Request
@@ -48,7 +51,7 @@ export type Request =
   | { readonly do: 'register-check'; readonly check: Check }
   | { readonly do: 'deregister' | 'deregister-check' | 'pass-ttl'; readonly id: string }
 
-export function takeSnapshot(agent: Agent, { clock, engine, probeEvents }: Machine): Snapshot {
+export function takeSnapshot(agent: Agent, { clock, engine, probeEvents, reaped }: Machine): Snapshot {
   const services = [...agent.services().values()].map(({ definition, origin }) => ({
     ...readService(definition),
     source: origin.source.name,
@@ -57,6 +60,7 @@ export function takeSnapshot(agent: Agent, { clock, engine, probeEvents }: Machi
   const checks = [...agent.checks().values()].map(({ definition, serviceId, origin, name, status }) => ({
     ...(definition === undefined ? markerOf(serviceId) : readCheck(definition)),
     source: origin.source.name,
+    container: definition?.container,
     name,
     status,
   }))
@@ -69,6 +73,7 @@ export function takeSnapshot(agent: Agent, { clock, engine, probeEvents }: Machi
     containers: engine.inspected,
     rejectsOverrides: agent.settings.rejectApiOverrides,
     probeEvents: probeEvents.splice(0),
+    reaped: reaped.splice(0),
   }
 }
 
@@ -88,6 +93,10 @@ function declarationsOf(declared: Declared): Declarations {
 
 export const checksOf = ({ checks }: Snapshot, service: string): readonly RunningCheck[] =>
   [...checks.values()].filter(check => check.service === service)
+
+/** Finds what runs in place of an entry. */
+export const runningAs = (state: Snapshot, entry: Service | Check): RunningService | RunningCheck | undefined =>
+  'port' in entry ? state.services.get(entry.id) : byKey(checksOf(state, entry.service)).get(keyOf(entry))
 
 /** Whether a check of this service can run. '' is the node. */
 export const hasService = ({ services }: Snapshot, id: string): boolean => id === '' || services.has(id)

@@ -1,25 +1,26 @@
 // From the declarations, the containers and the requests to the services and checks that must run.
 import type { FakeContainer } from '../engine.js'
-import { byId, describe, describeWithChecks, serviceOf, type Check, type Service } from '../entries.js'
-import { checksOf, hasService, isFullLoad, type Request, type Snapshot } from '../snapshot.js'
+import { byKey, describe, describeWithChecks, keyOf, ownIdOf, serviceOf, type Check, type Service } from '../entries.js'
+import { checksOf, hasService, isFullLoad, runningAs, type Request, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 /** The agent has read a saved file after this long, even without an event. */
 const readWithinMs = 5000
 
-/** The last request about an ID. */
+/** The last request about an entry. */
 interface ApiRecord<Entry> {
-  /** Undefined if the entry was removed. */
-  readonly entry: Entry | undefined
+  readonly entry: Entry
+  readonly isRemoved?: boolean
   readonly at: number
   /** Whether the file that declares the entry was saved after the request. */
   isSaved?: boolean
 }
 
 interface CheckRecord extends ApiRecord<Check> {
-  readonly service: string
-  /** Whether it came with the service's current registration, with an earlier one or a declaration, or on its own. */
-  via: 'registration' | 'inherited' | 'check'
+  /** Whether it came with the service's current registration, or with an earlier one or a declaration. */
+  via?: 'registration' | 'inherited'
+  /** A declared check runs in its place for now. */
+  isShadowed?: boolean
   /** While its service is absent: `file`, or the container that had the service. */
   waitsFor?: string | undefined
 }
@@ -31,178 +32,209 @@ const checksOfContainer = ({ service, health }: FakeContainer): readonly Check[]
 
 /** Where the documentation allows two outcomes, these rules adopt the one that the agent shows. */
 export class EntryRules {
+  /** Both by {@link keyOf}. */
   readonly services = new Map<string, ApiRecord<Service>>()
   readonly checks = new Map<string, CheckRecord>()
   /** The containers whose declarations count, by service ID. */
   containers = new Map<string, FakeContainer>()
+  #previousContainers = this.containers
   readonly #savedAt = new Map<string, number>()
 
-  saved(file: string, at: number, { declared }: Snapshot): void {
+  saved(file: string, at: number, now: Snapshot): void {
     this.#savedAt.set(file, at)
-    for (const [id, record] of [...this.services, ...this.checks])
-      if ((declared.services.get(id) ?? declared.checks.get(id))?.file === file) record.isSaved = true
+    for (const record of [...this.services.values(), ...this.checks.values()])
+      if (inFiles(now, record.entry)?.file === file) record.isSaved = true
   }
 
-  /** @param reapable the services that have been critical for long enough to be removed */
-  verify(before: Snapshot, now: Snapshot, reapable: readonly string[]): void {
+  verify(before: Snapshot, now: Snapshot): void {
     if (now.request !== undefined) this.#record(now.request, before, now)
-    else if (now.reload === undefined && now.start === undefined && now.containers === before.containers)
-      for (const id of reapable) if (!now.services.has(id)) this.#record({ do: 'deregister', id }, before, now)
-    const previous = this.containers
+    for (const id of now.reaped) this.#removeService(id, before, now)
     this.#chooseContainers(now)
-    this.#updateServices(before, now, previous)
-    this.#updateChecks(before, now, previous)
-    const containers = [...this.containers.values()]
-    const services = [...containers.map(({ service }) => serviceOf(service)), ...now.declared.services.values()]
-    compare('services', withRecords(services, this.services), now.services)
-    const runs = ({ service }: Pick<Check, 'service'>): boolean => hasService(now, service)
-    const checks = [...containers.flatMap(checksOfContainer), ...now.declared.checks.values()].filter(runs)
-    compare('checks', withRecords(checks, this.checks).filter(runs), now.checks)
+    this.#updateServices(before, now)
+    this.#updateChecks(before, now)
+    const ofContainers = [...this.containers.values()].map(({ service }) => serviceOf(service))
+    const services = [...ofContainers, ...now.declared.services.values()]
+    compare('services', withRecords(services, [...this.services.values()]), now.services)
+    const records = [...this.checks.values()].filter(({ isShadowed }) => isShadowed !== true)
+    // Only a check of the node may give way to another check with its ID.
+    const givesWay = (check: Check): boolean =>
+      check.service === '' && !runningAs(now, check) && isFromApi(now, now.checks.get(check.id) ?? check)
+    const checks = withRecords(this.#declaredChecks(now), records).filter(({ service }) => hasService(now, service))
+    compare(
+      'checks',
+      checks.filter(check => !givesWay(check)),
+      now.checks,
+    )
   }
 
   #record(request: Request, before: Snapshot, now: Snapshot): void {
     const { at } = now
-    const putCheck = (id: string, service: string, entry?: Check, via: CheckRecord['via'] = 'check'): void => {
-      if (!isProtected(before, id, entry)) this.checks.set(id, { entry, service, via, at })
-    }
     if (request.do === 'register') {
-      const { id, checks } = request.service
-      if (isProtected(before, id, request.service)) this.services.delete(id)
-      else this.services.set(id, { entry: request.service, at })
-      for (const record of this.checks.values())
-        if (record.service === id && record.via === 'registration') record.via = 'inherited'
-      for (const check of request.replaceChecks ? checksOf(before, id) : [])
-        if (check.probe !== 'maintenance' && !byId(checks).has(check.id)) putCheck(check.id, id)
-      for (const check of checks) putCheck(check.id, id, check, 'registration')
-      // A check that did not run at that moment may count as replaced, or may return with the service.
-      if (request.replaceChecks && !before.services.has(id) && !before.rejectsOverrides)
-        for (const check of this.#declaredChecks(now).values())
-          if (check.service === id && !now.checks.has(check.id)) putCheck(check.id, id)
-    } else if (request.do === 'register-check') putCheck(request.check.id, request.check.service, request.check)
-    else if (request.do === 'deregister-check') putCheck(request.id, before.checks.get(request.id)?.service ?? '')
-    else if (request.do === 'deregister') {
-      if (now.request !== undefined) isProtected(before, request.id, undefined)
-      this.services.set(request.id, { entry: undefined, at })
-      for (const [id, { service }] of this.checks) if (service === request.id) this.checks.delete(id)
+      const entry = request.service
+      if (isProtected(before, { entry, at })) this.services.delete(entry.id)
+      else this.services.set(entry.id, { entry, at })
+      for (const record of this.#checksOf(entry.id)) if (record.via !== undefined) record.via = 'inherited'
+      for (const check of request.replaceChecks ? checksOf(before, entry.id) : [])
+        if (check.probe !== 'maintenance' && !byKey(entry.checks).has(keyOf(check)))
+          this.#recordCheck(before, { entry: check, isRemoved: true, at })
+      for (const check of entry.checks) this.#recordCheck(before, { entry: check, via: 'registration', at })
+    } else if (request.do === 'register-check') {
+      const isListed = byKey(this.services.get(request.check.service)?.entry.checks ?? []).has(keyOf(request.check))
+      this.#recordCheck(before, { entry: request.check, at, ...(isListed && { via: 'inherited' }) })
+    } else if (request.do === 'deregister') this.#removeService(request.id, before, now)
+    else if (request.do === 'deregister-check') {
+      const entry = before.checks.get(request.id)
+      if (entry !== undefined) this.#recordCheck(before, { entry, isRemoved: true, at })
     }
   }
 
-  #declaredChecks({ declared }: Snapshot): ReadonlyMap<string, Check> {
-    return byId([...[...this.containers.values()].flatMap(checksOfContainer), ...declared.checks.values()])
+  #recordCheck(before: Snapshot, record: CheckRecord): void {
+    if (isProtected(before, record)) return
+    // As in Consul, a client moves its check by registering the same ID for another service.
+    for (const [key, other] of record.isRemoved === true ? [] : this.checks)
+      if (other.isRemoved !== true && other.entry.id === record.entry.id) this.checks.delete(key)
+    this.checks.set(keyOf(record.entry), record)
+  }
+
+  #removeService(id: string, before: Snapshot, { at, request }: Snapshot): void {
+    const entry = before.services.get(id)
+    if (entry === undefined) return
+    const record = { entry, isRemoved: true, at }
+    if (request !== undefined) isProtected(before, record)
+    this.services.set(id, record)
+    const staysDrained = request === undefined && (before.declared.services.has(id) || this.containers.has(id))
+    for (const { entry: check } of this.#checksOf(id))
+      if (!staysDrained || check.probe !== 'maintenance') this.checks.delete(keyOf(check))
+  }
+
+  #checksOf(service: string): readonly CheckRecord[] {
+    return [...this.checks.values()].filter(({ entry }) => entry.service === service)
+  }
+
+  #declaredChecks({ declared }: Snapshot): readonly Check[] {
+    return [...[...this.containers.values()].flatMap(checksOfContainer), ...declared.checks.values()]
   }
 
   /** A container yields to files, to older containers, and to a client that had one of its IDs first. */
   #chooseContainers(now: Snapshot): void {
-    const previous = this.containers
+    const previous = (this.#previousContainers = this.containers)
     this.containers = new Map()
+    const registered = withRecords([], [...this.checks.values()])
     for (const container of [...now.containers.values()].sort((a, b) => (a.started ?? 0) - (b.started ?? 0))) {
       const { id } = container.service
-      if (now.declared.services.has(id) || this.containers.has(id)) continue
-      const isRegistered = this.services.get(id)?.entry !== undefined
+      const collidesWith = (checks: readonly Check[]): boolean =>
+        checksOfContainer(container).some(check => checks.some(other => other.id === check.id))
+      const record = this.services.get(id)
+      const isRegistered = record !== undefined && record.isRemoved !== true
+      if (now.declared.services.has(id) || this.containers.has(id) || collidesWith(this.#declaredChecks(now))) continue
       if (isRegistered && !previous.has(id)) continue
-      const taken = this.#declaredChecks(now)
-      const isContested =
-        (isRegistered && (now.start !== undefined || previous.get(id)?.id !== container.id))
-        || checksOfContainer(container).some(check => taken.has(check.id) || this.checks.get(check.id)?.entry)
-      const isOverridden = this.services.has(id) && previous.get(id) === container && now.reload === undefined
-      if (!isContested || isOverridden || now.services.get(id)?.container === container.id)
-        this.containers.set(id, container)
+      const isNew = now.start !== undefined || previous.get(id)?.id !== container.id
+      const mayYield = isNew && (isRegistered || collidesWith(registered))
+      if (!mayYield || now.services.get(id)?.container === container.id) this.containers.set(id, container)
     }
   }
 
-  /** Whether a file's declaration replaces what the API did to this ID. */
-  #fileWins(list: 'services' | 'checks', id: string, at: number, before: Snapshot, now: Snapshot): boolean {
-    const [old, declared] = [before.declared[list].get(id), now.declared[list].get(id)]
-    if (declared === undefined) return false
+  /** Whether a declaration replaces what the API did to an entry. */
+  #isOver({ entry, at }: ApiRecord<Service | Check>, before: Snapshot, now: Snapshot): boolean {
+    const [old, declared] = [inFiles(before, entry), inFiles(now, entry)]
+    if (declared === undefined) {
+      const id = 'port' in entry ? entry.id : entry.service
+      if (old !== undefined || this.containers.get(id) !== this.#previousContainers.get(id)) return true
+      // A reload has the containers inspected again.
+      return now.reload !== undefined && runningAs(now, entry)?.source === 'container'
+    }
     if (isFullLoad(now) || now.rejectsOverrides > before.rejectsOverrides) return true
     if (describeWithChecks(old) !== describeWithChecks(declared)) return true
     const mayBeRead = old?.file !== declared.file || (this.#savedAt.get(declared.file) ?? 0) > at - readWithinMs
-    return now.reload !== undefined && mayBeRead && now[list].get(id)?.source === 'file'
+    return now.reload !== undefined && mayBeRead && runningAs(now, entry)?.source === 'file'
   }
 
-  #containerWins(service: string, now: Snapshot, previous: EntryRules['containers']): boolean {
-    const container = this.containers.get(service)
-    return container !== undefined && (now.reload !== undefined || container !== previous.get(service))
-  }
-
-  #updateServices(before: Snapshot, now: Snapshot, previous: EntryRules['containers']): void {
-    for (const [id, { entry, at }] of this.services) {
-      if (this.#fileWins('services', id, at, before, now) || this.#containerWins(id, now, previous)) {
+  #updateServices(before: Snapshot, now: Snapshot): void {
+    for (const [id, record] of this.services) {
+      if (!now.declared.services.has(id) && !this.containers.has(id)) {
+        if (record.isRemoved === true) this.services.delete(id)
+        else this.#inheritChecks(record, before, now)
+      } else if (this.#isOver(record, before, now)) {
         this.services.delete(id)
-        for (const [checkId, { service, via }] of this.checks)
-          if (service === id && (via === 'registration' || (via === 'inherited' && !isFromApi(now, checkId))))
-            this.checks.delete(checkId)
-      } else if (!now.declared.services.has(id) && !this.containers.has(id)) {
-        const container = previous.get(id)
-        const inside = (container ? serviceOf(container.service) : before.declared.services.get(id))?.checks ?? []
-        if (entry === undefined) this.services.delete(id)
-        else
-          for (const check of inside)
-            if (!this.checks.has(check.id))
-              this.checks.set(check.id, { entry: check, service: id, via: 'inherited', at })
+        for (const { entry, via } of this.#checksOf(id))
+          if (via === 'registration' || (via === 'inherited' && !isFromApi(now, entry)))
+            this.checks.delete(keyOf(entry))
       }
     }
   }
 
-  #updateChecks(before: Snapshot, now: Snapshot, previous: EntryRules['containers']): void {
-    const declared = this.#declaredChecks(now)
-    for (const [id, record] of this.checks) {
-      const owner = declared.get(id)?.service
-      const isOver =
-        owner === undefined
-          ? record.entry === undefined
-          : !hasService(now, owner)
-            ? !isFromApi(now, id)
-            : now.declared.checks.has(id)
-              ? this.#fileWins('checks', id, record.at, before, now)
-              : this.#containerWins(owner, now, previous)
-      if (isOver || !followsService(id, record, before, now)) this.checks.delete(id)
+  /** A registration retains the checks that go together with the declaration of its service. */
+  #inheritChecks({ entry: { id, port }, at }: ApiRecord<Service>, before: Snapshot, now: Snapshot): void {
+    if (!before.declared.services.has(id) && this.#previousContainers.get(id)?.service.port !== port) return
+    for (const check of checksOf(before, id))
+      if (
+        check.source !== 'api'
+        && check.probe !== 'container'
+        && !inFiles(now, check)
+        && !this.checks.has(keyOf(check))
+      )
+        this.checks.set(keyOf(check), { entry: { ...check, id: ownIdOf(check) }, via: 'inherited', at })
+  }
+
+  #updateChecks(before: Snapshot, now: Snapshot): void {
+    const declared = byKey(this.#declaredChecks(now))
+    for (const [key, record] of this.checks) {
+      const { entry, via, isRemoved = false, isShadowed = false } = record
+      const isReplaced = declared.has(key) && (isShadowed || this.#isOver(record, before, now))
+      const hasLostId = entry.service === '' && [...declared.values()].some(({ id }) => id === entry.id)
+      const mayEnd = !isRemoved && !isReplaced && (hasLostId || (isShadowed && via !== 'registration'))
+      record.isShadowed = isReplaced
+      const hasEnded = isReplaced ? isRemoved || !this.services.has(entry.service) : isRemoved && !declared.has(key)
+      if (hasEnded || ((mayLeaveService(record, before, now) || mayEnd) && !isFromApi(now, entry)))
+        this.checks.delete(key)
     }
   }
 }
 
-const isFromApi = ({ checks }: Snapshot, id: string): boolean => checks.get(id)?.source === 'api'
+const isFromApi = (state: Snapshot, check: Check): boolean => runningAs(state, check)?.source === 'api'
 
-/** Whether the API's check or maintenance marker still applies, after its service has left, returned or moved. */
-function followsService(id: string, record: CheckRecord, before: Snapshot, now: Snapshot): boolean {
+function inFiles({ declared }: Snapshot, entry: Service | Check) {
+  const found = declared.services.get(entry.id) ?? declared.checks.get(ownIdOf(entry))
+  return found && keyOf(found) === keyOf(entry) ? found : undefined
+}
+
+/** A client's check or maintenance marker may end only if its service returns from another source than it left. */
+function mayLeaveService(record: CheckRecord, before: Snapshot, now: Snapshot): boolean {
   const [was, is] = [before, now].map(({ services }) => {
-    const service = services.get(record.service)
+    const service = services.get(record.entry.service)
     return service?.container ?? service?.source
   })
   const waitedFor = record.waitsFor
   record.waitsFor = is === undefined ? (was ?? waitedFor) : undefined
-  if (is === undefined || record.entry === undefined) return true
-  const isRequired =
-    waitedFor === undefined
-      ? was === is || now.start === undefined
-      : waitedFor === is && (is === 'file' || record.entry.probe === 'maintenance')
-  return isRequired || isFromApi(now, id)
+  if (is === undefined || record.isRemoved === true) return false
+  return waitedFor === undefined ? was !== is && now.start !== undefined && was !== 'api' : waitedFor !== is
 }
 
 /** Whether `reject_api_overrides` leaves an entry with its file. An accepted request must then equal the file. */
-function isProtected({ rejectsOverrides, declared, checks }: Snapshot, id: string, entry?: Service | Check): boolean {
-  const inFile = declared.services.get(id) ?? declared.checks.get(id)
-  if (!rejectsOverrides || inFile === undefined || checks.get(id)?.source === 'api') return false
-  if (describe(inFile) !== describe(entry))
-    violated('rejections', `a client may replace ${describe(inFile)} with ${describe(entry)}`)
+function isProtected(before: Snapshot, { entry, isRemoved }: ApiRecord<Service | Check>): boolean {
+  const declared = inFiles(before, entry)
+  if (!before.rejectsOverrides || declared === undefined) return false
+  if (isRemoved === true || describe(declared) !== describe(entry))
+    violated('not-rejected', `a client has overridden ${describe(declared)}`)
   return true
 }
 
 const withRecords = <Entry extends Service | Check>(
   declared: readonly Entry[],
-  records: ReadonlyMap<string, ApiRecord<Entry>>,
+  records: readonly ApiRecord<Entry>[],
 ): readonly Entry[] => [
-  ...declared.filter(({ id }) => !records.has(id)),
-  ...[...records.values()].map(({ entry }) => entry).filter(entry => entry !== undefined),
+  ...declared.filter(one => !records.some(({ entry }) => keyOf(entry) === keyOf(one))),
+  ...records.filter(({ isRemoved }) => isRemoved !== true).map(({ entry }) => entry),
 ]
 
 function compare(
   rule: string,
   entries: readonly (Service | Check)[],
-  running: ReadonlyMap<string, Service | Check>,
+  actual: ReadonlyMap<string, Service | Check>,
 ): void {
-  const expected = byId(entries)
-  for (const id of new Set([...expected.keys(), ...running.keys()]))
-    if (describe(expected.get(id)) !== describe(running.get(id)))
-      violated(rule, `expected ${describe(expected.get(id))}, but the agent runs ${describe(running.get(id))}`)
+  const [expected, running] = [byKey(entries), byKey(actual.values())]
+  if (running.size < actual.size) violated(rule, `a check runs twice among ${[...actual.keys()].join(', ')}`)
+  for (const key of new Set([...expected.keys(), ...running.keys()]))
+    if (describe(expected.get(key)) !== describe(running.get(key)))
+      violated(rule, `expected ${describe(expected.get(key))}, but the agent runs ${describe(running.get(key))}`)
 }

@@ -1,7 +1,7 @@
 // A reload reports what has really happened, and `plan` predicts that report.
 import type { DeclaredChange } from '../../../../src/config/index.js'
-import { describe } from '../entries.js'
-import { checksOf, type Snapshot } from '../snapshot.js'
+import { describe, ownIdOf } from '../entries.js'
+import { checksOf, runningAs, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 const textOf = (changes: readonly DeclaredChange[]): string =>
@@ -26,8 +26,8 @@ export function verifyReport(before: Snapshot, now: Snapshot, changes: readonly 
     if (!isTrue) violated('report', `reported "${textOf([change])}", but ${describe(old)} became ${describe(entry)}`)
   }
   for (const entry of [before, now].flatMap(({ services, checks }) => [...services.values(), ...checks.values()])) {
-    const both = [before, now].map(state => state.services.get(entry.id) ?? state.checks.get(entry.id))
-    const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [one.id, one.service] : one.id))
+    const both = [runningAs(before, entry), runningAs(now, entry)]
+    const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [ownIdOf(one), one.service] : one.id))
     if (
       entry.source === 'file'
       && describe(both[0]) !== describe(both[1])

@@ -10,10 +10,10 @@ import { validatePaths } from '../../../../src/config/index.js'
 import type { Problem } from '../../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
 import { hashOf, type Disk } from '../disk.js'
-import { describe, describeWithChecks } from '../entries.js'
+import { describe, describeWithChecks, keyOf, ownIdOf } from '../entries.js'
 import type { Machine } from '../machine.js'
 import { nodeName } from '../servers.js'
-import { checksOf, hasService, type Snapshot } from '../snapshot.js'
+import { checksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { failuresOf, isServed } from './catalog.js'
 import type { EntryRules } from './entries.js'
 import { entriesOf, idsOf } from './files.js'
@@ -96,11 +96,11 @@ function verifyOverrides(
   const listed = problems.filter(({ code }) => code === 'config-overridden' || code === 'service-deregistered')
   for (const entry of [...now.declared.services.values(), ...now.declared.checks.values()]) {
     if ('service' in entry && !hasService(now, entry.service)) continue
-    const running = now.services.get(entry.id) ?? now.checks.get(entry.id)
+    const running = runningAs(now, entry)
     if (describe(running) !== describe(entry) && !listed.some(({ subject }) => subject.endsWith(`"${entry.id}"`)))
       violated('no-problem', `${entry.file} has ${describe(entry)}, but the agent runs ${describe(running)}`)
-    const record = records.services.get(entry.id) ?? records.checks.get(entry.id)
-    if (record?.isSaved === true && ofFiles.length === 0)
+    const record = records.services.get(entry.id) ?? records.checks.get(keyOf(entry))
+    if (record?.isSaved === true && running?.source !== 'file' && ofFiles.length === 0)
       violated('override-stays', `${describe(entry)} is still overridden after ${entry.file} was saved`)
   }
   for (const problem of listed) {
@@ -108,7 +108,12 @@ function verifyOverrides(
     const isDeclared = now.declared.services.has(id) || now.declared.checks.has(id) || records.containers.has(id)
     const running = now.services.get(id)
     const isEqual = running && describeWithChecks(running) === describeWithChecks(now.declared.services.get(id))
-    if (!isDeclared || isEqual === true || !(records.services.has(id) || records.checks.has(id))) untrue(problem)
+    if (
+      !isDeclared
+      || isEqual === true
+      || !(records.services.has(id) || [...records.checks.values()].some(({ entry }) => ownIdOf(entry) === id))
+    )
+      untrue(problem)
   }
 }
 

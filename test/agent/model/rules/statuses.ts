@@ -1,5 +1,16 @@
 // A status is the evidence of one check since the boot. A check that nothing has touched keeps its status and timers.
-import { describe, intervalMs, isPolled, kindOf, reapAfterMs, timeoutMs, ttlMs } from '../entries.js'
+import {
+  byKey,
+  keyOf,
+  ownIdOf,
+  describe,
+  intervalMs,
+  isPolled,
+  kindOf,
+  reapAfterMs,
+  timeoutMs,
+  ttlMs,
+} from '../entries.js'
 import { checksOf, type RunningCheck, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
@@ -19,13 +30,16 @@ export class StatusRules {
   #timings = new Map<string, Timing>()
 
   /** The services that `deregister_critical_service_after` may remove at that time. */
-  reapable({ checks }: Snapshot, at: number): readonly string[] {
+  #reapable({ checks }: Snapshot, at: number): readonly string[] {
     return [...checks.values()]
       .filter(({ id, reaps }) => reaps && at - (this.#timings.get(id)?.criticalSince ?? at) >= reapAfterMs)
       .map(({ service }) => service)
   }
 
   verify(before: Snapshot, now: Snapshot): void {
+    for (const id of now.reaped)
+      if (!this.#reapable(before, now.at).includes(id))
+        violated('reaped', `service ${id} was not critical for long enough`)
     const timings = new Map<string, Timing>()
     for (const check of now.checks.values()) {
       if (check.probe !== 'ttl' && !isPolled(check)) continue
@@ -51,15 +65,17 @@ export class StatusRules {
     else violated('status-lost', `${describe(check)} is ${check.status} without a result${when}`)
   }
 
-  #inherit(check: RunningCheck, origin: RunningCheck | undefined, { at, start, request }: Snapshot): Timing {
+  #inherit(check: RunningCheck, origin: RunningCheck | undefined, now: Snapshot): Timing {
+    const { at, start } = now
     const old = origin && this.#timings.get(origin.id)
     const first = { earliest: 0, latest: at + (isPolled(check) ? 0 : ttlMs), criticalSince: at, touchedAt: at }
     if (origin === undefined || old === undefined) return first
     const isTouched =
       describe(origin) !== describe(check)
       || origin.source !== check.source
-      || (check.source === 'api' && request?.do.startsWith('register') === true)
-      || check.source === 'container'
+      || origin.id !== check.id
+      || origin.container !== check.container
+      || isRegistered(check, now)
     if (!isTouched && start === undefined) return old
     if (!isPolled(check))
       return {
@@ -104,26 +120,34 @@ function advance(check: RunningCheck, old: Timing, now: Snapshot): Timing {
 
 /** The checks whose status this one may continue. Undefined means that it may start without a status. */
 function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): readonly (RunningCheck | undefined)[] {
-  const sameId = before.checks.get(check.id)
-  if (check.source === 'api' && now.request !== undefined) return [sameId]
   const [olds, news] = [checksOf(before, check.service), checksOf(now, check.service)]
+  const own = byKey(olds).get(keyOf(check))
+  const edited = own && kindOf(own) === kindOf(check) ? own : undefined
+  const isNewInstance = before.services.get(check.service)?.container !== now.services.get(check.service)?.container
   const equal = equalTo(check, olds)
-  const isSameKind = sameId?.service === check.service && kindOf(sameId) === kindOf(check)
-  const edited = isSameKind ? sameId : undefined
-  const isMoved = before.services.get(check.service)?.container !== now.services.get(check.service)?.container
-  if (isMoved && check.source === 'container') return [...equal, edited, undefined]
-  if (check.source !== 'file') return sameId?.source === check.source ? [edited] : [...equal, edited, undefined]
-  if (olds.map(describe).join() === news.map(describe).join() && sameId?.source === 'file') return [sameId]
-  if ([...equal, edited].some(old => old !== undefined && old.source !== 'file')) return [...equal, edited, undefined]
-  if (equal.length > 0) return equal.length < equalTo(check, news).length ? [...equal, edited, undefined] : equal
-  if (edited === undefined || equalTo(edited, news).length === 0) return [edited]
-  // The check that had this ID continues under another ID, unless it had a twin.
-  return equalTo(edited, olds).length > 1 ? [edited, undefined] : [undefined]
+  const moved = equalTo(check, [...before.checks.values()]).filter(old => ownIdOf(old) === ownIdOf(check))
+  // As in Consul, a registration continues whichever check had its ID.
+  if (isRegistered(check, now)) return own?.id === check.id ? [own] : [before.checks.get(check.id), own, ...equal]
+  if (describe(own) === describe(check) && !isNewInstance && equal.length === 1) return [own]
+  if (check.source !== 'file' || isNewInstance || olds.some(old => old.source !== 'file'))
+    return describe(own) === describe(check) && !isNewInstance ? equal : [...equal, ...moved, edited, undefined]
+  if (equal.length > 0) {
+    const isCertain = [check, ...equal].every(isNumbered) && equal.length >= equalTo(check, news).length
+    return isCertain || describe(own) === describe(check) ? equal : [...equal, ...moved, edited, undefined]
+  }
+  const heirs = edited === undefined ? [] : equalTo(edited, news)
+  if (edited === undefined || heirs.length === 0) return [edited, ...moved]
+  // The check that had this ID continues under another number, unless it had a twin.
+  return [edited, ...heirs].every(isNumbered) && equalTo(edited, olds).length === 1 ? [undefined] : [edited, undefined]
 }
 
-/** The checks that differ from this one at most in a generated ID. A check with an explicit ID has it as its name. */
 const equalTo = (check: RunningCheck, others: readonly RunningCheck[]): readonly RunningCheck[] =>
-  others.filter(
-    ({ id, name, probe, reaps }) =>
-      id !== name && check.id !== check.name && probe === check.probe && reaps === check.reaps,
-  )
+  others.filter(({ probe }) => probe === check.probe)
+
+/** In this test, a check with an explicit ID has that ID as its name. */
+const isNumbered = (check: RunningCheck): boolean => ownIdOf(check) !== check.name
+
+const isRegistered = (check: RunningCheck, { request }: Snapshot): boolean =>
+  request?.do === 'register'
+    ? byKey(request.service.checks).has(keyOf(check))
+    : request?.do === 'register-check' && keyOf(request.check) === keyOf(check)
