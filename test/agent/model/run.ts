@@ -235,7 +235,7 @@ class Run {
       this.#files.verify(before, now)
       this.#entries.verify(before, now)
       this.#statuses.verify(before, now)
-      if (now.reload !== undefined && now.request === undefined) verifyReport(before, now, now.reload.changes)
+      verifyReport(before, now)
       this.#catalog.observed(now)
     }
     this.#catalog.verify(this.#agent.syncDenials().length > 0 || this.#agent.syncLagMs > 0)

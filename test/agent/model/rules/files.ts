@@ -17,6 +17,13 @@ export const entriesOf = (content: Content | undefined): readonly (Service | Che
 export const idsOf = (content: Content | undefined): readonly string[] =>
   entriesOf(content).flatMap(entry => [entry.id, ...('checks' in entry ? entry.checks.map(({ id }) => id) : [])])
 
+/** A removed service goes at once if the files use the ID of one of its checks for another check. */
+const givesWay = (service: string, before: Snapshot, now: Snapshot): boolean =>
+  [...before.declared.checks.values()].some(check => {
+    const other = now.declared.checks.get(check.id)
+    return check.service === service && other !== undefined && (check.isInside || other.service !== service)
+  })
+
 interface Edit extends DiskChange {
   readonly at: number
   /** The number of full loads before it. */
@@ -45,7 +52,8 @@ export class FileRules {
 
   verify(before: Snapshot, now: Snapshot): void {
     for (const service of before.declared.services.values())
-      if (!now.declared.services.has(service.id)) this.#verifyRemoval(service, now)
+      if (!now.declared.services.has(service.id) && !givesWay(service.id, before, now))
+        this.#verifyRemoval(service, now)
     for (const check of before.declared.checks.values())
       if (!check.isInside && !now.declared.checks.has(check.id) && hasService(now, check.service))
         this.#verifyRemoval(check, now)
@@ -74,8 +82,7 @@ export class FileRules {
 
   #verifyRemoval(entry: (Service | Check) & { readonly file: string }, now: Snapshot): void {
     const { id, file } = entry
-    // A service gives way when the files use the ID of one of its checks for something else.
-    if ('checks' in entry && entry.checks.some(check => now.declared.checks.has(check.id))) return
+
     const drops = this.#edits
       .slice(this.#applied.get(`${file} ${id}`))
       .filter(edit => edit.file === file && edit.after?.damage === undefined && !idsOf(edit.after).includes(id))

@@ -1,7 +1,7 @@
 // A reload reports what has really happened, and `plan` predicts that report.
 import type { DeclaredChange } from '../../../../src/config/index.js'
 import { describe, ownIdOf } from '../entries.js'
-import { checksOf, runningAs, type Snapshot } from '../snapshot.js'
+import { checksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
 const textOf = (changes: readonly DeclaredChange[]): string =>
@@ -15,7 +15,11 @@ export function verifyPlan(planned: readonly DeclaredChange[], applied: readonly
     violated('plan', `planned ${textOf(planned)}, but applied ${textOf(applied)}`)
 }
 
-export function verifyReport(before: Snapshot, now: Snapshot, changes: readonly DeclaredChange[]): void {
+export function verifyReport(before: Snapshot, now: Snapshot): void {
+  // If something else has caused the reload, the snapshots also differ in that.
+  const hasOtherCause = now.request !== undefined || now.reaped.length > 0 || now.containers !== before.containers
+  if (now.reload === undefined || hasOtherCause) return
+  const { changes } = now.reload
   for (const change of changes) {
     const [old, entry] = [before, now].map(state => state.services.get(change.id) ?? state.checks.get(change.id))
     const isTrue =
@@ -26,6 +30,8 @@ export function verifyReport(before: Snapshot, now: Snapshot, changes: readonly 
     if (!isTrue) violated('report', `reported "${textOf([change])}", but ${describe(old)} became ${describe(entry)}`)
   }
   for (const entry of [before, now].flatMap(({ services, checks }) => [...services.values(), ...checks.values()])) {
+    // A check comes and goes with the service of a container, which a reload does not report.
+    if ('service' in entry && hasService(before, entry.service) !== hasService(now, entry.service)) continue
     const both = [runningAs(before, entry), runningAs(now, entry)]
     const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [ownIdOf(one), one.service] : one.id))
     if (

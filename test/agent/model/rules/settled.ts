@@ -44,8 +44,12 @@ function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[]): v
     const isOrphan = content.checks.some(
       ({ service }) => !hasService(now, service) && !now.declared.services.has(service),
     )
-    if ((content.damage !== undefined || loaded?.state !== 'applied' || isOrphan) && !hasProblem(file))
-      violated('no-problem', `${file} does not run as it is written`)
+    // If the service of a check is in an invalid file, the problem of that file explains both.
+    const isExplained = disk.enabled.some(
+      ([other, its]) => hasProblem(other) && content.checks.some(({ service }) => idsOf(its).includes(service)),
+    )
+    const needsProblem = content.damage !== undefined || ((loaded?.state !== 'applied' || isOrphan) && !isExplained)
+    if (needsProblem && !hasProblem(file)) violated('no-problem', `${file} does not run as it is written`)
   }
   const isHeld = problems.some(({ kind }) => kind === 'removal-held')
   const standalone = [...now.declared.checks.values()].filter(({ isInside }) => !isInside)
