@@ -9,7 +9,7 @@ import { nodeContents } from '../../../../src/catalog/index.js'
 import { validatePaths } from '../../../../src/config/index.js'
 import type { Problem } from '../../../../src/lib/problem.js'
 import { unrestrictedCaller } from '../../../../src/policy/index.js'
-import { hashOf, type Disk } from '../disk.js'
+import { hashOf, noContent, type Disk } from '../disk.js'
 import { describe, describeWithChecks, keyOf, ownIdOf } from '../entries.js'
 import type { Machine } from '../machine.js'
 import { nodeName } from '../servers.js'
@@ -38,24 +38,31 @@ const untrue = ({ code, subject, cause }: Problem): void => {
 
 function verifyFiles(disk: Disk, now: Snapshot, problems: readonly Problem[]): void {
   const hasProblem = (file: string): boolean => problems.some(problem => fileOf(problem) === file)
+  // One problem explains two files that conflict, or of which one has a check for a service of the other.
+  const isExplained = (file: string): boolean => {
+    const content = disk.files.get(file) ?? noContent
+    const ids = [...idsOf(content), ...content.checks.map(({ service }) => service)]
+    return (
+      hasProblem(file)
+      || disk.enabled.some(([other, its]) => hasProblem(other) && idsOf(its).some(id => ids.includes(id)))
+    )
+  }
   for (const [file, content] of disk.enabled) {
     const loaded = now.files.find(one => path.basename(one.path) === file)
     if ((loaded?.hash ?? '') !== hashOf(file, content)) violated('unread', `the agent has not read ${file}`)
     const isOrphan = content.checks.some(
       ({ service }) => !hasService(now, service) && !now.declared.services.has(service),
     )
-    // If the service of a check is in an invalid file, the problem of that file explains both.
-    const isExplained = disk.enabled.some(
-      ([other, its]) => hasProblem(other) && content.checks.some(({ service }) => idsOf(its).includes(service)),
+    if (
+      content.damage === undefined ? (loaded?.state !== 'applied' || isOrphan) && !isExplained(file) : !hasProblem(file)
     )
-    const needsProblem = content.damage !== undefined || ((loaded?.state !== 'applied' || isOrphan) && !isExplained)
-    if (needsProblem && !hasProblem(file)) violated('no-problem', `${file} does not run as it is written`)
+      violated('no-problem', `${file} does not run as it is written`)
   }
   const isHeld = problems.some(({ kind }) => kind === 'removal-held')
   const standalone = [...now.declared.checks.values()].filter(({ isInside }) => !isInside)
   for (const entry of [...now.declared.services.values(), ...standalone]) {
     const isWritten = entriesOf(disk.files.get(entry.file)).map(describeWithChecks).includes(describeWithChecks(entry))
-    if (!isWritten && !isHeld && !hasProblem(entry.file))
+    if (!isWritten && !isHeld && !isExplained(entry.file))
       violated('no-problem', `${describeWithChecks(entry)} is no longer in ${entry.file}`)
   }
   for (const problem of problems) if (!isTrueOfFile(problem, disk, now)) untrue(problem)
