@@ -30,7 +30,7 @@ const entry = oneOf('a', 'a', 'b', 'c', 'c1', 'c2', 'c3')
 const nth = fc.nat(5)
 
 /** What follows a step: a pause in ms, or the time that everything needs to settle. */
-const pause = oneOf(0, 0, 0, 20, 20, 300, 300, 300, 1200, 1200, 2500, 4500, 'settle')
+const pause = oneOf<number | 'settle'>(0, 0, 0, 20, 20, 300, 300, 300, 1200, 1200, 2500, 4500, 'settle')
 
 const step = <const Name extends string, Fields extends object>(
   weight: number,
@@ -50,7 +50,11 @@ const fileSteps = [
   // An entry stays in the file that has its ID, unless it is declared `twice`.
   step(12, 'declare-service', { file, service, twice: rarely(8, true), ...writing }),
   step(6, 'declare-check', { file, check, twice: rarely(8, true), ...writing }),
-  step(4, 'edit-service', { id, change: oneOf('port', 'name', 'id', 'reverse-checks', 'drop-check'), ...writing }),
+  step(6, 'edit-service', {
+    id,
+    change: oneOf('port', 'name', 'name', 'id', 'reverse-checks', 'drop-check'),
+    ...writing,
+  }),
   step(3, 'edit-checks', { id, change: oneOf('prepend', 'replace'), check: inner, ...writing }),
   step(3, 'drop', { entry, ...writing }),
   step(3, 'move', { entry, file, first: oneOf('add', 'drop'), gap: oneOf(0, 20, 1200), ...writing }),
@@ -80,7 +84,7 @@ const otherSteps = [
   step(3, 'run-container', { ...container, service, health: rarely(2, 'healthy', 'unhealthy') }),
   step(3, 'container', { ...container, action: oneOf('remove', 'stop', 'start', 'start') }),
   step(3, 'target', { port: oneOf(1, 2, 3), is: oneOf('up', 'down', 'up', 'hanging') }),
-  step(3, 'token', { token: oneOf('files', 'client', 'default'), writes: oneOf('*', 'web', 'db', '*', 'deleted') }),
+  step(5, 'token', { token: oneOf('files', 'files', 'client', 'default'), writes: oneOf('*', 'web', 'db', 'deleted') }),
   step(2, 'servers', { are: oneOf('up', 'up', 'down', 'slow') }),
   step(4, 'reload', {}),
   step(3, 'restart', {

@@ -66,7 +66,7 @@ export class CatalogRules {
     )
     const failures = states.map(state => failuresOf(state, service.id))
     if (isServed(instance) && !(old && isServed(old)) && failures.every(({ length }) => length > 0))
-      violated('served', `${describe(service)} is served despite ${failures.at(-1)?.[0] ?? 'being outdated'}`)
+      violated('served', `${describe(service)} is served despite ${failures.at(-1)?.join(' and ') ?? 'being outdated'}`)
     const missing = states.map(state => checksOf(state, service.id).find(one => one.source !== 'api' && !has(one)))
     if (!isIntact && missing.every(check => check !== undefined))
       violated(
