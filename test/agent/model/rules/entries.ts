@@ -17,8 +17,8 @@ interface ApiRecord<Entry> {
 }
 
 interface CheckRecord extends ApiRecord<Check> {
-  /** Whether it came with the service's current registration, or with an earlier one or a declaration. */
-  via?: 'registration' | 'inherited'
+  /** What it came with, unless it was registered on its own. */
+  via?: 'registration' | 'earlier-registration' | 'declaration'
   /** A declared check runs in its place for now. */
   isShadowed?: boolean
   /** While its service is absent: `file`, or the container that had the service. */
@@ -73,14 +73,15 @@ export class EntryRules {
       const entry = request.service
       if (isProtected(before, { entry, at })) this.services.delete(entry.id)
       else this.services.set(entry.id, { entry, at })
-      for (const record of this.#checksOf(entry.id)) if (record.via !== undefined) record.via = 'inherited'
+      for (const record of this.#checksOf(entry.id))
+        if (record.via === 'registration') record.via = 'earlier-registration'
       for (const check of request.replaceChecks ? checksOf(before, entry.id) : [])
         if (check.probe !== 'maintenance' && !byKey(entry.checks).has(keyOf(check)))
           this.#recordCheck(before, { entry: check, isRemoved: true, at })
       for (const check of entry.checks) this.#recordCheck(before, { entry: check, via: 'registration', at })
     } else if (request.do === 'register-check') {
       const isListed = byKey(this.services.get(request.check.service)?.entry.checks ?? []).has(keyOf(request.check))
-      this.#recordCheck(before, { entry: request.check, at, ...(isListed && { via: 'inherited' }) })
+      this.#recordCheck(before, { entry: request.check, at, ...(isListed && { via: 'earlier-registration' }) })
     } else if (request.do === 'deregister') this.#removeService(request.id, before, now)
     else if (request.do === 'deregister-check') {
       const entry = before.checks.get(request.id)
@@ -92,7 +93,8 @@ export class EntryRules {
     if (isProtected(before, record)) return
     // As in Consul, a client moves its check by registering the same ID for another service.
     for (const [key, other] of record.isRemoved === true ? [] : this.checks)
-      if (other.isRemoved !== true && other.entry.id === record.entry.id) this.checks.delete(key)
+      if (other.isRemoved !== true && other.via !== 'declaration' && other.entry.id === record.entry.id)
+        this.checks.delete(key)
     this.checks.set(keyOf(record.entry), record)
   }
 
@@ -157,8 +159,7 @@ export class EntryRules {
       } else if (this.#isOver(record, before, now)) {
         this.services.delete(id)
         for (const { entry, via } of this.#checksOf(id))
-          if (via === 'registration' || (via === 'inherited' && !isFromApi(now, entry)))
-            this.checks.delete(keyOf(entry))
+          if (via === 'registration' || (via !== undefined && !isFromApi(now, entry))) this.checks.delete(keyOf(entry))
       }
     }
   }
@@ -173,7 +174,7 @@ export class EntryRules {
         && !inFiles(now, check)
         && !this.checks.has(keyOf(check))
       )
-        this.checks.set(keyOf(check), { entry: { ...check, id: ownIdOf(check) }, via: 'inherited', at })
+        this.checks.set(keyOf(check), { entry: { ...check, id: ownIdOf(check) }, via: 'declaration', at })
   }
 
   #updateChecks(before: Snapshot, now: Snapshot): void {

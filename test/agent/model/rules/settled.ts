@@ -1,7 +1,7 @@
 // Once everything has settled, each difference between the files, the agent and the catalog has a listed problem, and
 // each listed problem is true.
 import path from 'node:path'
-import type { Agent } from '../../../../src/agent/index.js'
+import type { Agent, SyncDenial } from '../../../../src/agent/index.js'
 import { configProblems, overrideProblems } from '../../../../src/app/problems/config-problems.js'
 import { reapedServiceProblems, sourceProblems } from '../../../../src/app/problems/source-problems.js'
 import { deniedSyncProblems, syncLagProblems } from '../../../../src/app/problems/sync-problems.js'
@@ -27,7 +27,8 @@ export function verifySettled(agent: Agent, machine: Machine, now: Snapshot, rec
   verifyValidation(machine.disk, now, ofFiles)
   verifyOverrides(now, records, problems, ofFiles)
   verifyContainers(machine, now, records, problems)
-  if (machine.servers.state !== 'down' && machine.servers.inFlight === 0) verifyCatalog(machine, now, problems)
+  if (machine.servers.state !== 'down' && machine.servers.inFlight === 0)
+    verifyCatalog(machine, now, problems, agent.syncDenials())
 }
 
 const fileOf = ({ at }: Problem): string => path.basename(at?.file ?? '')
@@ -140,7 +141,12 @@ function verifyContainers({ engine }: Machine, now: Snapshot, records: EntryRule
   errors.filter(({ subject }) => !rejected.includes(subject)).forEach(untrue)
 }
 
-function verifyCatalog({ servers }: Machine, now: Snapshot, problems: readonly Problem[]): void {
+function verifyCatalog(
+  { servers }: Machine,
+  now: Snapshot,
+  problems: readonly Problem[],
+  denials: readonly SyncDenial[],
+): void {
   const stored = nodeContents(servers.catalog, nodeName, undefined)
   const isRestricted = [...servers.permissions.values()].some(writes => writes !== '*')
   const listed = problems.filter(({ code }) => code.startsWith('sync-'))
@@ -152,6 +158,10 @@ function verifyCatalog({ servers }: Machine, now: Snapshot, problems: readonly P
     const found = textOf(describe(stored.services.find(service => service.id === id)), remote)
     // A check that has moved ties its two services together.
     const related = [...local, ...remote].flatMap(check => [check.id, now.checks.get(check.id)?.service])
+    // The list omits a check that is denied for the same reason as any instance of its service.
+    const namesakes = [...now.services.values()].filter(({ name }) => name === now.services.get(id)?.name)
+    if (local.some(check => denials.some(denial => denial.id === check.id)))
+      related.push(...namesakes.map(one => one.id))
     if (expected !== found && ![id, ...related].some(one => denied.includes(one)))
       violated('unsynced', `the agent has ${expected}, but the catalog has ${found}`)
   }
