@@ -121,7 +121,10 @@ export class EntryRules {
   #chooseContainers(now: Snapshot): void {
     const previous = (this.#previousContainers = this.containers)
     this.containers = new Map()
-    const registered = withRecords([], [...this.checks.values()])
+    const registered = withRecords<Check>(
+      [...now.checks.values()].filter(({ source }) => source === 'api'),
+      [...this.checks.values()],
+    )
     for (const container of [...now.containers.values()].sort((a, b) => (a.started ?? 0) - (b.started ?? 0))) {
       const { id } = container.service
       const collidesWith = (checks: readonly Check[]): boolean =>
@@ -142,12 +145,17 @@ export class EntryRules {
     if (declared === undefined) {
       const id = 'port' in entry ? entry.id : entry.service
       if (old !== undefined || this.containers.get(id) !== this.#previousContainers.get(id)) return true
-      // A reload has the containers inspected again.
-      return now.reload !== undefined && runningAs(now, entry)?.source === 'container'
+      // A reload has the containers inspected again, and so may an event of another container with the same name.
+      return (
+        (now.reload !== undefined || now.containers !== before.containers)
+        && runningAs(now, entry)?.source === 'container'
+      )
     }
     if (isFullLoad(now) || now.rejectsOverrides > before.rejectsOverrides) return true
     if (describeWithChecks(old) !== describeWithChecks(declared)) return true
-    const mayBeRead = old?.file !== declared.file || (this.#savedAt.get(declared.file) ?? 0) > at - readWithinMs
+    const wasRejected = before.files.some(({ path, state }) => path.endsWith(declared.file) && state !== 'applied')
+    const mayBeRead =
+      wasRejected || old?.file !== declared.file || (this.#savedAt.get(declared.file) ?? 0) > at - readWithinMs
     return now.reload !== undefined && mayBeRead && runningAs(now, entry)?.source === 'file'
   }
 
@@ -168,13 +176,8 @@ export class EntryRules {
   #inheritChecks({ entry: { id, port }, at }: ApiRecord<Service>, before: Snapshot, now: Snapshot): void {
     if (!before.declared.services.has(id) && this.#previousContainers.get(id)?.service.port !== port) return
     for (const check of checksOf(before, id))
-      if (
-        check.source !== 'api'
-        && check.probe !== 'container'
-        && !inFiles(now, check)
-        && !this.checks.has(keyOf(check))
-      )
-        this.checks.set(keyOf(check), { entry: { ...check, id: ownIdOf(check) }, via: 'declaration', at })
+      if (check.source !== 'api' && !inFiles(now, check) && !this.checks.has(keyOf(check)))
+        this.checks.set(keyOf(check), { entry: inherited(check), via: 'declaration', at })
   }
 
   #updateChecks(before: Snapshot, now: Snapshot): void {
@@ -191,6 +194,13 @@ export class EntryRules {
     }
   }
 }
+
+/** A TTL check that is critical takes the place of a container's own health check. */
+const inherited = (check: Check): Check => ({
+  ...check,
+  id: ownIdOf(check),
+  probe: check.probe === 'container' ? 'ttl' : check.probe,
+})
 
 const isFromApi = (state: Snapshot, check: Check): boolean => runningAs(state, check)?.source === 'api'
 

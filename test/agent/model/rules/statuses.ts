@@ -128,7 +128,9 @@ function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): rea
   const moved = equalTo(check, [...before.checks.values()]).filter(old => ownIdOf(old) === ownIdOf(check))
   // As in Consul, a registration continues whichever check had its ID.
   if (isRegistered(check, now))
-    return own?.id === check.id ? [own] : [before.checks.get(check.id), own, ...equal, undefined]
+    return own?.id === check.id && check.source === 'api'
+      ? [own]
+      : [before.checks.get(check.id), own, ...equal, ...moved, undefined]
   if (describe(own) === describe(check) && !isNewInstance && equal.length === 1) return [own]
   if (check.source !== 'file' || isNewInstance || olds.some(old => old.source !== 'file'))
     return describe(own) === describe(check) && !isNewInstance ? equal : [...equal, ...moved, edited, undefined]
