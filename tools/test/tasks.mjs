@@ -56,8 +56,8 @@ function taskOf(names) {
     env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
     timeout:
       (isLong(names[0]) ? 1800 : 1200)
-      // Shortening a failure of test/operations repeats it many times.
-      + (process.env.OPERATIONS_SHORTEN ? 6 * 3600 : 0)
+      // Shortening a failure of test/operations repeats it many times, and a model test may be given any length.
+      + (process.env.OPERATIONS_SHORTEN || process.env.MODEL_STEPS ? 6 * 3600 : 0)
       + Math.max(...['HISTORY_SECONDS', 'LEAK_SECONDS'].map(name => Number(process.env[name] ?? 0))),
     unit: names.every(name => requirementsOf(name).unit),
     ownNetwork: needsOwnNetwork(names[0]),

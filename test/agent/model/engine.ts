@@ -1,4 +1,5 @@
 import { PassThrough } from 'node:stream'
+import { setImmediate } from 'node:timers/promises'
 import { readContainer } from '../../../src/agent/sources/docker/container.js'
 import type { DockerEngine } from '../../../src/agent/sources/docker/engine.js'
 import { writtenService } from './entries.js'
@@ -32,7 +33,8 @@ export class FakeEngine {
       signal,
       prefix: '/v1.44',
       events: () => Promise.resolve(events),
-      list: () => Promise.resolve(new Map(this.running.map(({ id, started }) => [id, String(started)]))),
+      // Like a real request, it takes a turn of the loop, so its result never arrives between two queued reloads.
+      list: () => setImmediate(new Map(this.running.map(({ id, started }) => [id, String(started)]))),
       inspect: id => Promise.resolve(this.#inspect(id)),
     })
   }

@@ -203,7 +203,7 @@ class Run {
     const { servers } = this.#machine
     return new Promise(resolve => {
       const turn = (quietTurns: number, requests: number): void => {
-        if (quietTurns === 4) resolve()
+        if (quietTurns === 5) resolve()
         else setImmediate(turn, requests === servers.requests ? quietTurns + 1 : 0, servers.requests)
       }
       turn(0, servers.requests)
