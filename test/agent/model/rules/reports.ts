@@ -1,6 +1,6 @@
 // A reload reports what has really happened, and `plan` predicts that report.
 import type { DeclaredChange } from '../../../../src/config/index.js'
-import { describe, ownIdOf } from '../entries.js'
+import { describe, ownIdOf, readCheck } from '../entries.js'
 import { checksOf, hasService, runningAs, type Snapshot } from '../snapshot.js'
 import { violated } from './violation.js'
 
@@ -21,6 +21,11 @@ export function verifyReport(before: Snapshot, now: Snapshot): void {
   if (now.reload === undefined || hasOtherCause) return
   const { changes } = now.reload
   for (const change of changes) {
+    if (change.kind === 'check' && change.op === 'remove') {
+      // It may have run under another ID.
+      const check = readCheck(change.before.definition)
+      if (runningAs(before, check) !== undefined && runningAs(now, check) === undefined) continue
+    }
     const [old, entry] = [before, now].map(state => state.services.get(change.id) ?? state.checks.get(change.id))
     const isTrue =
       fingerprint(before, change.id) !== fingerprint(now, change.id)
