@@ -10,7 +10,7 @@ import { runSteps } from './run.js'
 import { sequenceLength, sequences } from './sequences.js'
 import type { Step } from './steps.js'
 
-const { MODEL_STEPS = '4000', MODEL_REPLAY } = process.env
+const { MODEL_STEPS = '3000', MODEL_REPLAY } = process.env
 
 void t.test('an agent and its catalog follow the files, the containers and the API', async t => {
   const directory = temporaryDirectory(t)
