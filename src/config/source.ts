@@ -267,7 +267,10 @@ export class ConfigSource {
         if (before !== undefined)
           return kind === 'check' ? before.checkFile(id) : before.declared[`${kind}s`].get(id)?.origin.file
         const owners = candidates.filter(path => wasDeclaredIn(path, kind, id))
-        return owners.length === 1 ? owners[0] : undefined
+        // The persisted content of a file that was just deleted or edited may have an ID that has since moved.
+        const isUnchanged = (path: string): boolean => this.#files.get(path)?.stored === this.#files.get(path)?.newest
+        const current = owners.length === 1 ? owners : owners.filter(isUnchanged)
+        return current.length === 1 ? current[0] : undefined
       },
     }
   }

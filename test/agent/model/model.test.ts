@@ -12,11 +12,18 @@ import type { Step } from './steps.js'
 
 const { MODEL_STEPS = '3000', MODEL_REPLAY } = process.env
 
+const parseSteps = (text: string) => JSON5.parse<Step[]>(`[${text}]`)
+
+void t.test('the rare sequences that once violated a rule pass', async t => {
+  const directory = temporaryDirectory(t)
+  for (const text of fs.readFileSync('test/agent/model/regressions.txt', 'utf8').split(/\r?\n\r?\n/))
+    await t.resolves(runSteps(directory, parseSteps(text)), text.split('\n').join(' '))
+})
+
 void t.test('an agent and its catalog follow the files, the containers and the API', async t => {
   const directory = temporaryDirectory(t)
   if (MODEL_REPLAY !== undefined) {
-    const steps = JSON5.parse<Step[]>(`[${fs.readFileSync(MODEL_REPLAY, 'utf8')}]`)
-    await runSteps(directory, steps, line => {
+    await runSteps(directory, parseSteps(fs.readFileSync(MODEL_REPLAY, 'utf8')), line => {
       console.error(line)
     })
     t.pass('the steps violate no rule')

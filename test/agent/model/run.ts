@@ -83,12 +83,12 @@ class Run {
     this.#verify()
   }
 
-  async stop(): Promise<void> {
+  async stop(onIdle = (): void => undefined): Promise<void> {
     const { clock, servers } = this.#machine
     const closed = this.#agent.close()
-    do await this.#idle()
+    do await this.#idle().then(onIdle)
     while (servers.inFlight > 0 && clock.runNext(Infinity))
-    await this.#finish(closed, () => undefined)
+    await this.#finish(closed, onIdle)
   }
 
   async apply(step: Step): Promise<void> {
@@ -176,7 +176,10 @@ class Run {
     const machine = this.#machine
     // After a crash, the next agent lacks what this one writes while it closes.
     if (after === 'crash') machine.dataDir = new Map(machine.dataDir)
-    await this.stop()
+    await this.stop(() => {
+      // An agent finishes the reload in progress, and its checks run until then.
+      if (after !== 'crash' && this.#pending.length + machine.probeEvents.length > 0) this.#verify()
+    })
     for (const end = machine.clock.monotonic() + downMs; machine.clock.runNext(end);) await this.#idle()
     if (after === 'reboot') machine.boots++
     this.#pending.length = 0
