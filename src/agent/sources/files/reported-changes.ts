@@ -23,7 +23,7 @@ export function reportedChanges(
   before: Declarations & Partial<Declared>,
   after: Declared,
 ): readonly DeclaredChange[] {
-  const [services, checks] = [differences.services.filter(isChange), byDeclaredId(differences.checks).filter(isChange)]
+  const [services, checks] = [differences.services.filter(isChange), byDeclaredId(differences.checks, after).filter(isChange)]
   const serviceIds = new Set(services.filter(isDesiredByFile).map(({ id }) => id))
   const checkIds: string[] = []
   for (const { id, desired } of checks.filter(isDesiredByFile)) {
@@ -51,11 +51,14 @@ export function reportedChanges(
 }
 
 /** A file's check that appears or disappears under a substitute ID is reported under its own. */
-function byDeclaredId(checks: Differences['checks']): Differences['checks'] {
-  const desiredIds = new Set(checks.filter(isDesiredByFile).map(({ id }) => id))
+function byDeclaredId(checks: Differences['checks'], after: Declared): Differences['checks'] {
+  const desired = new Map(checks.filter(isDesiredByFile).map(one => [one.id, one.desired?.definition.serviceId]))
   return checks.map(check => {
-    const { source, originalId: id } = (check.desired ?? check.running)?.origin ?? {}
-    return source === fileKind && id !== undefined && !desiredIds.has(id) ? { ...check, id } : check
+    const entry = check.desired ?? check.running
+    const id = entry?.origin.source === fileKind ? entry.origin.originalId : undefined
+    if (id === undefined) return check
+    const regainsId = desired.has(id) && (after.checks.has(id) || desired.get(id) === entry?.definition.serviceId)
+    return regainsId ? check : { ...check, id }
   })
 }
 

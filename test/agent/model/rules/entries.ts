@@ -132,7 +132,9 @@ export class EntryRules {
       const record = this.services.get(id)
       const isRegistered = record !== undefined && record.isRemoved !== true
       if (now.declared.services.has(id) || this.containers.has(id) || collidesWith(this.#declaredChecks(now))) continue
-      if (isRegistered && !previous.has(id)) continue
+      // A container takes back a service that still has the checks of a container.
+      const hasInherited = this.#checksOf(id).some(({ via }) => via === 'declaration')
+      if (isRegistered && !previous.has(id) && !hasInherited) continue
       const isNew = now.start !== undefined || previous.get(id)?.id !== container.id
       const mayYield = isNew && (isRegistered || collidesWith(registered))
       if (!mayYield || now.services.get(id)?.container === container.id) this.containers.set(id, container)

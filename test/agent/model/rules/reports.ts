@@ -21,10 +21,11 @@ export function verifyReport(before: Snapshot, now: Snapshot): void {
   if (now.reload === undefined || hasOtherCause) return
   const { changes } = now.reload
   for (const change of changes) {
-    if (change.kind === 'check' && change.op === 'remove') {
-      // It may have run under another ID.
-      const check = readCheck(change.before.definition)
-      if (runningAs(before, check) !== undefined && runningAs(now, check) === undefined) continue
+    if (change.kind === 'check') {
+      // It may run under another ID.
+      const check = readCheck((change.op === 'remove' ? change.before : change.declared).definition)
+      const [present, absent] = change.op === 'remove' ? [before, now] : [now, before]
+      if (runningAs(present, check) !== undefined && runningAs(absent, check) === undefined) continue
     }
     const [old, entry] = [before, now].map(state => state.services.get(change.id) ?? state.checks.get(change.id))
     const isTrue =
@@ -37,6 +38,8 @@ export function verifyReport(before: Snapshot, now: Snapshot): void {
   for (const entry of [before, now].flatMap(({ services, checks }) => [...services.values(), ...checks.values()])) {
     // A check comes and goes with the service of a container, which a reload does not report.
     if ('service' in entry && hasService(before, entry.service) !== hasService(now, entry.service)) continue
+    const [was, is] = [before, now].map(({ services }) => 'service' in entry && services.get(entry.service)?.source)
+    if (was === 'api' && is === 'container') continue
     const both = [runningAs(before, entry), runningAs(now, entry)]
     const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [ownIdOf(one), one.service] : one.id))
     if (
