@@ -241,7 +241,8 @@ class Run {
       verifyReport(before, now)
       this.#catalog.observed(now)
     }
-    this.#catalog.verify(this.#agent.syncDenials().length > 0 || this.#agent.syncLagMs > 0)
+    const isReady = this.#agent.readiness().ready
+    this.#catalog.verify(!isReady || this.#agent.syncDenials().length > 0 || this.#agent.syncLagMs > 0)
   }
 
   #describePending(): readonly string[] {

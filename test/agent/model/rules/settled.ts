@@ -83,7 +83,8 @@ function isTrueOfFile(problem: Problem, disk: Disk, now: Snapshot): boolean {
   // An edit may not change the ID of a service while a check refers to it.
   const isLeftBehind = ({ service, isInside }: { service: string; isInside: boolean }): boolean =>
     !isInside && now.declared.services.get(service)?.file === file && !idsOf(content).includes(service)
-  if ([...now.declared.checks.values()].some(isLeftBehind)) return true
+  const written = disk.enabled.flatMap(([, { checks }]) => checks.map(({ service }) => ({ service, isInside: false })))
+  if ([...now.declared.checks.values(), ...written].some(isLeftBehind)) return true
   const isWritten = (id: string): boolean => {
     const owner = disk.files.get(now.declared.services.get(id)?.file ?? '')
     return id === '' || (owner?.damage === undefined && idsOf(owner).includes(id))

@@ -129,7 +129,7 @@ function predecessors(check: RunningCheck, before: Snapshot, now: Snapshot): rea
   // As in Consul, a registration continues whichever check had its ID.
   if (isRegistered(check, now))
     return own?.id === check.id && check.source === 'api'
-      ? [own]
+      ? [own, ...moved]
       : [before.checks.get(check.id), own, ...equal, ...moved, undefined]
   if (describe(own) === describe(check) && !isNewInstance && equal.length === 1) return [own]
   if (check.source !== 'file' || isNewInstance || olds.some(old => old.source !== 'file'))

@@ -177,13 +177,7 @@ t.test('a registration with a check that the file lacks is an override', async t
   t.notOk(agent.checks().has('extra'))
 })
 
-/** The watcher rereads files that were written just before the start. It has done so once a later file is loaded. */
-async function startWatching(t: Test, dirs: AgentDirs) {
-  const node = await startNode(t, dirs, { watch: true })
-  dirs.write('later.json', { service: { name: 'later' } })
-  await until('the later file is loaded', () => node.agent.services().has('later'))
-  return node
-}
+const startWatching = (t: Test, dirs: AgentDirs) => startNode(t, dirs, { watch: true })
 
 t.test('an override outlasts edits of other files, and ends with an edit of its own file', async t => {
   const dirs = agentDirs(t, files)
