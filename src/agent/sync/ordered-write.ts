@@ -93,7 +93,14 @@ class OrderedWrite {
   /** Removes the moving checks before it writes them again, since no token may have permission for both services. */
   async #move({ services, checks }: SyncRequest['put']): Promise<void> {
     const { published } = this.#context
-    await this.#removeChecks(this.#moves.map(({ id }) => id))
+    await this.#removeChecks(this.#moves.flatMap(({ id, from }) => (from === '' ? [] : id)))
+    const fromNode = this.#moves.flatMap(({ id, from }) => (from === '' ? id : []))
+    if (fromNode.length > 0) {
+      // The node cannot be withdrawn, so it gets its new critical checks before it loses any.
+      const ofNode = checks.filter(one => one.serviceId === '' && one.status === 'critical')
+      await this.#send({ services: [], checks: ofNode.filter(one => published.movesFrom(one) === undefined) }, nothing)
+      await this.#removeChecks(fromNode)
+    }
     const written = new Set(services.map(({ id }) => id))
     const blocked = checks.filter(check => published.movesFrom(check) !== undefined)
     // Without its critical check, the catalog would go on serving a service.

@@ -90,7 +90,8 @@ export class EntryRules {
   }
 
   #recordCheck(before: Snapshot, record: CheckRecord): void {
-    if (isProtected(before, record)) return
+    const equalsFile = isProtected(before, record)
+    if (equalsFile && (record.via !== 'registration' || before.declared.services.has(record.entry.service))) return
     // As in Consul, a client moves its check by registering the same ID for another service.
     for (const [key, other] of record.isRemoved === true ? [] : this.checks)
       if (other.isRemoved !== true && other.via !== 'declaration' && other.entry.id === record.entry.id)
