@@ -178,8 +178,14 @@ export class EntryRules {
   /** A registration retains the checks that go together with the declaration of its service. */
   #inheritChecks({ entry: { id, port }, at }: ApiRecord<Service>, before: Snapshot, now: Snapshot): void {
     if (!before.declared.services.has(id) && this.#previousContainers.get(id)?.service.port !== port) return
+    // A declaration may have replaced a check for good, unless the current registration lists that check.
+    const hasRecord = (check: Check): boolean => {
+      const record = this.checks.get(keyOf(check))
+      if (record?.isShadowed !== true || record.via === 'registration') return record !== undefined
+      return describe(runningAs(now, check)) === describe(record.entry)
+    }
     for (const check of checksOf(before, id))
-      if (check.source !== 'api' && !inFiles(now, check) && !this.checks.has(keyOf(check)))
+      if (check.source !== 'api' && !inFiles(now, check) && !hasRecord(check))
         this.checks.set(keyOf(check), { entry: inherited(check), via: 'declaration', at })
   }
 

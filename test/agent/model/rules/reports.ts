@@ -38,8 +38,9 @@ export function verifyReport(before: Snapshot, now: Snapshot): void {
   for (const entry of [before, now].flatMap(({ services, checks }) => [...services.values(), ...checks.values()])) {
     // A check comes and goes with the service of a container, which a reload does not report.
     if ('service' in entry && hasService(before, entry.service) !== hasService(now, entry.service)) continue
-    const [was, is] = [before, now].map(({ services }) => 'service' in entry && services.get(entry.service)?.source)
-    if (was === 'api' && is === 'container') continue
+    // Neither does it report that a container has replaced a registration, which may have overridden this check.
+    const owner = before.checks.get(entry.id)?.service ?? ''
+    if (before.services.get(owner)?.source === 'api' && now.services.get(owner)?.source === 'container') continue
     const both = [runningAs(before, entry), runningAs(now, entry)]
     const ids = both.flatMap(one => (one === undefined ? [] : 'service' in one ? [ownIdOf(one), one.service] : one.id))
     if (
