@@ -66,7 +66,7 @@ const sources: Readonly<Record<string, string>> = {
     'app/external-nodes/check-sources maxCatalogChecks',
   "Time for which the agent ignores a check's failures because the agent has run out of file descriptors":
     'checks/descriptor-shortage maxShortageMs',
-  'Prompt checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
+  'Fast checks of external nodes that run at once': 'app/external-nodes/leader-checks concurrency',
   'Objects in a response of `/v1/declared`': 'http/routes/declared maxObjects',
   'Objects that `import` records for `-prune`, counting all sources together': 'model/import-record maxImportedObjects',
   'Ports of a service': 'model/catalog/ports maxPorts',
