@@ -1,6 +1,6 @@
 const selected = new RegExp(process.env.MODEL_RULES ?? '')
 
-export class Violation extends Error {
+class Violation extends Error {
   constructor(
     readonly rule: string,
     detail: string,
