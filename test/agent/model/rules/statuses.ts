@@ -76,6 +76,8 @@ export class StatusRules {
       || origin.id !== check.id
       || origin.container !== check.container
       || isRegistered(check, now)
+      // A registration may take the ID, and make a file valid that takes it back.
+      || (now.request?.do === 'register' && now.request.service.checks.some(({ id }) => id === check.id))
     if (!isTouched && start === undefined) return old
     if (!isPolled(check))
       return {
