@@ -8,7 +8,7 @@ import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
 import type { CheckJson, InstanceJson, AgentService, AgentSelfJson, NodeDetailsJson, Service } from '../types.js'
 import { Checks, TagChecks } from './checks.js'
-import { Overrides } from './overrides.js'
+import { Overrides, removesService } from './overrides.js'
 import { useState } from 'preact/hooks'
 import { MaintenanceButton } from './maintenance.js'
 
@@ -59,7 +59,7 @@ function Contents({ instance: { Node, Service, Checks: checks }, agent }: Pick<I
   return (
     <>
       {agentService.state === 'ready' && (
-        <Overrides node={Node.Node} isShown={({ ServiceID }) => ServiceID === Service.ID} />
+        <Overrides node={Node.Node} isShown={one => one.ServiceID === Service.ID && !removesService(one)} />
       )}
       <dl class="facts">
         {!isRemoteDatacenter && <dt>{words.declaredBy}</dt>}

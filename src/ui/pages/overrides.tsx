@@ -6,6 +6,10 @@ import type { OverrideJson } from '../types.js'
 
 const maxListed = 3
 
+/** The page of the service shows such an override, because the instance is about to disappear or has done so. */
+export const removesService = ({ Kind, Action }: OverrideJson): boolean =>
+  Kind === 'service' && Action === 'deregistered'
+
 interface OverridesProps {
   /** By default, the agent that serves the page. */
   readonly node?: string

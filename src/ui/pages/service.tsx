@@ -5,9 +5,9 @@ import { LoadedList } from '../components/loaded-data.js'
 import { Copyable } from '../components/copy.js'
 import { useData } from '../components/use-data.js'
 import { texts } from '../texts.js'
-import type { InstanceJson, MemberJson, AgentSelfJson, OverrideJson } from '../types.js'
+import type { InstanceJson, MemberJson, AgentSelfJson } from '../types.js'
 import { Changes } from './changes.js'
-import { Overrides } from './overrides.js'
+import { Overrides, removesService } from './overrides.js'
 import { InstanceDetails } from './instance.js'
 
 const { service: words } = texts
@@ -18,13 +18,10 @@ export function ServicePage({ name }: { readonly name: string }) {
     withQuery(`/v1/health/service/${encodeURIComponent(name)}`, { dc: datacenter.value }),
   )
   const members = useLive<readonly MemberJson[]>('/v1/agent/members')
-  // Such a service has no instance on this page that could show the notice.
-  const isDeregistered = ({ Kind, Service, Action }: OverrideJson): boolean =>
-    Kind === 'service' && Service === name && Action === 'deregistered'
   return (
     <>
       <h1>{name}</h1>
-      {datacenter.value === '' && <Overrides isShown={isDeregistered} />}
+      {datacenter.value === '' && <Overrides isShown={one => one.Service === name && removesService(one)} />}
       <LoadedList of={live} emptyTitle={words.gone(name)} emptyDetail={words.goneDetail}>
         {instances => (
           <div class="with-names">
