@@ -24,7 +24,6 @@ import type {
   SyncDenial,
 } from './api.js'
 import type { ReapedService } from './registrations.js'
-import { apiKind } from './sources/api/kind.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
 import type { SourceStatus } from './sources/source.js'
 import { allChecks, isSingleServer } from '../config/index.js'
@@ -337,7 +336,7 @@ export class Agent implements AgentApi {
   }
 
   #assertAllowed({ kind, id }: CheckDefinition): void {
-    if (!startsProgram(kind.type) || apiKind.allowsScripts(this.settings)) return
+    if (!startsProgram(kind.type) || this.settings.enableScriptChecks) return
     throw new MusterError(
       'AGENT_SCRIPTS_DISABLED',
       "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true",

@@ -1,4 +1,4 @@
-import type { Declared, Diagnostic, Origin, Settings } from '../../config/index.js'
+import type { Declared, Diagnostic, Origin } from '../../config/index.js'
 
 /** The properties of a source. Other code reads these instead of checking which source an entry came from. */
 export interface SourceKind {
@@ -13,8 +13,6 @@ export interface SourceKind {
   readonly defaultToken: 'default' | 'configFileServiceRegistration'
   /** The config key of the source's own token, if it has one. Its entries then cannot have another. */
   readonly tokenKey?: string
-  /** Whether its checks may run programs on this machine. */
-  allowsScripts(settings: Settings): boolean
   /** Formats an entry's origin for messages: `conf/web.json:4`. */
   describe(at: Origin | undefined): string
 }
@@ -78,7 +76,10 @@ export interface ServiceSource {
   prepare(): Promise<void> | undefined
   /** From now on, calls `reconcile` whenever {@link declare} would return something else. */
   start(reconcile: (isRenewed: IsRenewed) => void): void
-  /** Returns the whole current set, without the services whose IDs have another owner. Changes nothing. */
+  /**
+   * Returns the whole current set, without the services whose IDs have another owner. Changes nothing. Every check in
+   * the set runs, so the source must reject a service with a script check unless `enable_script_checks` is on.
+   */
   declare(ownerOf: OwnerOf): Declarations
   /** Called with the result of {@link declare} that the agent has applied. */
   applied(declarations: Declarations): void

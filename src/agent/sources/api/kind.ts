@@ -5,7 +5,6 @@ export const apiKind: SourceKind = {
   name: 'api',
   isDeclarative: false,
   defaultToken: 'default',
-  allowsScripts: settings => settings.enableScriptChecks,
   describe: () => 'api',
 }
 

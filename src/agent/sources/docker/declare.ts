@@ -16,7 +16,6 @@ import { printable } from '../../../lib/text/printable.js'
 import { confineCheck, containerCheck, locateCheck } from './checks.js'
 import { assertHarmless } from './confine-service.js'
 import { composeServiceLabel, type Container } from './container.js'
-import { containerKind } from './kind.js'
 import { flagLabel, flatService, overlay, portProtocol, serviceLabel } from './labels.js'
 import { publishedPorts, type ContainerNetwork } from './endpoint.js'
 import {
@@ -172,7 +171,7 @@ function define(draft: ServiceDraft, context: DeclareContext) {
   if (definition === undefined) return []
   assertHarmless(definition)
   const confined = (check: CheckDefinition): CheckDefinition => ({
-    ...(containerKind.allowsScripts(settings) ? check : confineCheck(check, network)),
+    ...(settings.enableScriptChecks ? check : confineCheck(check, network)),
     container: container.id,
   })
   const checks = definition.checks.map(confined)

@@ -6,6 +6,5 @@ export const containerKind: SourceKind = {
   isDeclarative: true,
   defaultToken: 'default',
   tokenKey: 'sources.docker.token',
-  allowsScripts: settings => settings.enableScriptChecks,
   describe: at => at?.file ?? 'docker',
 }
