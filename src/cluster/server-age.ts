@@ -14,6 +14,9 @@ const method = 'server/age'
 /** JSON has no Infinity. */
 export const encodeAge = (age: number): number => Math.min(Math.round(age), Number.MAX_SAFE_INTEGER)
 
+/** Whether an age, which may have been encoded, means that the data has never been current. */
+export const isNeverCurrent = (age: number): boolean => age > Number.MAX_SAFE_INTEGER / 2
+
 /**
  * Registers the RPC that reports how old a server's data is.
  * @param ageOf returns the milliseconds since the data of a datacenter, '' for the local one, was known to be current

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util'
-import { openViews, type Views, type ViewsOptions } from '../../cluster/index.js'
+import { isNeverCurrent, openViews, type Views, type ViewsOptions } from '../../cluster/index.js'
 import { withWholeViews } from '../../compat/whole-views-client.js'
 import type { AgentTokens } from '../acl/agent-tokens.js'
 import type { Settings } from '../../config/index.js'
@@ -23,7 +23,7 @@ export class RateLimitedViews {
       read: () =>
         Object.fromEntries(
           [...this.#byDatacenter].flatMap(([name, views]) =>
-            Number.isFinite(views.age()) ? [[name || datacenter, views.age() / 1000]] : [],
+            isNeverCurrent(views.age()) ? [] : [[name || datacenter, views.age() / 1000]],
           ),
         ),
     })

@@ -1,4 +1,4 @@
-import type { Views } from '../../cluster/index.js'
+import { isNeverCurrent, type Views } from '../../cluster/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { Problem } from '../../lib/problem.js'
 import type { ProblemSource } from './problem-list.js'
@@ -16,8 +16,10 @@ export const viewProblems =
       return {
         code: 'views-stale',
         subject: datacenter || localDatacenter,
-        cause: `DNS and blocking queries are served from data that is ${Math.round(age / 1000)} s old`,
+        cause: isNeverCurrent(age)
+          ? 'the servers have never received data from this datacenter'
+          : `DNS and blocking queries are served from data that is ${Math.round(age / 1000)} s old`,
         remedy: 'check that the servers of this datacenter are reachable and have a leader',
-        since: clock.now() - age,
+        since: isNeverCurrent(age) ? undefined : clock.now() - age,
       }
     })

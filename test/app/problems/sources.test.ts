@@ -119,3 +119,9 @@ void t.test('a deregistered service is listed only for a caller who may read it'
   t.match(source(callerAllowed('service:read:web')), [{ subject: 'service "web1"' }])
   t.strictSame(source(callerAllowed('service:read:db')), [])
 })
+
+t.test('a datacenter that was never reached has no age', async t => {
+  const views = new Map([['dc2', { age: () => Number.MAX_SAFE_INTEGER }]])
+  const [problem] = viewProblems(views, 'dc1', new FakeClock())(caller)
+  t.match(problem, { subject: 'dc2', cause: /never/, since: undefined })
+})
