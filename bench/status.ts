@@ -28,14 +28,15 @@ export async function run(agents = 2500): Promise<void> {
       'all have reported',
       async () => (await server.get<FleetStatus>('/v1/status/fleet')).Agents.Differing === agents,
     )
-    const times = { status: [] as number[], version: [] as number[] }
+    const times = { status: [] as number[], narrowed: [] as number[], version: [] as number[] }
     for (let round = 0; round < rounds; round++)
-      for (const [command, expected] of [
-        ['status', 2],
-        ['version', 0],
+      for (const [command, expected, ...args] of [
+        ['status', 2, 'status'],
+        ['narrowed', 2, 'status', '-node=*1?', '-revision=4f2a91c', '-wait=0s'],
+        ['version', 0, 'version'],
       ] as const) {
         const startedAt = performance.now()
-        const { code, err } = await runProgram(process.execPath, [program, command], {
+        const { code, err } = await runProgram(process.execPath, [program, ...args], {
           env: { MUSTER_HTTP_ADDR: server.url },
         })
         if (code !== expected) throw new Error(`${command} exited with ${code}: ${err}`)
@@ -43,6 +44,8 @@ export async function run(agents = 2500): Promise<void> {
       }
     const notes = `slowest ${Math.max(...times.status)} ms; muster version: ${median(times.version)} ms`
     row('status', `muster status, ${agents} agents that all report a problem`, `${median(times.status)} ms`, notes)
+    const slowest = `slowest ${Math.max(...times.narrowed)} ms`
+    row('status', 'the same for a revision on a tenth of the agents', `${median(times.narrowed)} ms`, slowest)
   } finally {
     await fleet?.close()
     await cluster.close()

@@ -13,7 +13,13 @@ import type { AgentEntryTokens } from './sync/entry-tokens.js'
 import { LocalState } from './local-state.js'
 import type { Persistence, Restored } from './persistence/persistence.js'
 import { Registrations } from './registrations.js'
-import { Reloader, type ReloadSource, type InitialLoad, type NamedFiles } from './sources/files/reload.js'
+import {
+  Reloader,
+  type ReloadScope,
+  type ReloadSource,
+  type InitialLoad,
+  type NamedFiles,
+} from './sources/files/reload.js'
 import { Reconciler } from './reconcile/reconciler.js'
 import { restoreRecords } from './reconcile/record-store.js'
 import { DockerSource } from './sources/docker/source.js'
@@ -86,7 +92,8 @@ export interface AgentComponents {
 
 export interface ReloadEvents {
   readonly onSettings: (settings: Settings) => void
-  readonly onReload: (report: ReloadReport, isRevalidation: boolean) => void
+  readonly onReload: (report: ReloadReport, scope: ReloadScope) => void
+  readonly onOverride: () => void
 }
 
 /** How long a reload waits for a sync, in ms. A server that hangs would take 15 s. */
@@ -159,7 +166,7 @@ function createReconciling(
   const reloader = createReloader(deps, { reconciler, sync }, events)
   const autoReload = new AutoReload({ ...deps, log, reloader })
   const sources = createSources(deps, reconciler, settings)
-  const overrides = new Overrides({ local, reconciler, clock, log })
+  const overrides = new Overrides({ local, reconciler, clock, log, onChange: events.onOverride })
   const overrideGuard = new OverrideGuard({ local, registrations, files: () => reconciler.files })
   return { reconciler, registrations, sync, reloader, autoReload, sources, overrides, overrideGuard }
 }

@@ -1,10 +1,11 @@
+import type { UnsuccessfulCheck } from '../checks/index.js'
 import { startsProgram } from '../checks/schema/index.js'
 import type { CountedReads } from '../lib/data/counted-map.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import { waitAtMost } from '../lib/async/wait-at-most.js'
 import { MusterError } from '../lib/errors.js'
 import type { CheckStatus } from '../model/catalog/health.js'
-import { type CheckDefinition, type Declared, type LoadedFile, type Origin, type Settings } from '../config/index.js'
+import type { CheckDefinition, Declared, LoadedFile, Origin, RevisionFile, Settings } from '../config/index.js'
 import {
   createAgentComponents,
   type AgentDependencies,
@@ -25,6 +26,7 @@ import type {
 } from './api.js'
 import type { ReapedService } from './registrations.js'
 import type { ClientWrites } from './sources/files/override-guard.js'
+import type { ReloadScope } from './sources/files/reload.js'
 import type { SourceStatus } from './sources/source.js'
 import { allChecks, isSingleServer } from '../config/index.js'
 import type { Cause } from '../model/changes.js'
@@ -41,7 +43,8 @@ export class Agent implements AgentApi {
   readonly #deps: AgentDependencies
   readonly #components: AgentComponents
   readonly #settingsListeners: ((settings: Settings) => void)[] = []
-  readonly #reloadListeners: ((report: ReloadReport) => void)[] = []
+  readonly #reloadListeners: ((report: ReloadReport, scope: ReloadScope) => void)[] = []
+  readonly #overrideListeners: (() => void)[] = []
   readonly #leaveListeners: (() => void)[] = []
   #isSettled = false
   #phase: 'starting' | 'syncing' | 'ready' | 'leaving' | 'closed' = 'starting'
@@ -54,9 +57,12 @@ export class Agent implements AgentApi {
       onSettings: settings => {
         this.#settingsChanged(settings)
       },
-      onReload: (report, isRevalidation) => {
-        if (!isRevalidation) for (const source of this.#components.sources) source.reloaded()
-        for (const listener of this.#reloadListeners) listener(report)
+      onReload: (report, scope) => {
+        if (scope !== 'nothing') for (const source of this.#components.sources) source.reloaded()
+        for (const listener of this.#reloadListeners) listener(report, scope)
+      },
+      onOverride: () => {
+        for (const listener of this.#overrideListeners) listener()
       },
     })
   }
@@ -73,6 +79,9 @@ export class Agent implements AgentApi {
   }
   get files(): readonly LoadedFile[] {
     return this.#components.reloader.files
+  }
+  get revisionFiles(): readonly RevisionFile[] {
+    return this.#components.reloader.load.revisionFiles
   }
   get lastReload(): ReloadReport {
     return this.#components.reloader.last
@@ -92,6 +101,9 @@ export class Agent implements AgentApi {
 
   checkHistory(checkId: string): readonly StatusChange[] {
     return this.#components.history.of(checkId)
+  }
+  unsuccessfulChecks(): readonly UnsuccessfulCheck[] {
+    return this.#components.runner.unsuccessful()
   }
   syncDenials(): readonly SyncDenial[] {
     return this.#components.sync.denials(this.settings.datacenter)
@@ -242,8 +254,13 @@ export class Agent implements AgentApi {
     this.#settingsListeners.push(listener)
   }
 
-  onReload(listener: (report: ReloadReport) => void): void {
+  onReload(listener: (report: ReloadReport, scope: ReloadScope) => void): void {
     this.#reloadListeners.push(listener)
+  }
+
+  /** Calls `listener` when an override begins or ends. */
+  onOverride(listener: () => void): void {
+    this.#overrideListeners.push(listener)
   }
 
   onLeave(listener: () => void): void {

@@ -30,6 +30,7 @@ import { ClientListeners } from './client-listeners.js'
 import { openHttpAcl } from './acl/http-acl.js'
 import type { StartConfig } from './lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from './roles/role.js'
+import { DeploymentTracker } from './deployment/deployment-tracker.js'
 import { DeclaredTemplates } from './declared-templates.js'
 import { withAgentToken } from './local-api.js'
 import type { MoveFailures } from './roles/move-failures.js'
@@ -251,6 +252,9 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
   problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates, runners }))
+  const store = persistence.revisions
+  const deployment = new DeploymentTracker({ ...deps, agent, role, templates, store, log: log.child('config') })
+  problems.deploymentReport = () => deployment.report()
   rpc.server.serveApi(http.serve)
   registerClusterMetrics(metrics, membership, catalog)
 
@@ -270,12 +274,13 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
-  agent.onReload(({ cause, isDelayed }) => {
+  agent.onReload(({ cause, isDelayed }, scope) => {
     role.declarations?.update({
       declared: agent.declared,
       settings: agent.settings,
       files: agent.files,
       isExplicit: cause !== 'file',
+      isNewRevision: scope === 'revision',
       isDelayed,
     })
     role.externalChecks?.update(agent.settings)
@@ -300,6 +305,10 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     name.close()
   })
   closers.add('agent', () => agent.close())
+  closers.add('deployment tracker', () => {
+    deployment.close()
+  })
+  deployment.start()
   await startAgent(agent, role, log.child('agent'))
 
   // Watches and templates start last, because they use the HTTP API.

@@ -52,14 +52,19 @@ export class DeclaredTemplates {
       if (token !== tokens.default) this.#templates?.restartQueries()
       token = tokens.default
     })
-    agent.onReload(({ cause }) => {
+    agent.onReload(({ cause }, scope) => {
       try {
         this.#update(cause !== 'file')
+        if (scope === 'revision') this.#templates?.readSources()
       } catch (error) {
         log.error('failed to update the templates', { error: errorMessage(error) })
       }
     })
     this.#update(false)
+  }
+
+  get isPending(): boolean {
+    return this.#templates?.isPending ?? this.#deps.agent.declared.templates.size > 0
   }
 
   statuses(): ReturnType<Templates['statuses']> {

@@ -11,7 +11,7 @@ import { runPolledCheck } from './runners.js'
 import { redefine } from './redefine.js'
 import { Schedule } from './schedule.js'
 import { applyThresholds, initialCounts, type ResultCounts } from './thresholds.js'
-import type { CheckResult, RunnerDependencies } from './types.js'
+import type { CheckResult, RunnerDependencies, UnsuccessfulCheck } from './types.js'
 
 /** A check without a known status first runs within this many milliseconds... */
 const firstRunWindowMs = 200
@@ -47,6 +47,9 @@ class PolledCheck implements Queued {
   definition: CheckDefinition
   readonly options: PolledOptions
   counts: ResultCounts = initialCounts
+  changedAt = -Infinity
+  hasRun = false
+  hasPassed = false
   wasDue = false
   lastRun: Queued['lastRun'] = 'none'
   tookMs = 0
@@ -113,6 +116,7 @@ export class PolledChecks {
   start(definition: CheckDefinition, options: PolledOptions, reason: StartReason, counts = initialCounts): void {
     const check = new PolledCheck(definition, options)
     check.counts = counts
+    if (reason !== 'restored') check.changedAt = this.#deps.clock.monotonic()
     this.#checks.set(definition.id, check)
     this.#schedule.set(check, this.#deps.clock.monotonic() + this.#firstDelay(definition, options.interval, reason))
     this.#awaitingFirstRun++
@@ -143,6 +147,13 @@ export class PolledChecks {
       if (delay > Math.max(options.interval, minLateMs)) delays.push(delay)
     }
     return delays
+  }
+
+  unsuccessful(): readonly UnsuccessfulCheck[] {
+    const checks: UnsuccessfulCheck[] = []
+    for (const { definition, changedAt, hasRun, hasPassed, counts } of this.#checks.values())
+      if (!hasRun || counts.failures > 0) checks.push({ id: definition.id, changedAt, hasRun, hasPassed })
+    return checks
   }
 
   /** Stops all checks and waits for aborted runs to finish. */
@@ -237,6 +248,8 @@ export class PolledChecks {
     if (result.status !== 'passing' && this.#deps.ignoresFailure?.(check.definition.id) === true) return
     const { counts, report } = applyThresholds(check.definition, check.counts, result)
     check.counts = counts
+    check.hasRun = true
+    check.hasPassed ||= counts.failures === 0
     if (report !== undefined) this.#report(check.definition, { status: report, output: result.output })
   }
 

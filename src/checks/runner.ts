@@ -10,7 +10,14 @@ import { PolledChecks, type StartReason } from './polled-checks.js'
 import { Reaper } from './reaper.js'
 import { TtlChecks } from './kinds/ttl/runner.js'
 import { countsAt } from './thresholds.js'
-import type { CheckReports, CheckResult, CheckRunner, ResumedState, RunnerDependencies } from './types.js'
+import type {
+  CheckReports,
+  CheckResult,
+  CheckRunner,
+  ResumedState,
+  RunnerDependencies,
+  UnsuccessfulCheck,
+} from './types.js'
 
 /** Creates an agent's check runner. Nothing runs before `start`. */
 export const createCheckRunner = (deps: RunnerDependencies): CheckRunner => new Runner(deps)
@@ -101,6 +108,10 @@ class Runner implements CheckRunner {
 
   delays(): readonly number[] {
     return this.#polled.delays()
+  }
+
+  unsuccessful(): readonly UnsuccessfulCheck[] {
+    return this.#polled.unsuccessful()
   }
 
   async close(): Promise<void> {

@@ -82,6 +82,16 @@ export interface ResumedState {
   readonly isUrgent?: boolean
 }
 
+/** A polled check that has not run with its current definition, or that has failed in its latest run. */
+export interface UnsuccessfulCheck {
+  readonly id: string
+  /** When it was added or edited, in monotonic ms; -Infinity if it continues a check of the previous process. */
+  readonly changedAt: number
+  readonly hasRun: boolean
+  /** Whether an earlier run with this definition has succeeded. */
+  readonly hasPassed: boolean
+}
+
 /** Runs checks, each on its own timer, with bounded concurrency. */
 export interface CheckRunner {
   /**
@@ -102,6 +112,7 @@ export interface CheckRunner {
   counts(): Readonly<Record<KindName, number>>
   /** Returns how many milliseconds each late check has waited for its next run, or had to wait for its last run. */
   delays(): readonly number[]
+  unsuccessful(): readonly UnsuccessfulCheck[]
   /** Stops all checks, kills runs in progress and waits for them to exit. */
   close(): Promise<void>
 }

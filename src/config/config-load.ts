@@ -1,5 +1,6 @@
 import type { SecretValues } from '../lib/text/secret-values.js'
 import type { LoadedFile } from './load-report.js'
+import type { RevisionFile } from './read/revision-file.js'
 import type { Settings } from './settings.js'
 import type { Declared, Diagnostic, Origin } from './types.js'
 
@@ -13,6 +14,8 @@ export interface ConfigLoad {
   /** Entries of unchanged files are the same objects as before. */
   readonly declared: Declared
   readonly files: readonly LoadedFile[]
+  /** Read before the config files. The same array until one of them is written or removed. */
+  readonly revisionFiles: readonly RevisionFile[]
   /** All diagnostics, including those in `files`, sorted by file and line. */
   readonly diagnostics: readonly Diagnostic[]
   /**

@@ -144,10 +144,12 @@ export class ConfigSource {
   }
 
   #load(changed: ReadonlySet<string> | undefined, now: number, mayDelay: boolean): ConfigLoad {
+    const previousRevisions = this.#files.revisionFiles
     const skipped =
       changed?.size === 0 && this.#state !== undefined ? undefined : this.#files.refresh(changed, mayDelay)
     const files = [...this.#files.files, ...this.#fragments]
-    if (changed === undefined) for (const file of files) file.refreshReferences()
+    const { revisionFiles } = this.#files
+    if (changed === undefined || revisionFiles !== previousRevisions) for (const file of files) file.refreshReferences()
     const saved = this.#files.drainChanged()
     const hasChanges = this.#removals.start(saved, now, mayDelay)
     for (const settings of [this.#flags.last, ...files.map(({ newest }) => newest.settings)])
@@ -175,6 +177,7 @@ export class ConfigSource {
       settings,
       declared: { ...state.declared, access, configFiles: configFilesOf(this.#input, choices) },
       files: reports,
+      revisionFiles,
       diagnostics,
       expandsEnv: this.#input.expandFrom !== undefined,
       secrets: this.#secrets,

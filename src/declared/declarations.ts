@@ -48,6 +48,7 @@ export class Declarations {
   readonly #plans = new PQueue({ concurrency: 1 })
   #load: DeclaredLoad
   #updated: Promise<unknown> = Promise.resolve()
+  #runningUpdates = 0
   #isLeader = false
   /** Whether the update in progress only applies delayed removals. It then does not restart the quiet periods. */
   #isDelayedUpdate = false
@@ -78,6 +79,11 @@ export class Declarations {
     return this.#load.declared.objects.size > 0 && this.#reconcilers.some(isWaiting)
   }
 
+  /** Whether the catalog has the last update, apart from what the problems report. */
+  get isApplied(): boolean {
+    return this.#runningUpdates === 0 && this.#reconcilers.every(({ isApplied }) => isApplied)
+  }
+
   /** Whether `kv` names a directory that has never been loaded. */
   get isUnloaded(): boolean {
     return this.#reconcilers.some(({ kind }) => kind.isUnloaded?.() === true)
@@ -99,6 +105,7 @@ export class Declarations {
   update(load: DeclaredLoad): void {
     this.#isDelayedUpdate = load.isDelayed === true
     this.#load = load
+    this.#runningUpdates++
     this.#updated = Promise.all(
       this.#reconcilers.map(async ({ kind, loop, quiet }) => {
         if (!this.#isDelayedUpdate) quiet.restart()
@@ -107,7 +114,10 @@ export class Declarations {
         quiet.end(kind.digest())
         loop.request()
       }),
-    ).finally(() => (this.#isDelayedUpdate = false))
+    ).finally(() => {
+      this.#isDelayedUpdate = false
+      this.#runningUpdates--
+    })
   }
 
   setLeader(isLeader: boolean): void {

@@ -103,6 +103,8 @@ export interface DeclaredLoad {
   readonly files: readonly Pick<LoadedFile, 'hasLostContent' | 'subjects'>[]
   /** Requested by a user, so the files that declarations name must be read again. */
   readonly isExplicit: boolean
+  /** `REVISION` has changed, so those files must be read again too. */
+  readonly isNewRevision?: boolean
   /** No file has changed: the load only applies removals that had to wait. */
   readonly isDelayed?: boolean | undefined
 }

@@ -42,6 +42,8 @@ export class Reconciler {
   readonly #conflicts: ConflictTracker
   readonly #log: ReconcilerLog
   #hasSettled = false
+  /** Whether the last round has found objects that the files no longer declare. */
+  #hasRetiring = false
   #rejected: readonly Failure[] = []
   #held: readonly Failure[] = []
   /** Whether, at any time since this process started, its files were free of conflicts or the cluster was new. */
@@ -75,6 +77,11 @@ export class Reconciler {
   /** Whether the declarations have been written at least once, apart from those that could not be written. */
   get hasSettled(): boolean {
     return this.#hasSettled
+  }
+
+  /** Whether the current declarations are written, apart from the {@link failures}, and no deletion waits. */
+  get isApplied(): boolean {
+    return this.loop.isCurrent && !this.#hasRetiring
   }
 
   get failures(): readonly Failure[] {
@@ -132,6 +139,7 @@ export class Reconciler {
     const started = clock.monotonic()
     const work = this.#permitted(agreement, this.#dissent(digest))
     this.loop.charge(clock.monotonic() - started)
+    this.#hasRetiring = work.retiring.length > 0
     await this.#remember(work.retiring)
     return this.#apply(work)
   }

@@ -24,6 +24,9 @@ export class RoundLoop {
   readonly #waiters = new Set<Deferred<true>>()
   #requested = deferred()
   #isClosed = false
+  /** Counts the requests. The start is the first one. */
+  #requests = 1
+  #completedRequests = 0
   #due = 0
   #pauseMs = minPauseMs
 
@@ -35,6 +38,11 @@ export class RoundLoop {
     return this.#isClosed
   }
 
+  /** Whether a round that started after the last request has left nothing to do. */
+  get isCurrent(): boolean {
+    return this.#completedRequests === this.#requests
+  }
+
   async run(): Promise<void> {
     const { catalog, clock, topics, round } = this.#deps
     while (!this.#isClosed) {
@@ -42,7 +50,11 @@ export class RoundLoop {
       const seen = topics().map(topic => ({ topic, index: topic.index }))
       const waiters = [...this.#waiters]
       this.#due = clock.monotonic() + maxPauseMs
-      if (await round()) for (const waiter of waiters) waiter.resolve(true)
+      const requests = this.#requests
+      if (await round()) {
+        this.#completedRequests = requests
+        for (const waiter of waiters) waiter.resolve(true)
+      }
       const next = new AbortController()
       const { signal } = next
       const changed = pause(clock, this.#pauseMs, signal).then(() => {
@@ -55,6 +67,7 @@ export class RoundLoop {
   }
 
   request(): void {
+    this.#requests++
     this.#requested.resolve()
   }
 

@@ -4,10 +4,13 @@ import { nextTurn } from '../lib/async/next-turn.js'
 import { grouped } from '../lib/data/grouped.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import { allowsReads } from '../model/acl/read-permissions.js'
-import type { AgentGroup, AgentsStatus, FleetProblem } from '../model/fleet-status.js'
-import { absentSince, canSeeAgent, timeText, type FleetFacts } from './facts.js'
+import type { AgentGroup, AgentsStatus, FleetProblem, RevisionStatus } from '../model/fleet-status.js'
+import { AgentGroups } from './agent-groups.js'
+import { DeploymentComparison } from './deployment.js'
+import { absentSince, canSeeAgent, type FleetFacts } from './facts.js'
 import { affectsFiles, problemText } from './problem-texts.js'
 import type { HeldReport } from './report-table.js'
+import type { Selection, StatusQuery } from './selection.js'
 
 const agentsPerTurn = 500
 
@@ -20,75 +23,86 @@ const unknownTexts = {
   'old-release': 'unknown, because releases before 0.5.0 do not report',
   'old-server': 'no report; servers before 0.5.0 do not receive reports',
   'no-report': 'no recent report',
+  'no-revisions': 'unknown, because deployments are reported only if the agent and its server run 0.6.0 or later',
+  'node-denied': 'its instances are unknown, because the token lacks node:read',
 }
 
-/** Collects the agents of which the same is true. */
-class AgentGroups<Fields extends Pick<AgentGroup, 'Code' | 'Message'>> {
-  readonly #groups = new Map<string, { readonly fields: Fields; readonly nodes: Set<string>; since: number }>()
-
-  add(fields: Fields, node: string, since = Infinity): void {
-    const key = Object.values(fields).join('\0')
-    const group = this.#groups.get(key) ?? { fields, nodes: new Set(), since }
-    this.#groups.set(key, group)
-    group.nodes.add(node)
-    group.since = Math.min(group.since, since)
-  }
-
-  list(): (Fields & AgentGroup)[] {
-    return [...this.#groups.values()].map(({ fields, nodes, since }) => ({
-      ...fields,
-      Nodes: [...nodes],
-      Since: timeText(since),
-    }))
-  }
+interface AgentsResult {
+  readonly agents: AgentsStatus
+  /** The most important first. */
+  readonly problems: readonly FleetProblem[]
+  readonly revisions: readonly RevisionStatus[]
+  readonly unmet: readonly AgentGroup[]
 }
 
-/** Returns the agents that the caller may see, and their problems, the most important first. */
+const rank = ({ AffectsFiles, Severity }: FleetProblem): number =>
+  2 * Number(AffectsFiles) + Number(Severity === 'error')
+
+/** Evaluates the reports of the selected agents that the caller may see. */
 export async function agentsStatus(
   facts: FleetFacts,
   authorizer: AclAuthorizer,
-): Promise<{ readonly agents: AgentsStatus; readonly problems: readonly FleetProblem[] }> {
+  query: StatusQuery,
+  selection: Selection,
+): Promise<AgentsResult> {
   // An agent that has moved to another server has a report on both.
   const all = [...facts.responses.values()].flatMap(response => response?.reports ?? [])
   const latest = new Map(all.sort((a, b) => b.age - a.age).map(held => [held.id, held]))
-  const listed = facts.catalog.members.all().filter(({ info }) => canSeeAgent(authorizer, info.name))
+  const listed = facts.catalog.members
+    .all()
+    .filter(({ info }) => selection.hasNode(info.name) && canSeeAgent(authorizer, info.name))
   const members = listed.filter(({ state }) => state !== 'left')
   const names = new Set(members.map(({ info }) => info.name))
   const unknown = new AgentGroups()
   const problems = new AgentGroups<Omit<FleetProblem, 'Nodes' | 'Since'>>()
+  const deployment = new DeploymentComparison(query, selection, authorizer)
   const counts = { Reporting: 0, Differing: 0 }
   for (const [index, member] of members.entries()) {
     if (index % agentsPerTurn === agentsPerTurn - 1) await nextTurn()
     const { id, name } = member.info
     const held = latest.get(id)
-    const reason = whyUnusable(member, authorizer)
+    const absence = whyUnusable(member, authorizer)
+    // A server that has lost its etcd counts as failed, but its own response is current.
+    const isCurrent = absence === undefined || (facts.responses.has(id) && authorizer.allows('agent', 'read', name))
+    const visible = held !== undefined && isCurrent ? visibleProblems(held, authorizer) : []
+    // An age from before 1970 is how 0.5.0 reports a datacenter that it has never reached.
+    for (const { age, ...fields } of visible) problems.add(fields, name, age > facts.now ? undefined : facts.now - age)
+    const reason = absence ?? (held && whyIncomplete(held, query, authorizer.allows('node', 'read', name)))
     if (reason !== undefined || held === undefined) {
       const Code = reason ?? whyMissing(facts, member)
       unknown.add({ Code, Message: unknownTexts[Code] }, name, absentSince(facts, member))
       continue
     }
-    const visible = visibleProblems(held, authorizer)
-    for (const { age, ...fields } of visible) problems.add(fields, name, facts.now - age)
     counts.Reporting++
-    if (visible.some(({ AffectsFiles }) => AffectsFiles)) counts.Differing++
+    const fileProblem = visible.find(({ AffectsFiles }) => AffectsFiles)
+    if (fileProblem !== undefined) counts.Differing++
+    if (held.report.deployment !== undefined) deployment.add(name, held.report.deployment, fileProblem?.Message)
   }
   const alive = members.filter(({ state }) => state !== 'failed')
-  const Versions = [...grouped(alive, ({ info }) => info.build)]
-    .map(([Version, { length: Count }]) => ({ Version, Count }))
-    .sort((a, b) => b.Count - a.Count)
-  const rank = ({ AffectsFiles, Severity }: FleetProblem): number =>
-    2 * Number(AffectsFiles) + Number(Severity === 'error')
   return {
     agents: {
       Alive: alive.length,
       Failed: members.length - alive.length,
       Left: listed.flatMap(({ info, state }) => (state === 'left' && !names.has(info.name) ? info.name : [])),
       ...counts,
-      Versions,
+      Versions: versionsOf(alive),
       Unknown: unknown.list(),
     },
     problems: problems.list().sort((a, b) => rank(b) - rank(a) || b.Nodes.length - a.Nodes.length),
+    revisions: deployment.revisions,
+    unmet: deployment.unmet,
   }
+}
+
+const versionsOf = (members: readonly MemberRecord[]): AgentsStatus['Versions'] =>
+  [...grouped(members, ({ info }) => info.build)]
+    .map(([Version, { length: Count }]) => ({ Version, Count }))
+    .sort((a, b) => b.Count - a.Count)
+
+/** Why a report cannot show what a query requires. */
+function whyIncomplete({ report }: HeldReport, { revision, isSettled }: StatusQuery, mayReadNode: boolean) {
+  if (report.deployment === undefined && (isSettled || revision !== undefined)) return 'no-revisions'
+  return isSettled && !mayReadNode ? 'node-denied' : undefined
 }
 
 function whyUnusable({ info, state, absence }: MemberRecord, authorizer: AclAuthorizer) {

@@ -10,6 +10,8 @@ export interface FleetFacts {
   readonly responses: ReadonlyMap<string, ServerReports | undefined>
   /** The voters of Raft; undefined if the servers do not run it, so that one of them is enough. */
   readonly voters: readonly { readonly id: string; readonly node: string }[] | undefined
+  /** Whether the catalog should be at least as new as the reports, and no leader has confirmed that. */
+  readonly isStale?: boolean
   /** `dns_config.only_passing` */
   readonly onlyPassing: boolean
   /** Unix milliseconds. */

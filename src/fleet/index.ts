@@ -4,3 +4,14 @@ export { instanceCounts, servicesByHealth } from './services.js'
 export type { FleetFacts } from './facts.js'
 export { fleetStatus } from './status.js'
 export { ProblemSummarizer } from './summarizer.js'
+export { affectsFiles } from './problem-texts.js'
+export type { StatusQuery } from './selection.js'
+export {
+  maxDeploymentEntries,
+  readRevisions,
+  revisionChange,
+  type DeploymentReport,
+  type DirectoryRevision,
+  type PendingCode,
+  type UnprovenCheck,
+} from './deployment-report.js'

@@ -1,5 +1,6 @@
 import { fieldsOf } from '../lib/data/plain-data.js'
 import type { ProblemVisibility, ReadPermission } from '../lib/problem.js'
+import { readDeploymentReport, type DeploymentReport } from './deployment-report.js'
 
 export const maxReportedProblems = 20
 /** Of the problems of a report, as JSON. */
@@ -20,6 +21,8 @@ export interface ProblemReport {
   readonly problems: readonly ProblemSummary[]
   /** Whether the agent has more problems than fit. */
   readonly isTruncated: boolean
+  /** Undefined if the agent, or a server that has forwarded the report, runs 0.5.0. */
+  readonly deployment?: DeploymentReport | undefined
 }
 
 const resources: readonly unknown[] = ['node', 'service', 'key', 'query', 'acl', 'secrets']
@@ -37,10 +40,14 @@ export function boundedReport(all: readonly ProblemSummary[], isTruncated: boole
 
 /** Validates the report of another agent. Returns undefined if there is none, or if it is invalid. */
 export function readProblemReport(value: unknown): ProblemReport | undefined {
-  const { problems, isTruncated } = fieldsOf(value)
+  const { problems, isTruncated, deployment } = fieldsOf(value)
   if (!Array.isArray(problems)) return undefined
   const summaries = problems.slice(0, maxReportedProblems + 1).map(readSummary)
-  return summaries.every(summary => summary !== undefined) ? boundedReport(summaries, isTruncated === true) : undefined
+  if (!summaries.every(summary => summary !== undefined)) return undefined
+  return {
+    ...boundedReport(summaries, isTruncated === true),
+    ...(deployment !== undefined && { deployment: readDeploymentReport(deployment) }),
+  }
 }
 
 function readSummary(value: unknown): ProblemSummary | undefined {

@@ -2,8 +2,9 @@ import { isPassing, worstStatus, type CatalogReads, type Check, type Instance } 
 import { nextTurn } from '../lib/async/next-turn.js'
 import type { AclAuthorizer } from '../model/acl/access.js'
 import { isMaintenanceCheck } from '../model/catalog/health.js'
-import type { ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
+import type { AgentGroup, ServicesStatus, ServiceStatus } from '../model/fleet-status.js'
 import { timeText, type FleetFacts } from './facts.js'
+import type { Selection } from './selection.js'
 import { withoutRequestSecrets } from '../lib/text/request-secrets.js'
 
 const instancesPerTurn = 2000
@@ -43,13 +44,17 @@ export async function servicesByHealth(
   catalog: Pick<CatalogReads, 'services' | 'health' | 'members'>,
   authorizer: AclAuthorizer,
   onlyPassing: boolean,
+  selection?: Selection,
 ): Promise<readonly ServiceHealth[]> {
+  const hasService = (name: string) =>
+    selection?.hasService(name) !== false && authorizer.allows('service', 'read', name)
+  const hasNode = (name: string) => selection?.hasNode(name) !== false && authorizer.allows('node', 'read', name)
   const services: ServiceHealth[] = []
   let counted = 0
   for (const { name } of [...catalog.services.names()]) {
-    if (!authorizer.allows('service', 'read', name)) continue
+    if (!hasService(name)) continue
     const all = catalog.health.instances(name)
-    const instances = all.filter(({ node }) => authorizer.allows('node', 'read', node.node))
+    const instances = all.filter(({ node }) => hasNode(node.node))
     if (instances.length > 0) services.push({ name, instances, ...instanceCounts(instances, onlyPassing) })
     if ((counted += all.length) < instancesPerTurn) continue
     counted = 0
@@ -57,8 +62,7 @@ export async function servicesByHealth(
   }
   // A service whose only machine was shut down is no longer in the catalog, but it is down.
   for (const { name, node, revision } of catalog.services.removed()) {
-    const isVisible = authorizer.allows('service', 'read', name) && authorizer.allows('node', 'read', node)
-    if (isVisible && isDown(catalog, node))
+    if (hasService(name) && hasNode(node) && isDown(catalog, node))
       services.push({ name, instances: [], last: { node, revision }, ...instanceCounts([], onlyPassing) })
   }
   const share = ({ healthy, total }: ServiceHealth): number => healthy / Math.max(total, 1)
@@ -75,23 +79,30 @@ function isDown({ members }: Pick<CatalogReads, 'members'>, node: string): boole
 export async function servicesStatus(
   { catalog, onlyPassing }: FleetFacts,
   authorizer: AclAuthorizer,
+  selection: Selection,
   limit: number,
-): Promise<ServicesStatus> {
+): Promise<{ readonly services: ServicesStatus; readonly critical: () => readonly AgentGroup[] }> {
   const wasRetired = ({ last }: ServiceHealth): boolean =>
     last !== undefined && catalog.members.named(last.node).some(({ modified }) => modified > last.revision)
-  const all = (await servicesByHealth(catalog, authorizer, onlyPassing)).filter(
+  const all = (await servicesByHealth(catalog, authorizer, onlyPassing, selection)).filter(
     one => one.name !== 'consul' && !wasRetired(one),
   )
   const affected = all.filter(({ passing, total }) => passing < Math.max(total, 1))
   const inState = (state: ServiceStatus['State']) => affected.filter(service => serviceState(service) === state)
   const [down, degraded, maintenance] = [inState('down'), inState('degraded'), inState('maintenance')]
-  return {
+  const services = {
     Total: all.length,
     Down: down.length,
     Degraded: degraded.length,
     Maintenance: maintenance.length,
     Affected: [...down, ...degraded, ...maintenance].slice(0, limit).map(serviceStatus),
   }
+  return { services, critical: () => affected.flatMap(criticalInstances) }
+}
+
+function criticalInstances({ name, instances }: ServiceHealth): AgentGroup | [] {
+  const Nodes = [...new Set(instances.filter(one => stateOf(one) === 'critical').map(({ node }) => node.node))]
+  return Nodes.length === 0 ? [] : { Code: 'critical', Message: `service ${JSON.stringify(name)} is critical`, Nodes }
 }
 
 function serviceState({ healthy, critical, warning, maintenance }: ServiceHealth): ServiceStatus['State'] {

@@ -1,33 +1,55 @@
 import type { AclAuthorizer } from '../model/acl/access.js'
-import type { FleetStatus } from '../model/fleet-status.js'
+import type { AgentGroup, FleetStatus } from '../model/fleet-status.js'
 import { agentsStatus } from './agents.js'
 import type { FleetFacts } from './facts.js'
+import { noMatch, select, wholeFleet } from './selection.js'
 import { backupsStatus, serversStatus } from './servers.js'
 import { servicesStatus } from './services.js'
 import { summaryOf } from './summary.js'
 
-/** Of different problems, and of services. */
+/** Of the entries of each list. */
 const maxListed = 1000
 
-/** Returns the status of the datacenter as far as a caller may see it. */
-export async function fleetStatus(facts: FleetFacts, authorizer: AclAuthorizer): Promise<FleetStatus> {
+const staleCatalog: AgentGroup = { Code: 'stale', Message: 'no leader confirms that the catalog is current', Nodes: [] }
+
+/** Returns the status of the datacenter, or of the part that a query selects, as far as a caller may see it. */
+export async function fleetStatus(
+  facts: FleetFacts,
+  authorizer: AclAuthorizer,
+  query = wholeFleet,
+): Promise<FleetStatus> {
+  const selection = await select(facts, authorizer, query)
   const Servers = serversStatus(facts, authorizer)
-  const { agents: Agents, problems } = await agentsStatus(facts, authorizer)
-  const Services = await servicesStatus(facts, authorizer, maxListed)
+  const { agents: Agents, problems, revisions, unmet } = await agentsStatus(facts, authorizer, query, selection)
+  const { services: Services, critical } = await servicesStatus(facts, authorizer, selection, maxListed)
+  // The instances of a service may all be on external nodes.
+  const isAgentless = selection.isNarrowed && selection.unmatched.length + Agents.Alive + Agents.Failed === 0
+  const conditions = [
+    selection.unmatched,
+    isAgentless && query.revision !== undefined ? noMatch('the selected instances have no agent') : [],
+    facts.isStale === true || (selection.isNarrowed && Servers.FailureTolerance < 0) ? staleCatalog : [],
+    unmet,
+    query.isSettled ? critical() : [],
+  ].flat()
+  const affected = Services.Down + Services.Degraded + Services.Maintenance
   const parts = {
     Time: new Date(facts.now).toISOString(),
     Servers,
     Agents,
+    Revisions: revisions.slice(0, maxListed),
+    Unmet: conditions.slice(0, maxListed),
     Problems: problems.slice(0, maxListed),
     Services,
     Backups: backupsStatus(facts, authorizer),
-    Truncated: Math.max(problems.length, Services.Down + Services.Degraded + Services.Maintenance) > maxListed,
+    Truncated: Math.max(problems.length, affected, revisions.length, conditions.length) > maxListed,
     Filtered: !authorizer.allowsAll('node', 'read') || !authorizer.allowsAll('service', 'read'),
   }
   const isFailing =
-    Servers.Unhealthy.length + Agents.Failed + Agents.Differing + Services.Down > 0
+    conditions.length + Agents.Failed + Agents.Differing + Services.Down > 0
+    || Servers.Unhealthy.some(({ Node }) => selection.hasNode(Node))
     || problems.some(({ Severity }) => Severity === 'error')
   const canSeeServices = authorizer.allowsSome('node', 'read') && authorizer.allowsSome('service', 'read')
-  const isUnknown = Agents.Unknown.length > 0 || Agents.Reporting === 0 || !canSeeServices
-  return { State: isFailing ? 'failing' : isUnknown ? 'unknown' : 'ok', Summary: summaryOf(parts), ...parts }
+  const isUnknown = Agents.Unknown.length > 0 || (Agents.Reporting === 0 && !isAgentless) || !canSeeServices
+  const State = isFailing ? 'failing' : isUnknown ? 'unknown' : 'ok'
+  return { State, Summary: summaryOf(parts, query.revision), ...parts }
 }

@@ -1,5 +1,6 @@
 // The sentences that the command and the web UI both show.
 import { isBefore05 } from '../compat/before-0-5.js'
+import { count } from '../lib/text/count.js'
 import { shortAge } from '../lib/time/short-age.js'
 import type { FleetStatus, UnhealthyServer } from '../model/fleet-status.js'
 
@@ -7,7 +8,8 @@ type StatusParts = Omit<FleetStatus, 'State' | 'Summary'>
 
 const maxVersions = 4
 
-export const summaryOf = (status: StatusParts): FleetStatus['Summary'] => ({
+export const summaryOf = (status: StatusParts, revision: string | undefined): FleetStatus['Summary'] => ({
+  ...((revision ?? status.Revisions[0]) !== undefined && { Revision: revisionText(status, revision) }),
   Servers: serversText(status),
   Agents: agentsText(status),
   Files: filesText(status),
@@ -16,6 +18,16 @@ export const summaryOf = (status: StatusParts): FleetStatus['Summary'] => ({
 })
 
 const is = (number: number): string => (number === 1 ? 'is' : 'are')
+
+/** @param wanted the revision that the agents should run */
+function revisionText({ Revisions, Agents: { Alive, Failed } }: StatusParts, wanted: string | undefined): string {
+  const revisions = wanted === undefined ? [...new Set(Revisions.map(({ Revision }) => Revision))] : [wanted]
+  const parts = revisions.slice(0, maxVersions).map((revision, index) => {
+    const { size } = new Set(Revisions.flatMap(({ Revision, Nodes }) => (Revision === revision ? Nodes : [])))
+    return `${size}${index === 0 ? ` of ${count(Alive + Failed, 'agent')}` : ''} ${size === 1 ? 'runs' : 'run'} ${revision}`
+  })
+  return parts.join(', ') + (revisions.length > maxVersions ? ', ...' : '')
+}
 
 const serverTexts: Readonly<Record<UnhealthyServer['Status'], string>> = {
   'failed': 'failed',
@@ -36,8 +48,8 @@ function serversText({ Servers: { Total, Healthy, FailureTolerance, Unhealthy },
   return `${Healthy} of ${Total} ${is(Healthy)} healthy; ${FailureTolerance < 0 ? 'that is too few for writes' : margin}.${each.join('')}`
 }
 
-function agentsText({ Agents: { Alive, Failed, Left, Versions } }: StatusParts): string {
-  if (Alive + Failed === 0) return 'unknown, because the token may not read any node'
+function agentsText({ Agents: { Alive, Failed, Left, Versions }, Filtered }: StatusParts): string {
+  if (Alive + Failed === 0) return Filtered ? 'unknown, because the token may not read any node' : 'none'
   const versions = Versions.slice(0, maxVersions).map(({ Version, Count }) => {
     const [runs, reports] = Count === 1 ? ['runs', 'does not report'] : ['run', 'do not report']
     return `${Count} ${runs} ${Version}${isBefore05(Version) ? ` and ${reports}` : ''}`

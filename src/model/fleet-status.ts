@@ -43,6 +43,13 @@ export interface AgentsStatus {
   readonly Unknown: readonly AgentGroup[]
 }
 
+/** The agents that run one revision from one config directory. */
+export interface RevisionStatus {
+  readonly Revision: string
+  readonly Directory: string
+  readonly Nodes: readonly string[]
+}
+
 export interface ServiceStatus {
   readonly Name: string
   readonly State: 'down' | 'degraded' | 'maintenance'
@@ -75,13 +82,18 @@ export interface FleetStatus {
   readonly State: 'ok' | 'unknown' | 'failing'
   /** By the clock of the server, like all other times. */
   readonly Time: string
-  readonly Summary: Readonly<Record<'Servers' | 'Agents' | 'Files' | 'Services' | 'Backups', string>>
+  readonly Summary: Readonly<
+    Record<'Servers' | 'Agents' | 'Files' | 'Services' | 'Backups', string> & { Revision?: string }
+  >
   readonly Servers: ServersStatus
   readonly Agents: AgentsStatus
+  readonly Revisions: readonly RevisionStatus[]
+  /** What the parameters of the request require, and is not the case. `Nodes` is empty if no node is concerned. */
+  readonly Unmet: readonly AgentGroup[]
   readonly Problems: readonly FleetProblem[]
   readonly Services: ServicesStatus
   readonly Backups: BackupsStatus
-  /** Whether there are more problems or services than the lists hold. */
+  /** Whether a list has reached its limit. */
   readonly Truncated: boolean
   /** Whether the caller lacks the permission to read some nodes or services. */
   readonly Filtered: boolean

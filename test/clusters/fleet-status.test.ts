@@ -29,6 +29,12 @@ t.test('a broken file, a frozen agent and a dead server each appear on every age
   c1.write('web.json', { service: { name: 'web' } })
   await untilFine()
 
+  c1.write('REVISION', 'aaa')
+  t.match(await c2.cli('status', '-node=c1', '-revision=aaa', '-wait=2m'), { code: 0, out: /1 of 1 agent runs aaa/ })
+  await until('the change log has the revision', async () =>
+    /c1 +deployed +revision aaa/.test((await c2.cli('changes')).out),
+  )
+
   c1.pause()
   await untilStatus(c2, 2, /c1 +failed.*4 agents run what their files say, and 1 is unknown/s)
   c1.resume()

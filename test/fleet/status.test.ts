@@ -1,70 +1,10 @@
 import fs from 'node:fs'
-import t, { type Test } from 'tap'
-import {
-  Catalog,
-  deregister,
-  memberAlive,
-  memberLeft,
-  memberRestarting,
-  membersFailed,
-  register,
-} from '../../src/catalog/index.js'
+import t from 'tap'
+import { deregister, memberLeft, memberRestarting, membersFailed, register } from '../../src/catalog/index.js'
 import { statusLines } from '../../src/cli/status/lines.js'
-import { fleetStatus, ProblemSummarizer, type HeldReport, type ServerReports } from '../../src/fleet/index.js'
-import type { Problem } from '../../src/lib/problem.js'
 import { hours } from '../../src/lib/time/duration.js'
-import { unrestrictedCaller } from '../../src/policy/index.js'
-import { openMemoryStore } from '../../src/store/index.js'
 import { callerAllowed } from '../support/caller.js'
-import { FakeClock } from '../support/fake-clock.js'
-
-const idOf = (name: string): string => `a0000000-0000-4000-8000-${Buffer.from(name).toString('hex').padStart(12, '0')}`
-
-/** Three healthy servers. Reports arrive at s1 unless another server is named. */
-async function newFleet(t: Test) {
-  const [store, clock] = [openMemoryStore(), new FakeClock()]
-  const catalog = await Catalog.open({ store, clock })
-  t.teardown(() => store.close())
-  const responses = new Map<string, ServerReports | undefined>()
-  const join = (name: string, build = '0.5.0') => {
-    const addresses = { address: '10.0.0.1', wanAddress: '', ports: { raft: 0, lan: 1, wan: 0 } }
-    const info = { id: idOf(name), name, datacenter: 'dc1', ...addresses, build, server: /^s\d/.test(name) }
-    return catalog.execute(memberAlive({ info, tags: {} }))
-  }
-  const report = (name: string, problems: readonly Partial<Problem>[] = [], server = 's1', age = 0): void => {
-    const all = problems.map((one): Problem => ({
-      code: 'config-error',
-      subject: 'a.json:4',
-      cause: '',
-      remedy: '',
-      ...one,
-    }))
-    const held: HeldReport = {
-      id: idOf(name),
-      age,
-      report: new ProblemSummarizer().summarize(all, String, clock.now()),
-    }
-    const reports = [held, ...(responses.get(idOf(server))?.reports ?? [])]
-    responses.set(idOf(server), { reports, snapshots: { age: 41 * 60_000 } })
-  }
-  const voters = ['s1', 's2', 's3'].map(node => ({ id: idOf(node), node }))
-  for (const { node } of voters) {
-    await join(node)
-    report(node, [], node, 1)
-  }
-  const instance = (node: string, name: string, status: string, id = name) =>
-    catalog.execute(
-      register({
-        node,
-        address: '10.0.0.9',
-        service: { name },
-        checks: [{ id, name, serviceId: name, status, notes: 'rebuild', output: 'GET /?token=hunter2' }],
-      }),
-    )
-  const status = ({ authorizer } = unrestrictedCaller) =>
-    fleetStatus({ catalog, responses, voters, onlyPassing: false, now: clock.now() }, authorizer)
-  return { catalog, clock, responses, voters, join, report, instance, status }
-}
+import { idOf, newFleet } from './support.js'
 
 t.test('the status names what is wrong, with one line for equal problems', async t => {
   const { catalog, clock, responses, voters, join, report, instance, status } = await newFleet(t)
@@ -211,4 +151,25 @@ t.test('what a token may not read is unknown to it, and is not named', async t =
   const anonymous = await status(callerAllowed())
   t.match(anonymous.Summary.Servers, 'A server does not respond.')
   t.notMatch(JSON.stringify(anonymous), /s\d|client|a\.json|payments/)
+})
+
+t.test('an instance in maintenance does not hide that all others are critical', async t => {
+  const { instance, status } = await newFleet(t)
+  await instance('x', 'web', 'critical', '_service_maintenance:web')
+  await instance('y', 'web', 'critical')
+  t.match(await status(), { State: 'failing', Services: { Down: 1, Maintenance: 0 } })
+})
+
+t.test('a failed server that still responds has its problems listed', async t => {
+  const { catalog, report, status } = await newFleet(t)
+  await catalog.execute(membersFailed([idOf('s3')], hours(1)))
+  report('s3', [{ code: 'disk-full', subject: '/data' }], 's3')
+  t.match(statusLines(await status()), /s3 +failed.*s3 +error: the disk of \/data is full/s)
+  t.strictSame((await status(callerAllowed('node:read:*'))).Problems, [])
+})
+
+t.test('an age that stands for "never" is not printed', async t => {
+  const { clock, report, status } = await newFleet(t)
+  report('s1', [{ code: 'views-stale', subject: 'dc2', since: clock.now() - 2 ** 42 }])
+  t.match(statusLines(await status()), /the cached data of dc2 is old\n/)
 })

@@ -15,7 +15,7 @@ Every agent exposes these metrics at \`/metrics\` in the Prometheus format. [Mon
 
 /** The headings, each with the first words of its metrics' names. */
 const sections = {
-  'Agent': ['problems', 'build_info', 'agent', 'reload', 'sync', 'readers'],
+  'Agent': ['problems', 'build_info', 'agent', 'config', 'reload', 'sync', 'readers'],
   'Services and checks': ['catalog', 'state', 'health'],
   'Cluster': ['cluster', 'views', 'raft', 'etcd', 'store', 'change_log', 'snapshot'],
   'DNS': ['dns'],
@@ -37,6 +37,7 @@ const withSource = 'Only with `sources.docker`.'
 const notes = {
   'problems': 'A [code](problems.md) without problems has no series.',
   'agent.tls.cert.expiry': 'Only with a certificate for HTTPS or for the cluster ports.',
+  'config.revision': 'A directory without a [revision](reloading.md#revisions) has no series.',
   'sync.denied': 'One series for each [denied entry](access-control.md#denied-syncs).',
   'change_log.dropped': onServers,
   'readers.serving': 'Only with `performance.readers`.',

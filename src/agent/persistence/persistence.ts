@@ -33,6 +33,7 @@ export interface Persistence {
   readonly lastGood: LastGoodStore
   readonly templateSources: LastGoodStore
   readonly templateBaselines: LastGoodStore
+  readonly revisions: LastGoodStore
   restore(): Restored
   /** Sets the node name that is stored with later registrations, to tell them from those of a clone's original. */
   setNodeName(name: string): void
@@ -72,7 +73,8 @@ export interface Persistence {
 /**
  * Opens the agent's state in `dataDir`: `registered/journal` for API registrations, `checks/state/journal` for check
  * states, and `config/last-good` and `config/last-good-templates` for the last valid content of definition files and of
- * the sources of templates. `config/template-baselines` has what the token of each template could read.
+ * the sources of templates. `config/template-baselines` has what the token of each template could read, and
+ * `config/revisions` the revision that runs from each config directory.
  */
 export function openPersistence(dataDir: string, clock: Clock, log: Logger): Persistence {
   const registered = new EntryLog(join(dataDir, 'registered', 'journal'), clock, log)
@@ -80,7 +82,8 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
   const texts = new Journal(join(dataDir, 'config', 'last-good'), clock, log)
   const sources = new Journal(join(dataDir, 'config', 'last-good-templates'), clock, log)
   const baselines = new Journal(join(dataDir, 'config', 'template-baselines'), clock, log)
-  const files = [registered, statuses, texts, sources, baselines]
+  const revisions = new Journal(join(dataDir, 'config', 'revisions'), clock, log)
+  const files = [registered, statuses, texts, sources, baselines, revisions]
   const legacy = legacyRegistrations(dataDir, log)
   const migrated = [
     ...legacy.services.map(Service => [servicePrefix + Service.id, { Source: 'remote', Service }] as const),
@@ -99,6 +102,7 @@ export function openPersistence(dataDir: string, clock: Clock, log: Logger): Per
     lastGood: journalStore(texts),
     templateSources: journalStore(sources),
     templateBaselines: journalStore(baselines),
+    revisions: journalStore(revisions),
     restore: () => ({ ...found, statuses: parseStatuses(statuses) }),
     setNodeName: name => (Node = name),
     moveInheritedTo: file => moveInherited(registered, Node, file),
@@ -189,6 +193,7 @@ export function noPersistence(): Persistence {
     lastGood: inMemoryStore(),
     templateSources: inMemoryStore(),
     templateBaselines: inMemoryStore(),
+    revisions: inMemoryStore(),
     restore: () => ({ services: [], checks: [], statuses: new Map() }),
     setNodeName: () => undefined,
     moveInheritedTo: () => Promise.resolve(0),

@@ -151,7 +151,9 @@ export class Sync {
   /** Runs a full sync now, after the node entry or an agent token has changed. */
   syncFullNow(): void {
     // Before the start, the local state is incomplete and a sync would remove the missing entries.
-    if (this.#subscription !== undefined) this.#fire('full-due')
+    if (this.#subscription === undefined) return
+    this.#lag.changed()
+    this.#fire('full-due')
   }
 
   /** The entries that the servers denied at the last attempt. */

@@ -3,7 +3,7 @@ import { unrestrictedCaller } from '../../policy/index.js'
 import { problemSeverities, type Problem, type ProblemCode } from '../../lib/problem.js'
 import { maskMessage, noSecrets, type SecretMask } from '../../lib/text/secret-values.js'
 import type { Metrics } from '../../lib/telemetry/index.js'
-import { ProblemSummarizer, type ProblemReport } from '../../fleet/index.js'
+import { affectsFiles, ProblemSummarizer, type DeploymentReport, type ProblemReport } from '../../fleet/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 
 /**
@@ -14,6 +14,8 @@ export type ProblemSource = (caller: Caller) => readonly Problem[]
 
 /** The agent's current problems, as shown by the API, `doctor`, the web UI, the metric and systemd's status line. */
 export class ProblemList {
+  /** Set once the agent exists. Its result is sent with the problems. */
+  deploymentReport: (() => DeploymentReport) | undefined
   readonly #sources: ProblemSource[] = []
   readonly #summarizer = new ProblemSummarizer()
   readonly #secrets: SecretMask
@@ -51,7 +53,18 @@ export class ProblemList {
       const mask = (text: string): string => maskMessage(text, this.#secrets)
       // `no-servers` is omitted, because it is no longer true once a server receives this report.
       const problems = this.#unmasked(unrestrictedCaller).filter(({ code }) => code !== 'no-servers')
-      return this.#summarizer.summarize(problems, mask, clock.now())
+      return { ...this.#summarizer.summarize(problems, mask, clock.now()), deployment: this.deploymentReport?.() }
+    } catch {
+      return undefined
+    }
+  }
+
+  /** Identifies the problems with which the agent does not run what its files say. Undefined if a source fails. */
+  ofFiles(): readonly string[] | undefined {
+    try {
+      return this.#unmasked(unrestrictedCaller).flatMap(({ code, kind, subject }) =>
+        affectsFiles(code, kind) ? `${code} ${subject}` : [],
+      )
     } catch {
       return undefined
     }

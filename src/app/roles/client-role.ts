@@ -61,6 +61,9 @@ export async function clientRole(deps: RoleDeps & NewNodeIdDeps): Promise<AgentR
     catalog,
     membership,
     readiness: membership,
+    reportDeployment: started => {
+      membership.reportSoon(started)
+    },
     syncTarget: {
       ...remoteSyncTarget({ call: waitingOverLimit(pool, rpcLimiter, 'the sync of this agent', clock) }),
       allowsAll: !settings.acl.enabled,

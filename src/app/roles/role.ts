@@ -27,6 +27,7 @@ import type { AgentRpc } from '../cluster/agent-rpc.js'
 import type { Closers } from '../lifecycle/closers.js'
 import type { Identities } from '../cluster/identity.js'
 import type { Declarations } from '../../declared/index.js'
+import type { DirectoryRevision } from '../../fleet/index.js'
 import type { ExternalChecks } from '../external-nodes/external-checks.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
@@ -101,6 +102,8 @@ export interface AgentRole {
   readonly changeLog?: ServerChangeLog
   /** Absent on a client agent. */
   readonly fleet?: FleetSource
+  /** Tells the servers that the agent's report has changed, and which revisions have started to run. */
+  readonly reportDeployment: (started: readonly DirectoryRevision[]) => void
   /** Source of user events; defaults to the catalog. */
   readonly eventFeed?: EventFeed
   /** DNS dependencies other than the catalog. */

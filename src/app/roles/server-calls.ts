@@ -4,7 +4,7 @@ import { MessageReader } from '../../cluster/rpc/index.js'
 import { errorCode, MusterError } from '../../lib/errors.js'
 import type { RoleDeps } from './role.js'
 
-const timeout = 3000
+const defaultTimeoutMs = 3000
 
 /**
  * Calls between the servers of a datacenter. ACLs do not filter the responses, so the caller must be a server: no token
@@ -31,7 +31,12 @@ export class ServerCalls {
   }
 
   /** Resolves to undefined if the server lacks the method. Rejects if another server has taken its address. */
-  async call(server: AgentInfo, method: string, body: object = {}): Promise<MessageReader | undefined> {
+  async call(
+    server: AgentInfo,
+    method: string,
+    body: object = {},
+    timeout = defaultTimeoutMs,
+  ): Promise<MessageReader | undefined> {
     try {
       const response = await this.#deps.rpc.client.call(
         lanAddress(server),

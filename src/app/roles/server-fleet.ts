@@ -22,6 +22,8 @@ const method = 'fleet/reports'
  * client agent needs no such timer, since it builds a report for every heartbeat.
  */
 const reportIntervalMs = 5000
+/** A server that has only lost its etcd counts as failed, but responds. One that is gone must not delay the status. */
+const failedTimeoutMs = 500
 
 interface FleetSources {
   readonly catalog: Catalog
@@ -56,13 +58,11 @@ export function openFleet(deps: RoleDeps, { catalog, reports, snapshots, operato
   calls.handle(method, request => local(request.flag('withClients')))
   const collect = async (withClients: boolean): Promise<Pick<FleetFacts, 'responses' | 'voters'>> => {
     const responses = new Map<string, ServerReports | undefined>()
-    const request = async ({ info }: MemberRecord): Promise<void> => {
-      const message = await calls.call(info, method, { withClients })
+    const request = async ({ info, state }: MemberRecord): Promise<void> => {
+      const message = await calls.call(info, method, { withClients }, state === 'failed' ? failedTimeoutMs : undefined)
       responses.set(info.id, message && readServerReports(message))
     }
-    const others = catalog.members
-      .servers()
-      .filter(({ info, state }) => info.id !== nodeId && state !== 'failed' && state !== 'left')
+    const others = catalog.members.servers().filter(({ info, state }) => info.id !== nodeId && state !== 'left')
     await Promise.allSettled(others.map(request))
     const raft = await operator?.raft({ stale: true })
     return { responses: responses.set(nodeId, local(withClients)), voters: raft?.servers.filter(({ voter }) => voter) }

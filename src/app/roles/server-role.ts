@@ -46,7 +46,7 @@ import { afterDeclarations, openDeclarations, referencesOf } from './server-decl
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
 import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
 import { openFleet } from './server-fleet.js'
-import { readProblemReport, ReportTable } from '../../fleet/index.js'
+import { readProblemReport, readRevisions, ReportTable, revisionChange } from '../../fleet/index.js'
 
 /** The parts of a server that depend on its store: the catalog, and how it joins other servers. */
 export interface ServerBackend {
@@ -104,8 +104,9 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     probeKey,
     machine: deps.machine,
     onOwnReboot: deps.serversChanged,
-    onProblemReport: (id, report, ttl) => {
-      reports.set(id, readProblemReport(report), ttl)
+    onReport: ({ id, name }, { problemReport, newRevisions }, ttl) => {
+      reports.set(id, readProblemReport(problemReport), ttl)
+      for (const revision of readRevisions(newRevisions)) changeLog.record(revisionChange(name, revision), {})
     },
     hostResponds,
     ...(rpc.server.ports.wan > 0 && { wan }),
@@ -183,6 +184,9 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       snapshots,
       operator: store === 'raft' ? membership.operator : undefined,
     }),
+    reportDeployment: started => {
+      for (const revision of started) changeLog.record(revisionChange(settings.nodeName, revision), {})
+    },
     joinTokens: serveEnrollments(deps, catalog, membership),
     syncTarget: syncTargetOf(deps, backend, callers),
     alwaysCurrent: isSingleServer,

@@ -1,45 +1,93 @@
 import { isUnknownToOlderServer } from '../../compat/unknown-route.js'
 import { MusterError } from '../../lib/errors.js'
+import { flagValue, selectsOne, type FlagSpec } from '../../lib/process/flags.js'
 import type { FleetStatus } from '../../model/fleet-status.js'
-import { ApiClient, unexpected } from '../api/client.js'
+import { ApiClient, unexpected, type ApiQuery } from '../api/client.js'
 import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
+import { waitTime } from '../input/wait-flag.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { statusLines } from './lines.js'
+import { waitForStatus } from './wait.js'
 
 const exitCodes = { ok: 0, failing: 2, unknown: 3 }
+
+const selector = { type: 'string', repeatable: true, rejectsEmpty: true, placeholder: 'NAME' } as const
+const ownFlags: readonly FlagSpec[] = [
+  { name: 'node', ...selector, help: 'Show only this agent, or the agents that match a pattern with `*` and `?`.' },
+  { name: 'service', ...selector, help: 'Show only the instances of this service and, without -node, their agents.' },
+  {
+    name: 'revision',
+    type: 'string',
+    ...selectsOne,
+    placeholder: 'TEXT',
+    help: 'Require that the agents run this revision, which is the content of their REVISION file.',
+  },
+  {
+    name: 'wait',
+    type: 'string',
+    placeholder: 'DURATION',
+    help: 'Wait up to this long until the files are applied, new and edited checks have succeeded, and no instance is critical.',
+  },
+]
 
 export const command: CliCommand = {
   usage: 'status [options]',
   description:
-    'Shows whether the servers are healthy, whether every agent of the datacenter runs what its files say, which services are down, and how old the last snapshot is. Agents report their problems with each heartbeat, so a new problem can take some seconds to appear. With ACLs, it needs `agent:read`, `node:read` and `service:read`.',
+    'Shows whether the servers are healthy, whether every agent of the datacenter runs what its files say, which services are down, and how old the last snapshot is. A deployment job can wait until the machines that it names run its commit. With ACLs, it needs `agent:read`, `node:read` and `service:read`.',
   exits: [
     [0, 'nothing is wrong, apart from warnings and services that are degraded or in maintenance'],
     [1, 'the status could not be read'],
-    [2, 'a server is unhealthy, a service is down, or an agent has failed, has an error or differs from its files'],
+    [
+      2,
+      'a server is unhealthy, a service is down, or an agent has failed, has an error or differs from its files; or what -revision, -wait, -node or -service requires is not the case',
+    ],
     [3, 'nothing is known to be wrong, but the problems of some agents are unknown'],
   ],
   examples: [
-    ['muster status', 'on any machine, after a deployment'],
+    ['muster status', 'on any machine'],
+    ["muster status -revision=4f2a91c -node='web-*' -wait=2m", 'after a deployment'],
     ['muster status -format=json', 'with the names of all affected nodes'],
   ],
-  flags: [formatFlag, ...clientFlags, ...serverFlags.filter(({ name }) => name === 'datacenter')],
-  rejectsArguments: 'for one service, run "muster explain NAME"; for one machine, run "muster doctor" on it',
+  flags: [...ownFlags, formatFlag, ...clientFlags, ...serverFlags.filter(({ name }) => name === 'datacenter')],
+  rejectsArguments:
+    'pass -service=NAME or -node=NAME for each name, and quote a pattern; for the details of a service, run "muster explain NAME"',
   async run(flags, io) {
     const isJson = wantsJson(flags)
-    const response = await (await ApiClient.connect(flags, io)).request('GET', '/v1/status/fleet')
-    if (response.status === 404 || isUnknownToOlderServer(response))
-      throw new MusterError('CLI_ANSWER', 'the agent or its server cannot show the status of the fleet', {
-        hint: 'this command requires muster 0.5.0 or later on both the agent and its server',
-      })
-    if (response.status !== 200) throw unexpected(response)
-    const status = JSON.parse(response.body) as FleetStatus
+    const waitMs = waitTime(flags)
+    const query = {
+      node: flags.values.get('node'),
+      service: flags.values.get('service'),
+      revision: flagValue(flags, 'revision'),
+      settled: waitMs === undefined ? undefined : 'true',
+    }
+    const client = await ApiClient.connect(flags, io)
+    const request = (signal?: AbortSignal): Promise<FleetStatus> => requestStatus(client, query, signal)
+    const status = await (waitMs === undefined ? request() : waitForStatus(request, waitMs, io))
     if (isJson) printJson(io, status)
-    else io.out(statusLines(status, io.width))
+    else io.out(statusLines(status, io.width, (query.node ?? query.service) !== undefined))
     if (status.Filtered || status.Agents.Unknown.some(({ Code }) => Code === 'denied'))
       io.err(
         'ACLs may hide a part of the status. To see all of it, pass a token with agent:read, node:read and service:read on all names.\n',
       )
     return exitCodes[status.State]
   },
+}
+
+async function requestStatus(client: ApiClient, query: ApiQuery, signal?: AbortSignal): Promise<FleetStatus> {
+  const response = await client.request('GET', '/v1/status/fleet', query, undefined, signal)
+  if (response.status === 404 || isUnknownToOlderServer(response))
+    throw new MusterError('CLI_ANSWER', 'the agent or its server cannot show the status of the fleet', {
+      status: 404,
+      hint: 'this command requires muster 0.5.0 or later on both the agent and its server',
+    })
+  if (response.status !== 200) throw unexpected(response)
+  const status = JSON.parse(response.body) as Omit<FleetStatus, 'Revisions' | 'Unmet'> & Partial<FleetStatus>
+  // A server of 0.5.0 ignores the parameters, and would report on something else than was requested.
+  if (status.Unmet === undefined && Object.values(query).some(value => value !== undefined))
+    throw new MusterError('CLI_ANSWER', 'the server does not support -revision, -wait, -node and -service', {
+      status: 404,
+      hint: 'upgrade the servers to muster 0.6.0 or later',
+    })
+  return { ...status, Revisions: status.Revisions ?? [], Unmet: status.Unmet ?? [] }
 }

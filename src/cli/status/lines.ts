@@ -1,7 +1,7 @@
 import { count } from '../../lib/text/count.js'
 import { printable } from '../../lib/text/printable.js'
 import { shortAge } from '../../lib/time/short-age.js'
-import type { AgentGroup, FleetProblem, FleetStatus, ServiceStatus } from '../../model/fleet-status.js'
+import type { AgentGroup, FleetProblem, FleetStatus, RevisionStatus, ServiceStatus } from '../../model/fleet-status.js'
 import { table } from '../output/table.js'
 import { wrap } from '../output/wrap.js'
 
@@ -9,8 +9,12 @@ const maxRows = 20
 const maxNames = 2
 const labelWidth = 10
 
-/** Formats the status as labelled sections. `width` is that of the terminal, if there is one. */
-export function statusLines({ Summary, Agents, Problems, Services, Time }: FleetStatus, width = Infinity): string {
+/**
+ * Formats the status as labelled sections. `width` is that of the terminal, if there is one. A narrowed status omits
+ * the servers and the backups.
+ */
+export function statusLines(status: FleetStatus, width = Infinity, isNarrowed = false): string {
+  const { Summary, Agents, Revisions, Unmet, Problems, Services, Time } = status
   const room = Math.max(30, width - labelWidth)
   const sentence = (text: string): readonly string[] => wrap(printable(text), room)
   const more = (all: number): readonly string[] =>
@@ -31,8 +35,13 @@ export function statusLines({ Summary, Agents, Problems, Services, Time }: Fleet
   const inFiles = Problems.filter(({ AffectsFiles }) => AffectsFiles)
   const others = Problems.filter(({ AffectsFiles }) => !AffectsFiles)
   const services = Services.Affected.slice(0, maxRows).map(serviceText)
+  const isBehind = ({ Code }: AgentGroup): boolean => Code === 'revision' && Summary.Revision !== undefined
+  const [behind, unmet] = [Unmet.filter(isBehind), Unmet.filter(one => !isBehind(one))]
+  const revisions = behind.length > 0 || Revisions.length === 1 ? behind : Revisions.map(revisionGroup)
   const sections = {
-    Servers: sentence(Summary.Servers),
+    Revision: Summary.Revision === undefined ? [] : [...sentence(Summary.Revision), ...rows(revisions)],
+    Unmet: [...unmet.slice(0, maxRows).map(groupText).flatMap(sentence), ...more(unmet.length)],
+    Servers: isNarrowed ? [] : sentence(Summary.Servers),
     Agents: [...sentence(Summary.Agents), ...rows([...Agents.Unknown, ...left])],
     Files: [...sentence(Summary.Files + (inFiles.length > 0 ? ':' : '')), ...rows(inFiles)],
     Problems: others.length === 0 ? [] : [problemsText(others), ...rows(others.map(withSeverity))],
@@ -40,12 +49,32 @@ export function statusLines({ Summary, Agents, Problems, Services, Time }: Fleet
       ...(services.length === 0 ? [Summary.Services] : services).flatMap(sentence),
       ...more(Services.Down + Services.Degraded + Services.Maintenance),
     ],
-    Backups: sentence(Summary.Backups),
+    Backups: isNarrowed ? [] : sentence(Summary.Backups),
   }
   return Object.entries(sections)
     .flatMap(([label, lines]) => lines.map((line, at) => `${(at === 0 ? label : '').padEnd(labelWidth)}${line}\n`))
     .join('')
 }
+
+/** One line that says why a status is not ok. */
+export function firstObstacle({ Summary, Agents, Unmet, Problems, Services, Servers }: FleetStatus): string {
+  const problems = Problems.filter(({ AffectsFiles, Severity }) => AffectsFiles || Severity === 'error')
+  const [first = 'the token may not read the agents or their services'] = [
+    ...[...Unmet, ...Agents.Unknown, ...problems].map(groupText),
+    ...Services.Affected.filter(({ State }) => State === 'down').map(serviceText),
+    ...(Servers.Unhealthy.length > 0 ? [`of the servers, ${Summary.Servers}`] : []),
+  ]
+  return printable(Summary.Revision === undefined ? first : `${Summary.Revision}; ${first}`)
+}
+
+const groupText = ({ Nodes, Message }: AgentGroup): string =>
+  Nodes.length === 0 ? Message : `${nodesText(Nodes)}: ${Message}`
+
+const revisionGroup = ({ Revision, Directory, Nodes }: RevisionStatus): AgentGroup => ({
+  Code: 'revision',
+  Message: `${Revision} in ${Directory}`,
+  Nodes,
+})
 
 function nodesText(nodes: readonly string[]): string {
   const names = nodes.slice(0, maxNames).join(', ')

@@ -139,6 +139,11 @@ export class ClientMembership implements Membership, ReadinessSource {
     this.#registerHandlers()
   }
 
+  /** See {@link HeartbeatSender.reportSoon}. */
+  reportSoon(newRevisions: readonly object[]): void {
+    this.#heartbeats.reportSoon(newRevisions)
+  }
+
   members(): readonly Member[] {
     return this.cache.members
   }

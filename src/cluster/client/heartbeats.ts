@@ -14,6 +14,11 @@ import type { ServerPool } from './server-pool.js'
 
 const tokensHint = 'or create this agent\'s token file with "muster acl agent-tokens -node=NAME"'
 
+/** A changed report is sent at the earliest this share of the heartbeat interval after the previous heartbeat. */
+const reportShare = 0.1
+/** During an outage, only this many of the latest revisions are retained for the change log. */
+const maxNewRevisions = 16
+
 export interface HeartbeatSenderOptions {
   readonly pool: ServerPool
   readonly message: () => Heartbeat
@@ -46,6 +51,12 @@ export class HeartbeatSender {
   #stopped = false
   readonly #abort = new AbortController()
   #isQueued = false
+  /** Whether the report has changed since the last heartbeat was sent. */
+  #hasNewReport = false
+  #newRevisions: readonly object[] = []
+  /** Times are monotonic. */
+  #earliestReportAt = 0
+  #dueAt = Infinity
   #pendingBeat: Promise<void> = Promise.resolve()
 
   constructor(options: HeartbeatSenderOptions) {
@@ -106,6 +117,17 @@ export class HeartbeatSender {
     if (this.connected) this.#schedule(random() * spreadMs)
   }
 
+  /** Sends an early heartbeat because its report has changed. While heartbeats fail, their retry delay applies. */
+  reportSoon(newRevisions: readonly object[] = []): void {
+    this.#newRevisions = [...this.#newRevisions, ...newRevisions].slice(-maxNewRevisions)
+    this.#hasNewReport = true
+    const { clock, pool } = this.#options
+    const now = clock.monotonic()
+    const at = Math.max(now, this.#earliestReportAt)
+    // While a heartbeat is in flight, its due time has passed, and its response schedules the next one.
+    if (this.connected && !pool.expectsDelay && at < this.#dueAt) this.#schedule(at - now)
+  }
+
   /**
    * Sends a heartbeat immediately unless connected, for a caller that waits for this agent to become a member. Resolves
    * when it has succeeded or failed.
@@ -133,7 +155,13 @@ export class HeartbeatSender {
     if (this.#consecutiveFailures === 0) this.#failingSince = clock.monotonic()
     let failure: unknown
     try {
-      const beat = { ...message(), ...(isCloneError(this.#conflict) && { isClone: true }) }
+      const newRevisions = this.#newRevisions
+      this.#hasNewReport = false
+      const beat = {
+        ...message(),
+        ...(newRevisions.length > 0 && { newRevisions }),
+        ...(isCloneError(this.#conflict) && { isClone: true }),
+      }
       const response = await heartbeat(pool, beat, this.#membersRevision, this.#abort.signal)
       const reconnected = this.#consecutiveFailures > 0 || this.#responseCount === 0
       this.#consecutiveFailures = 0
@@ -146,11 +174,18 @@ export class HeartbeatSender {
       if (!this.#stopped) onResponse(response, reconnected)
       // The server sets the time until the next heartbeat (`dueIn`), or else only the average interval (`every`).
       this.#schedule(Math.max(100, response.dueIn ?? jittered(response.every, heartbeatJitter, random())))
+      this.#onReported(newRevisions, response.every)
     } catch (error) {
       failure = error
       this.#handleFailure(error)
     }
     return failure
+  }
+
+  #onReported(revisions: readonly object[], intervalMs: number): void {
+    this.#newRevisions = this.#newRevisions.filter(one => !revisions.includes(one))
+    this.#earliestReportAt = this.#options.clock.monotonic() + intervalMs * reportShare
+    if (this.#hasNewReport) this.reportSoon()
   }
 
   #handleFailure(error: unknown): void {
@@ -184,6 +219,7 @@ export class HeartbeatSender {
   #schedule(ms: number): void {
     this.#timer?.cancel()
     if (this.#stopped) return
+    this.#dueAt = this.#options.clock.monotonic() + ms
     this.#timer = this.#options.clock.after(ms, () => {
       if (this.#isQueued) return
       this.#isQueued = true

@@ -280,7 +280,7 @@ export class ClusterMembership implements Membership {
       self,
       leave: id => this.#departures.markLeft(id),
       restart: (id, plan) => this.#departures.markRestarting(id, plan),
-      onProblemReport: this.#options.onProblemReport,
+      onReport: this.#options.onReport,
       handlesHello: formation === undefined,
       log,
     })

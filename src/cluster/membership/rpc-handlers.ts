@@ -22,7 +22,7 @@ import { notLeaderError } from './session-renewals.js'
 import { memberMethods, type HeartbeatResponse, type MemberListResponse, type MembershipOptions } from './types.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
 
-export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onProblemReport'> {
+export interface MembershipRpcDeps extends Pick<MembershipOptions, 'onReport'> {
   readonly membership: Pick<Membership, 'servers' | 'leader' | 'peers' | 'datacenters' | 'forceLeave'>
   readonly lists: Pick<MemberLists, 'respond'>
   readonly heartbeats: HeartbeatProcessor
@@ -74,7 +74,7 @@ export function registerMembershipHandlers(server: RpcServer, deps: MembershipRp
     const ttl = await heartbeats.beat(beat, replaced => {
       checkPermission(caller, 'node', 'write', replaced.name)
     })
-    deps.onProblemReport?.(beat.info.id, fieldsOf(body).problemReport, timings(ttl).markerMs)
+    deps.onReport?.(beat.info, fieldsOf(body), timings(ttl).markerMs)
     const { members } = catalog
     return {
       ttl,

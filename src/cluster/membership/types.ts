@@ -49,8 +49,10 @@ export interface MembershipOptions {
   readonly machine: Machine
   /** Called when a reboot has made this server's checks critical in the catalog. It may have newer results. */
   readonly onOwnReboot?: (() => void) | undefined
-  /** Receives the unvalidated problem report of each accepted heartbeat, and for how many ms it is valid. */
-  readonly onProblemReport?: ((id: string, report: unknown, ttl: number) => void) | undefined
+  /** Receives each accepted heartbeat with its unvalidated reports, and for how many ms they are valid. */
+  readonly onReport?:
+    | ((sender: AgentInfo, heartbeat: Readonly<Record<string, unknown>>, ttl: number) => void)
+    | undefined
   /** Whether a host is up: true if a TCP connection succeeds or gets ECONNREFUSED. Never rejects. */
   readonly hostResponds: (host: string, port: number) => Promise<boolean>
   /** How long a failed member stays listed. */
@@ -82,6 +84,8 @@ export interface Heartbeat {
   readonly isClone?: boolean
   /** Set only by the sender. Servers hold the report in memory, and do not store it in the member's record. */
   readonly problemReport?: object | undefined
+  /** For the change log: the revisions that have started to run since the last heartbeat that a server accepted. */
+  readonly newRevisions?: readonly object[]
 }
 
 /** The response to `member/heartbeat`. Times are in milliseconds. */

@@ -1,6 +1,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
-import { tryStat } from '../../lib/fs/file-signature.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { readSignature, tryStat } from '../../lib/fs/file-signature.js'
 import {
   emptyFolderAt,
   formatOf,
@@ -13,6 +14,7 @@ import {
   withName,
   type PathListing,
 } from '../read/listing.js'
+import { readRevisionFiles, revisionFileName, type RevisionFile } from '../read/revision-file.js'
 import type { Expansion } from '../read/expand.js'
 import type { ConfigFormat } from '../read/syntax/index.js'
 import { entrySignature, TrackedFile } from './tracked-file.js'
@@ -53,6 +55,7 @@ export class FileSet implements ReadFiles {
   readonly #changed = new Set<TrackedFile>()
   #rootOf = new Map<string, Root>()
   #files: readonly TrackedFile[] = []
+  #revisionFiles: readonly RevisionFile[] = []
   #listed = false
 
   /** `stored` holds the file contents persisted by a previous process, by path. */
@@ -97,6 +100,7 @@ export class FileSet implements ReadFiles {
     if (folder && error !== undefined) return signature !== undefined && this.#errorDiffers(root)
     if (known !== undefined) return signature !== known.signature
     const name = path.basename(file)
+    if (folder && name === revisionFileName) return this.#revisionDiffers(root)
     if (!folder || !mayWarnAbout(name)) return false
     if (!this.#skipped.has(file)) return signature !== undefined
     // A directory, or a link to one, may have become a config file.
@@ -113,8 +117,18 @@ export class FileSet implements ReadFiles {
       const others = new Set(names.filter(name => !this.#tracked.has(prefix + name) && mayWarnAbout(name)))
       const gone = listing.skipped.filter(name => !others.has(name))
       const added = [...others].filter(name => this.#isConfigName(name) || !this.#skipped.has(prefix + name))
-      return [...gone, ...added].map(name => prefix + name).filter(file => this.differs(file))
+      return [...gone, ...added, revisionFileName].map(name => prefix + name).filter(file => this.differs(file))
     })
+  }
+
+  #revisionDiffers({ rawPath }: Root): boolean {
+    const read = this.#revisionFiles.find(({ directory }) => directory === rawPath)
+    return readSignature(path.join(rawPath, revisionFileName)) !== read?.signature
+  }
+
+  /** The same array until one of the files is written or removed. */
+  get revisionFiles(): readonly RevisionFile[] {
+    return this.#revisionFiles
   }
 
   #isConfigName(name: string): boolean {
@@ -168,9 +182,10 @@ export class FileSet implements ReadFiles {
   }
 
   get pathWarnings(): readonly Diagnostic[] {
-    return this.#roots.flatMap(({ rawPath, listing }) =>
+    const empty = this.#roots.flatMap(({ rawPath, listing }) =>
       listing.folder && listing.error === undefined && listing.files.length === 0 ? emptyFolderAt(rawPath) : [],
     )
+    return [...empty, ...this.#revisionFiles.flatMap(({ warning }) => warning ?? [])]
   }
 
   /**
@@ -180,7 +195,11 @@ export class FileSet implements ReadFiles {
    */
   refresh(changed: ReadonlySet<string> | undefined, mayDelay: boolean): readonly Diagnostic[] {
     const resolved = [...(changed ?? [])].map(file => path.resolve(file))
-    const isIncremental = changed !== undefined && this.#listIncrementally(resolved)
+    // A deployment writes its revision last, so every file that is examined after this read is at least as new.
+    const revisionFiles = readRevisionFiles(this.#roots.map(({ rawPath }) => rawPath))
+    const isNewRevision = !sameData(revisionFiles, this.#revisionFiles)
+    if (isNewRevision) this.#revisionFiles = revisionFiles
+    const isIncremental = changed !== undefined && !isNewRevision && this.#listIncrementally(resolved)
     if (!isIncremental) this.#list(mayDelay)
     const forced = new Set(resolved.flatMap(file => this.#toRawPath(file)?.rawPath ?? []))
     const removed = new Set<string>()

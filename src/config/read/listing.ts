@@ -2,6 +2,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { errorCode, errorMessage } from '../../lib/errors.js'
 import { tryStat } from '../../lib/fs/file-signature.js'
+import { revisionFileName } from './revision-file.js'
 import type { ConfigFormat } from './syntax/index.js'
 import type { Diagnostic } from '../types.js'
 
@@ -47,8 +48,9 @@ export const isConfigFile = (name: string): boolean =>
  */
 const hidden = /^\.(?![.#_]).*\.(json5?|hcl)$/i
 
-/** Whether an entry of a config directory may get a diagnostic. */
-export const mayWarnAbout = (name: string): boolean => isNotTemporaryFile(name) || hidden.test(name)
+/** Whether an entry of a config directory may get a diagnostic. `REVISION` is read separately. */
+export const mayWarnAbout = (name: string): boolean =>
+  name !== revisionFileName && (isNotTemporaryFile(name) || hidden.test(name))
 
 /**
  * Lists a file, or the .json, .json5 and .hcl files directly inside a directory, in byte order. Follows symbolic links.
@@ -137,7 +139,7 @@ export function withName(
   const others = listing.skipped.filter(known => known !== name)
   if (stat?.isFile() === true && hidden.test(name)) return { ...listing, skipped: [...others, name] }
   if (stat === undefined) return { ...listing, skipped: others }
-  if (!isNotTemporaryFile(name)) return listing
+  if (!mayWarnAbout(name)) return listing
   const format = formatOf(name, forced)
   if (format === undefined) return { ...listing, skipped: [...others, name] }
   const bytes = Buffer.from(file)

@@ -65,6 +65,8 @@ export class TemplateJob {
   /** When the first change since the last render arrived. */
   #changedAt: number | undefined
   #isBlocked = false
+  /** Whether the last pass has left its output in the destination. */
+  #isCurrent = false
   #writeFailures = 0
   #printed: Buffer | undefined
 
@@ -101,6 +103,11 @@ export class TemplateJob {
 
   get status(): TemplateStatus {
     return this.#status.snapshot(this.declared)
+  }
+
+  /** Whether the destination lacks the output of the current source, or its command has not succeeded yet. */
+  get isPending(): boolean {
+    return (this.#pass ?? this.#sourceTimer) !== undefined || !this.#isCurrent || this.status.isCommandPending
   }
 
   /** The text that is in use, as a byte string. */
@@ -187,16 +194,16 @@ export class TemplateJob {
     // A change that arrived meanwhile has scheduled the next pass already.
     if (writeFailure !== undefined && this.#changedAt === undefined)
       this.#scheduleIn(retryDelay(retryMs, this.#writeFailures))
-    const isCurrent = rendering?.output !== undefined && writeFailure === undefined
+    this.#isCurrent = rendering?.output !== undefined && writeFailure === undefined
     const sourceFailure = error && templateFailure(error)
-    this.#status.rendered(isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering)
+    this.#status.rendered(this.#isCurrent, sourceFailure ?? writeFailure ?? rendering?.failure, rendering)
   }
 
   async #compile(): Promise<void> {
     this.#isSourceDue = false
     this.#sourceTimer?.cancel()
     const isComplete = await this.#source.read(() => this.declared, this.#stop.signal)
-    if (!isComplete) this.#sourceTimer = this.#deps.clock.after(sourcePollMs, this.readSource)
+    this.#sourceTimer = isComplete ? undefined : this.#deps.clock.after(sourcePollMs, this.readSource)
   }
 
   /** Prints or writes the output. Resolves to undefined if that has succeeded. */

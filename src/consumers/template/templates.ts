@@ -66,6 +66,10 @@ export class Templates {
     return this.#deps.inputs.size
   }
 
+  get isPending(): boolean {
+    return [...this.#jobs.values()].some(job => job.isPending)
+  }
+
   statuses(): readonly TemplateStatus[] {
     return [...this.#jobs.values()].map(job => job.status)
   }
@@ -104,10 +108,12 @@ export class Templates {
    */
   reload(retry?: RetryPolicy): void {
     this.#deps.inputs.restart(retry)
-    for (const job of this.#jobs.values()) {
-      job.readSource()
-      job.acceptFiltered()
-    }
+    this.readSources()
+    for (const job of this.#jobs.values()) job.acceptFiltered()
+  }
+
+  readSources(): void {
+    for (const job of this.#jobs.values()) job.readSource()
   }
 
   /** Validates the wanted templates, and renders those that a reload would change. */

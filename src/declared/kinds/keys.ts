@@ -158,7 +158,8 @@ export class DeclaredKeys implements DeclaredKind {
     const { kvMaxValueSize } = load.settings.limits
     const privateFiles = new PrivateFiles(load.declared, load.settings)
     const isSamePrivate = privateFiles.id === this.#privateFiles?.id
-    if (load.isExplicit && isSamePrivate) for (const files of this.#files.values()) await files.readAll()
+    if ((load.isExplicit || load.isNewRevision === true) && isSamePrivate)
+      for (const files of this.#files.values()) await files.readAll()
     if (sameItems(objects, this.#objects) && kvMaxValueSize === this.#maxValueSize && isSamePrivate) return
     const entries: Entry[] = []
     for (const declared of objects) {

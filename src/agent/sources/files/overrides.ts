@@ -11,6 +11,8 @@ import { isEqualCheck, isEqualService } from './equal-definitions.js'
 interface OverridesDeps {
   readonly local: LocalState
   readonly reconciler: Reconciler
+  /** Called when an override begins or ends. */
+  readonly onChange: () => void
   readonly clock: Clock
   readonly log: Logger
 }
@@ -49,6 +51,7 @@ export class Overrides {
       })
       if (overrides.length === 0) this.#current.delete(serviceId)
       else this.#current.set(serviceId, overrides)
+      if (overrides.length !== before.length) this.#deps.onChange()
     }
   }
 

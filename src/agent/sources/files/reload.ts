@@ -50,14 +50,17 @@ export interface ReloaderDependencies {
    * reload. `origin` returns the position that sets a key.
    */
   readonly readNamedFiles?: NamedFiles | undefined
-  /** Called with the report of each reload, before its promise resolves. `isRevalidation`: no file was read. */
-  readonly onReload?: (report: ReloadReport, isRevalidation: boolean) => void
+  /** Called with the report of each reload, before its promise resolves. */
+  readonly onReload?: (report: ReloadReport, scope: ReloadScope) => void
   /** Resolves when the changes have been synced to the catalog, or the servers have taken too long. */
   readonly pushed: () => Promise<void>
   readonly clock: Clock
   readonly log: Logger
   readonly metrics: Metrics
 }
+
+/** Which files a load has examined. After a change of `REVISION`, those are all files, as for a requested reload. */
+export type ReloadScope = 'everything' | 'revision' | 'changes' | 'nothing'
 
 type Cause = ReloadReport['cause']
 
@@ -72,7 +75,7 @@ interface Occasion {
   readonly cause: Cause
   readonly at: number
   readonly started: number
-  readonly scope: 'everything' | 'changes' | 'nothing'
+  readonly scope: Exclude<ReloadScope, 'revision'>
 }
 
 /**
@@ -272,7 +275,8 @@ export class Reloader {
     this.#recent.add(report)
     this.#fileLog.record(report)
     this.#log.record(report, totalsOf(load))
-    this.#deps.onReload?.(report, scope === 'nothing')
+    const isNewRevision = scope !== 'everything' && load.revisionFiles !== before.revisionFiles
+    this.#deps.onReload?.(report, isNewRevision ? 'revision' : scope)
     this.#known = known
     return report
   }

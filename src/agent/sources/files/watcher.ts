@@ -5,7 +5,7 @@ import { errorMessage } from '../../../lib/errors.js'
 import { addTo } from '../../../lib/data/grouped.js'
 import { nextTurn } from '../../../lib/async/next-turn.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
-import { isConfigFile, isNotTemporaryFile } from '../../../config/index.js'
+import { isConfigFile, isNotTemporaryFile, revisionFileName } from '../../../config/index.js'
 import type { ReloadSource } from './config-reader.js'
 import { ChangeDebouncer } from './change-debouncer.js'
 import { watchDirectory, type DirectoryWatch } from './directory-watch.js'
@@ -112,7 +112,7 @@ export class ConfigWatcher {
     if (this.#closed) return
     const targets = this.#directories.get(directory) ?? []
     const isLinkEntry = name === undefined || this.#linkEntries.get(directory)?.has(name) === true
-    if (name !== undefined && this.#isConfigFile(name))
+    if (name !== undefined && (name === revisionFileName || this.#isConfigFile(name)))
       for (const target of targets) this.#checkFile(join(target, name))
     // inotify reports the directory's own name when it is deleted or moved.
     if (isLinkEntry || name === basename(directory)) this.#recheckSoon()

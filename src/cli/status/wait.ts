@@ -1,0 +1,55 @@
+import { commandClock, type Clock } from '../../lib/async/clock.js'
+import { pause } from '../../lib/async/pause.js'
+import { errorMessage, MusterError } from '../../lib/errors.js'
+import type { FleetStatus } from '../../model/fleet-status.js'
+import type { Io } from '../output/io.js'
+import { firstObstacle } from './lines.js'
+
+/** The pause between requests is at least as long as a request takes, so that jobs cannot saturate a server. */
+const minPauseMs = 200
+/** How long a request may take. A server waits up to three seconds for the other servers. */
+const requestTimeoutMs = 10_000
+const progressIntervalMs = 1000
+
+/** A deployment may restart the agent or a server. */
+const isTransient = (error: unknown): boolean =>
+  error instanceof MusterError
+  && (error.code === 'CLI_UNREACHABLE'
+    || (error.code === 'CLI_ANSWER' && (error.status === 429 || error.status >= 500)))
+
+/**
+ * Requests the status until it is ok or the time is up, and returns the last one that was read.
+ * @throws the last error, if no status was read
+ */
+export async function waitForStatus(
+  request: (signal: AbortSignal) => Promise<FleetStatus>,
+  waitMs: number,
+  io: Pick<Io, 'err' | 'width'>,
+  clock: Clock = commandClock,
+): Promise<FleetStatus> {
+  const deadline = clock.monotonic() + waitMs
+  let status: FleetStatus | undefined
+  let shown = { obstacle: '', at: -Infinity }
+  for (;;) {
+    const startedAt = clock.monotonic()
+    let obstacle: string
+    try {
+      status = await request(AbortSignal.timeout(requestTimeoutMs))
+      if (status.State === 'ok') return status
+      obstacle = firstObstacle(status)
+    } catch (error) {
+      if (!isTransient(error) || (status === undefined && clock.monotonic() >= deadline)) throw error
+      obstacle = errorMessage(error)
+    }
+    const now = clock.monotonic()
+    if (now >= deadline && status !== undefined) {
+      io.err(`Timed out while waiting: ${obstacle}\n`)
+      return status
+    }
+    if (io.width !== undefined && obstacle !== shown.obstacle && now - shown.at >= progressIntervalMs) {
+      io.err(`Waiting: ${obstacle}\n`)
+      shown = { obstacle, at: now }
+    }
+    await pause(clock, Math.min(Math.max(minPauseMs, now - startedAt), deadline - now))
+  }
+}

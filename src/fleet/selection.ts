@@ -1,0 +1,76 @@
+import type { Instance } from '../catalog/index.js'
+import { nextTurn } from '../lib/async/next-turn.js'
+import { hasWildcard, matchesWildcard } from '../lib/text/wildcard.js'
+import type { AclAuthorizer } from '../model/acl/access.js'
+import type { AgentGroup } from '../model/fleet-status.js'
+import { canSeeAgent, type FleetFacts } from './facts.js'
+
+/** What a caller wants to know. An empty list selects everything. */
+export interface StatusQuery {
+  /** Names, or patterns with `*` and `?`. */
+  readonly nodes: readonly string[]
+  readonly services: readonly string[]
+  /** The revision that the selected agents must run. */
+  readonly revision?: string | undefined
+  /** Also requires that nothing is pending, and that no selected instance is critical. */
+  readonly isSettled: boolean
+}
+
+export const wholeFleet: StatusQuery = { nodes: [], services: [], isSettled: false }
+
+/** The part of the datacenter that a query selects. Names are compared case-insensitively. */
+export interface Selection {
+  readonly isNarrowed: boolean
+  readonly hasNode: (name: string) => boolean
+  readonly hasService: (name: string) => boolean
+  /** The selectors that match nothing, and the named agents that have stopped. */
+  readonly unmatched: readonly AgentGroup[]
+}
+
+const lower = (name: string): string => name.toLowerCase()
+
+/** Without `nodes`, the nodes that have an instance of the services are selected. */
+export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query: StatusQuery): Promise<Selection> {
+  const { nodes, unmatched } = await selectNodes(facts, authorizer, query.nodes)
+  const hasNodes = query.nodes.length > 0
+  const isSelected = ({ node: { node }, service }: Instance): boolean =>
+    (!hasNodes || nodes.has(lower(node)))
+    && authorizer.allows('node', 'read', node)
+    && authorizer.allows('service', 'read', service.name)
+  const services = new Set(query.services.map(lower))
+  for (const name of services) {
+    const instances = facts.catalog.health.instances(name).filter(isSelected)
+    for (const { node } of instances) nodes.add(lower(node.node))
+    if (instances.length === 0)
+      unmatched.push(noMatch(`the service ${JSON.stringify(name)} has no instance${hasNodes ? ' on these nodes' : ''}`))
+    await nextTurn()
+  }
+  const isNarrowed = hasNodes || services.size > 0
+  return {
+    isNarrowed,
+    hasNode: name => !isNarrowed || nodes.has(lower(name)),
+    hasService: name => services.size === 0 || services.has(lower(name)),
+    unmatched,
+  }
+}
+
+async function selectNodes({ catalog }: FleetFacts, authorizer: AclAuthorizer, selectors: readonly string[]) {
+  const [nodes, unmatched] = [new Set<string>(), new Array<AgentGroup>()]
+  for (const selector of new Set(selectors.map(lower))) {
+    const isPattern = hasWildcard(selector)
+    const members = (
+      isPattern
+        ? catalog.members.all().filter(({ info }) => matchesWildcard(selector, lower(info.name)))
+        : catalog.members.named(selector)
+    ).filter(({ info }) => canSeeAgent(authorizer, info.name))
+    const Nodes = [...new Set(members.map(({ info }) => info.name))]
+    for (const name of Nodes) nodes.add(lower(name))
+    if (members.length === 0) unmatched.push(noMatch(`no agent matches ${JSON.stringify(selector)}`))
+    else if (members.every(({ state }) => state === 'left'))
+      unmatched.push({ Code: 'stopped', Message: 'the agent has stopped', Nodes })
+    if (isPattern) await nextTurn()
+  }
+  return { nodes, unmatched }
+}
+
+export const noMatch = (Message: string): AgentGroup => ({ Code: 'no-match', Message, Nodes: [] })

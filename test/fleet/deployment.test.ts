@@ -1,0 +1,154 @@
+import t, { type Test } from 'tap'
+import { memberLeft, membersFailed } from '../../src/catalog/index.js'
+import { firstObstacle, statusLines } from '../../src/cli/status/lines.js'
+import { waitForStatus } from '../../src/cli/status/wait.js'
+import { readDeploymentReport } from '../../src/fleet/deployment-report.js'
+import type { DeploymentReport, StatusQuery } from '../../src/fleet/index.js'
+import { MusterError } from '../../src/lib/errors.js'
+import { hours } from '../../src/lib/time/duration.js'
+import type { FleetStatus } from '../../src/model/fleet-status.js'
+import { callerAllowed } from '../support/caller.js'
+import { idOf, newFleet } from './support.js'
+
+const runs = (running: string, onDisk = running, directory = 'conf') => ({ directory, running, onDisk })
+const gate = { nodes: ['WEB-*'], revision: 'new', isSettled: true }
+
+/** Two machines run the revision. Elsewhere, a server, a file and a service have trouble. */
+async function deployedFleet(t: Test) {
+  const fleet = await newFleet(t)
+  for (const name of ['web-1', 'web-2', 'db']) {
+    await fleet.join(name, '0.6.0')
+    await fleet.instance(name, name === 'db' ? 'db' : 'web', name === 'db' ? 'critical' : 'passing')
+    fleet.deploy(name, { revisions: [runs('new')] }, name === 'db' ? [{}] : [])
+  }
+  fleet.responses.delete(idOf('s3'))
+  const verdict = async (query: Partial<StatusQuery> = {}): Promise<string> => {
+    const { State, Unmet, Agents } = await fleet.status(undefined, { ...gate, ...query })
+    return [State, ...[...Unmet, ...Agents.Unknown].map(({ Code }) => Code)].join(' ')
+  }
+  return { ...fleet, verdict }
+}
+
+t.test('a deployment passes only if the report of each selected agent proves it', async t => {
+  const { deploy, verdict } = await deployedFleet(t)
+  const check = (service: string) => ({ checks: [{ id: 'c', service, hasRun: true }] })
+  const table: readonly (readonly [string, Partial<DeploymentReport>, Partial<StatusQuery>?])[] = [
+    ['ok', {}],
+    ['failing revision', { revisions: [] }],
+    ['ok', { revisions: [] }, { revision: undefined }],
+    ['failing revision', { revisions: [runs('old')] }],
+    ['failing revision', { revisions: [runs('old')] }, { isSettled: false }],
+    ['failing revision', { revisions: [runs('old', 'new')] }, { revision: undefined }],
+    ['failing revision', { revisions: [runs('new', 'newer')] }],
+    ['failing revision', { revisions: [runs('new', '')] }],
+    ['ok', { revisions: [runs('x', 'x', 'other'), runs('new')] }],
+    ['failing revision', { revisions: [runs('x', 'y', 'other'), runs('new')] }],
+    ['failing pending', { pending: ['a code of a later release'] }],
+    [
+      'ok',
+      { revisions: [runs('old', 'new')], pending: ['sync'] },
+      { nodes: ['web-1'], revision: undefined, isSettled: false },
+    ],
+    ['failing check', check('other')],
+    ['ok', check('other'), { services: ['Web'] }],
+    ['failing check', check('web'), { services: ['Web'] }],
+    ['failing check', check(''), { services: ['web'] }],
+    ['ok', {}, { nodes: [], services: ['web'] }],
+    ['failing no-match', {}, { nodes: ['web-?', 'wbe-*'] }],
+    ['failing no-match', {}, { services: ['web', 'db'] }],
+    ['failing no-match', {}, { nodes: [], services: ['nothing'] }],
+  ]
+  for (const [expected, report, query] of table) {
+    deploy('web-1', { revisions: [runs('new')], ...report })
+    t.equal(await verdict(query), expected, JSON.stringify([report, query]))
+  }
+})
+
+t.test('one critical instance fails the wait, unless it is in maintenance', async t => {
+  const { instance, verdict } = await deployedFleet(t)
+  await instance('web-1', 'web', 'critical')
+  t.equal(await verdict(), 'failing critical')
+  t.equal(await verdict({ isSettled: false }), 'ok', 'the service is only degraded')
+  await instance('web-1', 'web', 'critical', '_service_maintenance:web')
+  t.equal(await verdict(), 'ok')
+})
+
+t.test('nothing that is unknown passes', async t => {
+  const { catalog, responses, join, report, instance, status, verdict } = await deployedFleet(t)
+  t.match((await status(undefined, gate, true)).Unmet, [{ Code: 'stale' }])
+  await instance('extern', 'rds', 'passing')
+  t.equal(await verdict({ nodes: [], services: ['rds'] }), 'failing no-match')
+  t.equal(await verdict({ nodes: [], services: ['rds'], revision: undefined }), 'ok')
+  await join('web-3')
+  report('web-3')
+  t.equal(await verdict(), 'unknown no-revisions')
+  await catalog.execute(membersFailed([idOf('web-3')], hours(1)))
+  t.equal(await verdict(), 'failing failed')
+  await catalog.execute(memberLeft(idOf('web-3'), hours(1)))
+  t.equal(await verdict({ nodes: ['web-1', 'web-3'] }), 'failing stopped')
+  t.equal(await verdict(), 'ok', 'a pattern skips an agent that has left')
+  responses.delete(idOf('s2'))
+  t.equal(await verdict(), 'failing stale', 'without a quorum')
+})
+
+t.test('what a token may not read is not named, and does not pass', async t => {
+  const { deploy, status } = await deployedFleet(t)
+  t.equal((await status(callerAllowed('agent:read:*', 'node:read:web-1', 'service:read:*'), gate)).State, 'unknown')
+  t.strictSame((await status(callerAllowed('node:read:*', 'service:read:*'), gate)).Revisions, [])
+  t.match((await status(callerAllowed(), { nodes: ['db'] })).Unmet, [{ Message: 'no agent matches "db"' }])
+  deploy('web-1', { revisions: [runs('new')], checks: [{ id: 'service:pay', service: 'pay', hasRun: false }] })
+  const { Unmet } = await status(callerAllowed('agent:read:*', 'node:read:*', 'service:read:web'), gate)
+  t.match(Unmet, [{ Message: 'a check has not run yet' }])
+})
+
+t.test('the output names the agents that are behind, and why', async t => {
+  const { deploy, status } = await deployedFleet(t)
+  deploy('web-1', { revisions: [runs('old', 'new')] }, [{}])
+  deploy('web-2', { revisions: [runs('old')] })
+  const result = await status(undefined, gate)
+  t.match(
+    statusLines(result, Infinity, true),
+    'Revision  0 of 2 agents run new\n            web-1  runs old; a.json:4 is invalid\n            web-2  runs old\nAgents',
+  )
+  t.equal(firstObstacle(result), '0 of 2 agents run new; web-1: runs old; a.json:4 is invalid')
+  t.match(
+    statusLines(await status()),
+    /^Revision {2}2 of 6 agents run old, 1 runs new\n.*old in conf\n +db +new in conf/,
+  )
+})
+
+t.test('the wait outlasts a restart, shows progress on a terminal, and explains a timeout', async t => {
+  const { clock, status } = await deployedFleet(t)
+  const [ok, failing] = [await status(undefined, gate), await status(undefined, { nodes: ['x'] })]
+  const down = new MusterError('CLI_UNREACHABLE', 'down')
+  const wait = async (results: (FleetStatus | Error)[], width?: number): Promise<string> => {
+    let log = ''
+    const request = async (): Promise<FleetStatus> => {
+      const result = (results.length > 1 ? results.shift() : results[0]) ?? down
+      if (result instanceof Error) throw result
+      return result
+    }
+    const outcome = waitForStatus(request, 2000, { width, err: text => (log += text) }, clock).then(
+      ({ State }) => State,
+      () => 'error',
+    )
+    for (let step = 0; step < 30; step++) await clock.advance(100)
+    return log + (await outcome)
+  }
+  t.equal(await wait([down, failing, ok]), 'ok')
+  t.equal(
+    await wait([failing], 80),
+    'Waiting: no agent matches "x"\nTimed out while waiting: no agent matches "x"\nfailing',
+  )
+  t.equal(await wait([failing, down]), 'Timed out while waiting: down\nfailing')
+  t.equal(await wait([down]), 'error')
+  t.equal(await wait([new MusterError('CLI_ANSWER', 'denied', { status: 403 }), ok]), 'error')
+})
+
+t.test('the report of another agent is bounded', async t => {
+  const text = 'x'.repeat(9999)
+  const many = Array.from({ length: 99 }, () => ({ directory: text, running: 1, id: text, service: text }))
+  const report = readDeploymentReport({ revisions: many, pending: [text, null], checks: many })
+  t.ok(JSON.stringify(report).length < 12_000)
+  t.equal(report?.checks[0]?.service, '', 'the check counts for every service')
+})
