@@ -116,6 +116,7 @@ const subfolders = {
     'fallback': ['.', 'read', 'complete', 'combine'],
     'resolve': ['.', 'read', 'complete', 'combine'],
     'report': ['.'],
+    'plan': ['.', 'read', 'combine', 'export'],
     'private': ['.', 'read', 'fallback'],
   },
 };

@@ -6,7 +6,7 @@ import type { CheckDefinition, DeclaredChange, ObjectDefinition, ServiceDefiniti
 import { formatDuration, milliseconds } from '../lib/time/duration.js'
 import { allChecks } from './complete/index.js'
 
-const portText = (one: NamedPort): string => `${one.name}=${one.port}${one.default ? ' (default)' : ''}`
+export const portText = (one: NamedPort): string => `${one.name}=${one.port}${one.default ? ' (default)' : ''}`
 
 type Values = readonly (readonly [key: string, value: string])[]
 
@@ -79,13 +79,13 @@ const serviceParts = (service: ServiceDefinition): Parts =>
   ])
 
 /** Names the parts that change, without their values: `add service db`. */
-function changedParts(before: Parts, after: Parts): readonly string[] {
+export function changedParts(before: Parts, after: Parts): readonly string[] {
   return [...new Set([...before.keys(), ...after.keys()])]
     .filter(part => !isDeepStrictEqual(before.get(part), after.get(part)))
     .map(part => `${!before.has(part) ? 'add' : after.has(part) ? 'change' : 'remove'} ${part}`)
 }
 
-function partDetails(change: DeclaredChange): readonly string[] {
+export function partDetails(change: DeclaredChange): readonly string[] {
   if (change.op === 'remove') return []
   if (change.kind === 'node')
     return changedParts(nodeParts(change.before?.definition), nodeParts(change.declared.definition))

@@ -86,7 +86,9 @@ function watchDifference(before: Declared['watches'], after: Declared['watches']
 }
 
 /** Diffs what servers declare. The order does not matter, since objects refer to each other by name. */
-function namedDifference<Entry extends { readonly definition: { readonly kind: string; readonly name: string } }>(
+export function namedDifference<
+  Entry extends { readonly definition: { readonly kind: string; readonly name: string } },
+>(
   before: ReadonlyMap<string, Entry>,
   after: ReadonlyMap<string, Entry>,
 ): readonly ChangeOf<Entry['definition']['kind'], Entry>[] {

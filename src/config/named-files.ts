@@ -24,7 +24,7 @@ interface NamedPath {
 const cache = new WeakMap<NamingContent, readonly NamedPath[]>()
 
 /** Returns the paths that a config names, and some strings that are no paths. */
-function pathsIn(content: NamingContent): readonly NamedPath[] {
+export function pathsIn(content: NamingContent): readonly NamedPath[] {
   const known = cache.get(content)
   if (known !== undefined) return known
   const paths = formValues(content.written).flatMap(({ form, path: [section], value }) => {

@@ -78,7 +78,7 @@ const isSecret = (key: string): boolean =>
 /** Replaces secrets in output, as in Consul. */
 const hidden = 'hidden'
 
-function redactValue(key: string, value: unknown): unknown {
+export function redactValue(key: string, value: unknown): unknown {
   if (key.startsWith('retry_join')) return (value as readonly string[]).map(withoutLookupSecrets)
   return isSecret(key) && value !== '' ? hidden : value
 }

@@ -109,6 +109,11 @@ export class ConfigSource {
     return this.#files.watchTargets
   }
 
+  /** The newest content of each file, valid or not. */
+  get contents(): readonly TrackedFile['newest'][] {
+    return this.#files.files.map(({ newest }) => newest)
+  }
+
   get readFiles(): ReadFiles {
     return this.#files
   }

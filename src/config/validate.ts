@@ -49,20 +49,30 @@ export interface ConfigLoadOptions extends Pick<SourceInput, 'format' | 'expandF
 export function loadOnce(
   paths: readonly string[],
   { allowScripts = false, ...options }: ConfigLoadOptions = {},
-): ConfigLoad {
-  return new ConfigSource({
+): ConfigLoad & Pick<ConfigSource, 'contents'> {
+  const source = new ConfigSource({
     paths,
     partial: paths.every(path => fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true),
     ...options,
     flags: { values: new Map(allowScripts ? [['enable-local-script-checks', ['true']]] : []), positional: [] },
     hostname: 'localhost',
     lastGood: { all: () => [], set: () => undefined },
-  }).load()
+  })
+  return { ...source.load(), contents: source.contents }
 }
 
 /** Reports all problems of {@link loadOnce} in one pass, and also checks the TLS files and the files of keys. */
-export function validatePaths(paths: readonly string[], options: ConfigLoadOptions = {}): Validation {
-  const { files, diagnostics, settings, settingOrigin, secrets, declared } = loadOnce(paths, options)
+export const validatePaths = (paths: readonly string[], options: ConfigLoadOptions = {}): Validation =>
+  validateLoad(loadOnce(paths, options))
+
+export function validateLoad({
+  files,
+  diagnostics,
+  settings,
+  settingOrigin,
+  secrets,
+  declared,
+}: ConfigLoad): Validation {
   return {
     diagnostics: [
       ...diagnostics,

@@ -2,8 +2,13 @@ import { orNone } from '../../lib/text/or-none.js'
 import { printable } from '../../lib/text/printable.js'
 import { styled } from '../output/style.js'
 
+export interface OnHosts {
+  /** The machines that a row applies to. Only set by `plan -hosts`. */
+  readonly Hosts?: readonly string[]
+}
+
 /** A difference between the config files and the running state, as reported by `plan` and `reload`. */
-export interface ChangeRow {
+export interface ChangeRow extends OnHosts {
   readonly Op: 'add' | 'change' | 'remove'
   /** For example `service`, `check`, `policy` or `auth-method`. */
   readonly Kind: string
@@ -14,7 +19,7 @@ export interface ChangeRow {
   readonly Details?: readonly string[]
 }
 
-export interface RestartRow {
+export interface RestartRow extends OnHosts {
   readonly Key: string
   readonly Running: unknown
   readonly Written: unknown
@@ -37,7 +42,9 @@ export interface ChangeReport {
   /** ACLs have removed changes from the report. */
   readonly HasHiddenChanges?: boolean
   /** The values of all changed settings. Only set for a plan of two directories. */
-  readonly SettingValues?: readonly { readonly Key: string; readonly Old: unknown; readonly New: unknown }[]
+  readonly SettingValues?: readonly (OnHosts & { readonly Key: string; readonly Old: unknown; readonly New: unknown })[]
+  /** All machines that `plan -hosts` has compared. */
+  readonly Hosts?: readonly string[]
   /** Duration in milliseconds. Only set for reloads. */
   readonly Took?: number
   /** The automatic reloads of the last minute, oldest first. Only set for reloads. */

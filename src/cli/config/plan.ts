@@ -1,9 +1,10 @@
 import { fromAnyRelease } from '../../compat/lower-case-reports.js'
+import { grouped } from '../../lib/data/grouped.js'
 import { MusterError } from '../../lib/errors.js'
-import { flagIsSet, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
+import { flagIsSet, selectsOne, type FlagSpec, type ParsedFlags } from '../../lib/process/flags.js'
 import { count } from '../../lib/text/count.js'
-import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport } from './changes.js'
-import { withRootAdvice } from './permission.js'
+import { printable } from '../../lib/text/printable.js'
+import { changeLines, changeSummary, hiddenChangesNote, type ChangeReport, type OnHosts } from './changes.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
@@ -16,6 +17,27 @@ const expandFlag: FlagSpec = {
   type: 'bool',
   help: 'replace references such as ${NAME} in OLD and NEW; without them, fail unless the agent replaces references, which it does with its own environment',
 }
+
+const layoutFlags: readonly FlagSpec[] = [
+  {
+    name: 'hosts',
+    type: 'string',
+    ...selectsOne,
+    placeholder: 'DIR',
+    help: 'compare each subdirectory of DIR as the configuration of a different agent; DIR is relative to OLD and NEW',
+  },
+  {
+    name: 'shared',
+    type: 'string',
+    repeatable: true,
+    rejectsEmpty: true,
+    placeholder: 'PATH',
+    help: "with -hosts, load this file or directory before each host's own; PATH is relative to OLD and NEW",
+  },
+]
+
+/** If a change applies to all hosts, and they are more than this, the text does not name them. */
+const maxNamedHosts = 10
 
 interface TemplatePreviewRow {
   readonly Destination: string
@@ -40,22 +62,24 @@ export const command: CliCommand = {
   ],
   examples: [
     ['muster plan base/conf conf', 'what a pull request changes'],
+    ['muster plan -shared=common -hosts=hosts old new', 'two checkouts with a directory for each machine'],
     ['muster plan', 'preview a reload on an agent that runs with -auto-reload-config=false'],
     ['muster plan -format=json', 'for scripts'],
   ],
   interspersed: true,
-  flags: [formatFlag, expandFlag, ...clientFlags],
+  flags: [formatFlag, ...layoutFlags, expandFlag, ...clientFlags],
   async run(flags, io) {
     const json = wantsJson(flags)
-    const report = fromAnyRelease(await (flags.positional.length === 0 ? planOfAgent : planOfPaths)(flags, io))
+    const hasPaths = flags.positional.length > 0 || layoutFlags.some(({ name }) => flags.values.has(name))
+    const report = fromAnyRelease(await (hasPaths ? planOfPaths : planOfAgent)(flags, io))
     const hasErrors = report.Diagnostics.some(({ Severity }) => Severity === 'error')
     if (json) printJson(io, report)
     else {
       for (const { Text } of report.Diagnostics) io.err(`${Text}\n`)
-      io.out(changeLines(report, io.color))
+      io.out((report.Hosts === undefined ? changeLines : linesByHosts)(report, io.color))
       io.err(hiddenChangesNote(report))
       for (const preview of report.Templates ?? []) io.out(previewLines(preview))
-      if (hasErrors && flags.positional.length > 0) io.err('The plan is incomplete until the errors are fixed.\n')
+      if (hasErrors && hasPaths) io.err('The plan is incomplete until the errors are fixed.\n')
       else io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}${settingsSummary(report)}\n`)
     }
     if (hasErrors) return 1
@@ -82,21 +106,30 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
   const [oldPath = '', newPath = '', ...more] = flags.positional
   if (oldPath === '' || newPath === '' || more.length > 0)
     throw new MusterError('USAGE', 'plan compares either two directories, or an agent with its own files', {
-      hint: 'write "muster plan OLD NEW", or "muster plan" without a directory',
+      hint: 'write "muster plan OLD NEW", or "muster plan" without a directory, -hosts and -shared',
     })
   const unused = clientFlags.find(({ name }) => flags.values.has(name))
   if (unused !== undefined)
     throw new MusterError('USAGE', `-${unused.name} has no meaning with two directories, since no agent is involved`)
   // Loaded on demand, because a request to an agent needs no validator.
-  const [{ comparePaths, configPlanJson }, { expansionOf }] = await Promise.all([
-    import('../../config/index.js'),
-    import('./expansion.js'),
-  ])
-  const { plan, settingValues, load } = comparePaths(oldPath, newPath, expansionOf(flags, io))
-  return {
-    ...configPlanJson({ ...plan, diagnostics: plan.diagnostics.map(withRootAdvice) }, load),
-    SettingValues: settingValues.map(({ key, running, written }) => ({ Key: key, Old: running, New: written })),
-  }
+  const { planOfCheckouts } = await import('./plan-checkouts.js')
+  return planOfCheckouts(oldPath, newPath, flags, io)
+}
+
+/** One section for each set of hosts that share changes, the largest set first. */
+function linesByHosts(report: ChangeReport, color: boolean): string {
+  const { Changes, SettingValues = [] } = report
+  const keyOf = ({ Hosts = [] }: OnHosts): string => Hosts.join('/')
+  const [changes, settings] = [grouped(Changes, keyOf), grouped(SettingValues, keyOf)]
+  const sets = new Map([...Changes, ...SettingValues].map(row => [keyOf(row), row.Hosts ?? []]))
+  return [...sets]
+    .sort(([, a], [, b]) => b.length - a.length)
+    .map(([key, hosts]) => {
+      const isAll = hosts.length > maxNamedHosts && hosts.length === report.Hosts?.length
+      const section = { ...report, Changes: changes.get(key) ?? [], SettingValues: settings.get(key) ?? [] }
+      return `On ${isAll ? `all ${hosts.length} hosts` : printable(hosts.join(', '))}:\n${changeLines(section, color)}\n`
+    })
+    .join('')
 }
 
 const settingsSummary = ({ SettingValues = [] }: ChangeReport): string =>

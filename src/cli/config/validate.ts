@@ -15,7 +15,8 @@ import {
 } from '../../config/index.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
-import { unreadableByAgent, userFlag } from './agent-user.js'
+import { userFlag } from './agent-user.js'
+import { allDiagnostics } from './all-diagnostics.js'
 import { expansionOf } from './expansion.js'
 import { mergeDiagnostics } from './merge-diagnostics.js'
 import { withRootAdvice } from './permission.js'
@@ -79,11 +80,10 @@ export const command: CliCommand = {
       throw new MusterError('USAGE', `-config-format: "${format}" is not known`, { hint: 'json and hcl are allowed' })
     const { configurations, stdin } = await validateInput(flags, io, format)
     const validated = await Promise.all(
-      configurations.map(async ({ own, validation, paths }) => {
-        const denied =
-          paths.length === 0 ? [] : unreadableByAgent({ ...validation, paths }, flagValue(flags, userFlag.name))
-        return { own, diagnostics: [...validation.diagnostics, ...denied, ...(await compileAll(validation.templates))] }
-      }),
+      configurations.map(async ({ own, validation, paths }) => ({
+        own,
+        diagnostics: await allDiagnostics(validation, paths, flagValue(flags, userFlag.name)),
+      })),
     )
     const diagnostics = mergeDiagnostics(validated).map(withRootAdvice)
     const files = [...new Set(configurations.flatMap(({ validation }) => validation.files))]
@@ -117,12 +117,6 @@ function validLine({ own, validation: { files, services, checks, templates } }: 
   const counts = [count(files.length, 'file'), count(services, 'service'), count(checks, 'check')]
   if (templates.length > 0) counts.push(count(templates.length, 'template'))
   return `Configuration is valid! ${own === '' ? '' : `${printable(own)}: `}${counts.join(', ')}.\n`
-}
-
-async function compileAll(templates: Validation['templates']): Promise<Validation['diagnostics']> {
-  if (templates.length === 0) return []
-  const { templateDiagnostics } = await import('../../consumers/template/index.js')
-  return templates.flatMap(templateDiagnostics)
 }
 
 const stdinName = '<stdin>'

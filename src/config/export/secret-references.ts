@@ -1,6 +1,7 @@
 import { isObject, type Fields } from '../../lib/data/plain-data.js'
 import { isString } from '../../lib/data/type-checks.js'
 import { maskMessage, type SecretMask } from '../../lib/text/secret-values.js'
+import { replaceSpans, type Span } from '../../lib/text/spans.js'
 import type { Path } from '../read/keys.js'
 import { findSecrets, type StringContext } from './find-secrets.js'
 
@@ -9,6 +10,27 @@ const escaped = (text: string): string => text.replace(/\$(?=[${])/g, () => '$$'
 
 /** How many earlier arguments are searched for the program or the flag that makes an argument a secret. */
 const maxPreceding = 32
+
+function mapStrings(service: Fields, convert: (text: string, context: StringContext) => string): unknown {
+  const serviceId = String(service.id)
+  const visit = (item: unknown, path: Path, preceding: readonly string[] = []): unknown => {
+    if (Array.isArray(item))
+      return item.map((one, at) =>
+        visit(one, [...path, at], item.slice(Math.max(at - maxPreceding, 0), at).filter(isString)),
+      )
+    if (isObject(item))
+      return Object.fromEntries(Object.entries(item).map(([key, one]) => [key, visit(one, [...path, key])]))
+    return typeof item === 'string' ? convert(item, { path, preceding, serviceId }) : item
+  }
+  return visit(service, [])
+}
+
+const secretSpans = (text: string, context: StringContext, known: SecretMask): readonly Span[] =>
+  maskMessage(text, known) === text ? findSecrets(text, context) : [[0, text.length]]
+
+/** Writes `<hidden>` wherever an export would write a reference. */
+export const maskedService = (service: Fields, known: SecretMask): unknown =>
+  mapStrings(service, (text, context) => replaceSpans(text, secretSpans(text, context, known), '<hidden>'))
 
 /** Rewrites services for `-config-expand-env`: replaces secrets with references, and escapes the other text. */
 export class SecretReferences {
@@ -29,24 +51,12 @@ export class SecretReferences {
   }
 
   rewrite(service: Fields): unknown {
-    const serviceId = String(service.id)
-    const visit = (item: unknown, path: Path, preceding: readonly string[] = []): unknown => {
-      if (Array.isArray(item))
-        return item.map((one, at) =>
-          visit(one, [...path, at], item.slice(Math.max(at - maxPreceding, 0), at).filter(isString)),
-        )
-      if (isObject(item))
-        return Object.fromEntries(Object.entries(item).map(([key, one]) => [key, visit(one, [...path, key])]))
-      return typeof item === 'string' ? this.#rewriteString(item, { path, preceding, serviceId }) : item
-    }
-    return visit(service, [])
+    return mapStrings(service, (text, context) => this.#rewriteString(text, context))
   }
 
   #rewriteString(text: string, context: StringContext): string {
-    const isKnown = maskMessage(text, this.#known) !== text
-    const spans = isKnown ? [[0, text.length] as const] : findSecrets(text, context)
     let [result, done] = ['', 0]
-    for (const [start, end] of spans) {
+    for (const [start, end] of secretSpans(text, context, this.#known)) {
       // The reference's own `$` decides whether a `$` before it needs escaping.
       result += `${escaped(`${text.slice(done, start)}$`)}{${this.#variableFor(text.slice(start, end), context)}}`
       done = end

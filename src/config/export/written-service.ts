@@ -32,7 +32,7 @@ export function writtenService(service: ServiceDefinition): Fields {
   })
 }
 
-function writtenCheck({ name, notes, status, kind, written }: CheckDefinition, defaultName: string): Fields {
+export function writtenCheck({ name, notes, status, kind, written }: CheckDefinition, defaultName: string): Fields {
   // The API accepts a check with the targets of several kinds, and runs one. A file must name only that one.
   const running = checkKinds.find(one => one.name === kind.type)
   const unused = checkKinds.filter(one => one !== running && one.name !== running?.variantOf)

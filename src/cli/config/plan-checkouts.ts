@@ -1,0 +1,84 @@
+import {
+  compareTarget,
+  diagnosticJson,
+  expandEnvFlag,
+  hostTargets,
+  maskExpanded,
+  restartJson,
+  singleTarget,
+  type PlanTarget,
+} from '../../config/index.js'
+import { MusterError } from '../../lib/errors.js'
+import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
+import type { Io } from '../output/io.js'
+import { allDiagnostics } from './all-diagnostics.js'
+import type { ChangeReport, OnHosts } from './changes.js'
+import { expansionOf } from './expansion.js'
+import { mergeDiagnostics } from './merge-diagnostics.js'
+import { withRootAdvice } from './permission.js'
+
+const layoutHint = 'subdirectories are not compared; if each machine has one, pass -hosts and -shared'
+
+/** The report of `plan OLD NEW`. */
+export async function planOfCheckouts(
+  oldPath: string,
+  newPath: string,
+  flags: ParsedFlags,
+  io: Io,
+): Promise<ChangeReport> {
+  const [hosts, shared = []] = [flagValue(flags, 'hosts'), flags.values.get('shared')]
+  if (hosts === undefined && shared.length > 0)
+    throw new MusterError('USAGE', '-shared requires -hosts', {
+      hint: 'add -hosts=DIR, where DIR has a subdirectory for each machine',
+    })
+  const whole = singleTarget(oldPath, newPath)
+  const { targets, diagnostics } =
+    hosts === undefined ? { targets: [whole], diagnostics: [] } : hostTargets(whole, hosts, shared)
+  const plans = []
+  for (const target of targets) plans.push(await planOf(target, expansionOf(flags, io)))
+  const settings = mergeRows(plans.map(plan => [plan.host, plan.settings]))
+  return {
+    Outcome: 'planned',
+    ...(flagIsSet(flags, expandEnvFlag.name) && { ExpandsEnv: true }),
+    ...(hosts !== undefined && { Hosts: targets.flatMap(({ host }) => host ?? []) }),
+    Changes: mergeRows(plans.map(plan => [plan.host, plan.changes])).map(([{ row }, on]) => ({ ...row, ...on })),
+    Settings: [...new Set(settings.flatMap(([{ key, needsRestart }]) => (needsRestart ? [] : key)))],
+    NeedsRestart: settings.flatMap(([one, on]) => (one.needsRestart ? { ...restartJson(one), ...on } : [])),
+    Diagnostics: [
+      ...diagnostics,
+      ...mergeDiagnostics(plans.flatMap(({ ofOld }) => ofOld)),
+      ...mergeDiagnostics(plans.flatMap(({ ofNew }) => ofNew)),
+    ].map(one => diagnosticJson(withRootAdvice(one))),
+    SettingValues: settings.map(([{ key, running, written }, on]) => ({ Key: key, Old: running, New: written, ...on })),
+  }
+}
+
+/** Retains nothing of the loaded files, since there may be thousands of hosts. */
+async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf>) {
+  const { host, before, after } = target
+  const { changes, settings, oldDiagnostics, validation, secrets } = compareTarget(target, options)
+  const diagnostics = maskExpanded(await allDiagnostics(validation, after.paths), secrets).map(one =>
+    host === undefined && one.code === 'empty-directory' ? { ...one, hint: layoutHint } : one,
+  )
+  return {
+    host,
+    changes,
+    settings,
+    ofOld: before.paths.slice(-1).map(own => ({ own, diagnostics: oldDiagnostics })),
+    ofNew: after.paths.slice(-1).map(own => ({ own, diagnostics })),
+  }
+}
+
+/** Returns the first of the rows that have the same identity, with the hosts of all of them. */
+function mergeRows<Row extends { readonly identity: string }>(
+  all: readonly (readonly [host: string | undefined, rows: readonly Row[]])[],
+): readonly (readonly [Row, OnHosts])[] {
+  const merged = new Map<string, { row: Row; hosts: Set<string> }>()
+  for (const [host, rows] of all)
+    for (const row of rows) {
+      const same = merged.get(row.identity) ?? { row, hosts: new Set() }
+      if (host !== undefined) same.hosts.add(host)
+      merged.set(row.identity, same)
+    }
+  return [...merged.values()].map(({ row, hosts }) => [row, hosts.size === 0 ? {} : { Hosts: [...hosts] }])
+}
