@@ -81,7 +81,10 @@ t.test('hidden and shared directories are no hosts, and config files outside of 
   const files = { ...checkout({ 'a': {}, 'all': {}, '.git': {} }), 'hosts/stray.json': {} }
   const { out } = await plan(t, files, files, ['-hosts=hosts/', '-shared=./hosts/all/', '-format=json'])
   t.strictSame((JSON.parse(out) as { Hosts: unknown }).Hosts, ['a'])
-  t.match((await plan(t, files, files, ['-hosts=hosts'])).err, /stray.json is not compared[^]*common is not compared/)
+  t.match(await plan(t, files, files, ['-hosts=hosts']), {
+    out: 'may not cover all files',
+    err: /stray.json is not compared[^]*common is not compared/,
+  })
 })
 
 t.test('mistaken -hosts and -shared flags fail the plan', async t => {
@@ -102,5 +105,9 @@ t.test('mistaken -hosts and -shared flags fail the plan', async t => {
 })
 
 t.test('a plan of directories without config files suggests -hosts', async t => {
-  t.match(await commandLine(['plan', temporaryDirectory(t), temporaryDirectory(t)]), { code: 0, err: 'pass -hosts' })
+  t.match(await commandLine(['plan', temporaryDirectory(t), temporaryDirectory(t)]), {
+    code: 0,
+    out: 'may not cover all files',
+    err: 'pass -hosts',
+  })
 })

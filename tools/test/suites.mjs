@@ -37,6 +37,7 @@ export const heavyUnitTests = [
   'test/backup/consul/export.test.ts',
   'test/catalog/two-servers.test.ts',
   'test/cli/other-program.test.ts',
+  'test/cli/plan-every-key.test.ts',
   'test/cluster/bootstrap/formation-scenarios.test.ts',
   'test/cluster/membership/members.test.ts',
   'test/cluster/membership/probes/probes.test.ts',

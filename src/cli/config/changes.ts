@@ -27,6 +27,7 @@ export interface RestartRow extends OnHosts {
 }
 
 export interface DiagnosticRow {
+  readonly Code?: string
   readonly Severity: 'error' | 'warning'
   readonly Text: string
 }

@@ -80,6 +80,8 @@ export const command: CliCommand = {
       io.err(hiddenChangesNote(report))
       for (const preview of report.Templates ?? []) io.out(previewLines(preview))
       if (hasErrors && hasPaths) io.err('The plan is incomplete until the errors are fixed.\n')
+      else if (hasPaths && isEmpty(report) && isPartial(report))
+        io.out('The plan is empty, but it may not cover all files; see the warnings.\n')
       else io.out(isEmpty(report) ? 'No changes.\n' : `Plan: ${changeSummary(report)}${settingsSummary(report)}\n`)
     }
     if (hasErrors) return 1
@@ -115,6 +117,10 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
   const { planOfCheckouts } = await import('./plan-checkouts.js')
   return planOfCheckouts(oldPath, newPath, flags, io)
 }
+
+/** Whether -hosts or -shared seems to be missing. A pull request shows only the output, and not the warnings. */
+const isPartial = ({ Diagnostics, Hosts }: ChangeReport): boolean =>
+  Diagnostics.some(({ Code }) => Code === (Hosts === undefined ? 'empty-directory' : 'not-compared'))
 
 /** One section for each set of hosts that share changes, the largest set first. */
 function linesByHosts(report: ChangeReport, color: boolean): string {

@@ -94,7 +94,7 @@ const layoutError = (message: string): MusterError =>
 
 const notCompared = (file: string): Diagnostic => ({
   severity: 'warning',
-  code: 'skipped-file',
+  code: 'not-compared',
   at: { file, line: 1, column: 1 },
   message: `${file} is not compared: it is not in the directory of a host`,
   hint: 'if all machines load it, name it with -shared',
