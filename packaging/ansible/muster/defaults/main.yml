@@ -12,6 +12,9 @@ muster_install_etcd: >-
 # Files beside it by name, each with what it declares: { web: { service: { name: web, port: 80 } } }
 # The role removes a file that it has written once its name is no longer here.
 muster_files: {}
+# What the agent reports once it runs these files, such as a commit ID, for `muster status -revision`. The role writes
+# it to /etc/muster/REVISION. If it is empty, the role neither writes nor deletes that file.
+muster_revision: ''
 
 # Whether to enable ACLs with the default policy deny, and give every agent its own tokens. A client agent without
 # `encrypt` in its settings enrolls with a join token.

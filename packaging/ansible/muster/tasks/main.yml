@@ -64,3 +64,13 @@
     path: '{{ muster_tokens_file }}'
     state: absent
   when: not muster_acl | bool
+
+# This task must be the last, because the agent treats the file as proof that all other files are written.
+- name: Write the revision
+  ansible.builtin.copy:
+    content: "{{ muster_revision }}\n"
+    dest: /etc/muster/REVISION
+    owner: root
+    group: muster
+    mode: '0640'
+  when: muster_revision not in ['', none]
