@@ -59,7 +59,17 @@ const fleetPackages = [
 ]
 
 /** Only downloaded, with what they recommend, so that `apt install` works without a network. */
-const fleetDownloads = ['etcd-server', 'haproxy', 'nginx', 'dnsmasq', 'prometheus', 'systemd-resolved', 'cron']
+const fleetDownloads = [
+  'etcd-server',
+  'haproxy',
+  'nginx',
+  'dnsmasq',
+  'prometheus',
+  'systemd-resolved',
+  'cron',
+  'git',
+  'rsync',
+]
 
 /**
  * Boots one machine for each host name, on a private network with the addresses 10.0.0.1, 10.0.0.2 and so on. Root can

@@ -22,7 +22,7 @@ export const section = (...headings: string[]): readonly LocatedBlock[] =>
 export const byHand = (heading: string): readonly LocatedBlock[] => tutorialBlocks(['docs/cluster-by-hand.md', heading])
 
 /** Sets up what the chapter assumes of a machine. Only server2 gets systemd-resolved. */
-async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {
+export async function prepare(machine: FleetMachine, deb: string): Promise<FleetMachine> {
   machine.copy(deb, '/root/muster_0_any.deb')
   machine.write('/etc/resolv.conf', 'nameserver 10.0.0.99\n')
   if (machine.name === 'server2') await machine.get('apt-get install -y systemd-resolved')
@@ -67,9 +67,9 @@ export async function loseServers(t: Test, fleet: FleetMachine[], deb: string, p
 export const takeFailures = (client: FleetMachine): Promise<string> =>
   client.get('cat /root/failures && : > /root/failures')
 
-const probe = `while sleep 0.2; do
+const probe = (shopAddress: string): string => `while sleep 0.2; do
   answer=$(dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 shop.service.consul)
-  [ "$answer" = 10.0.0.4 ] || echo "$(date +%T) DNS:" $answer
+  [ "$answer" = ${shopAddress} ] || echo "$(date +%T) DNS:" $answer
   [ ! -e /root/probe-db ] || dig +short +tries=1 +time=10 @127.0.0.1 -p 8600 db.service.consul | grep -qx 10.0.0.5 || echo "$(date +%T) DNS: db"
   [ ! -e /etc/haproxy ] || curl -sf -m 10 -o /dev/null -H 'Host: shop' http://10.0.0.4/ || echo "$(date +%T) HAProxy"
 done >> /root/failures`
@@ -78,8 +78,8 @@ done >> /root/failures`
  * Logs each lookup or request that fails to /root/failures, for the rest of the test. While /root/probe-db exists, it
  * also looks up the service `db` of the fifth machine.
  */
-export async function startProbe(client: FleetMachine): Promise<void> {
-  client.write('/opt/probe', probe)
+export async function startProbe(client: FleetMachine, shopAddress = '10.0.0.4'): Promise<void> {
+  client.write('/opt/probe', probe(shopAddress))
   await client.get('touch /root/failures && systemd-run --unit=probe sh /opt/probe')
 }
 
