@@ -11,6 +11,8 @@ export interface ConfigLoad {
    * settings and the previous ones cannot be used.
    */
   readonly settings: Settings | undefined
+  /** Like `settings`, but as if no key that needs a restart had changed since the first load. */
+  readonly liveSettings: Settings | undefined
   /** Entries of unchanged files are the same objects as before. */
   readonly declared: Declared
   readonly files: readonly LoadedFile[]

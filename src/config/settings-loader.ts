@@ -22,11 +22,16 @@ import {
 import type { PreviousSettings } from './fallback/previous-settings.js'
 import { fallBack, type VersionChoice } from './fallback/choose-versions.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
+import { untilRestart } from './until-restart.js'
 
 export interface RunningSettings {
   readonly settings: Settings
+  /** See `ConfigLoad.liveSettings`. */
+  readonly liveSettings: Settings
   readonly access: Declared['access']
   readonly merged: Merged
+  /** The written settings that the agent started with. */
+  readonly atStart: Merged['value']
 }
 
 export interface LoadedSettings {
@@ -58,6 +63,8 @@ interface SettingsLoaderDeps {
 interface Attempt {
   readonly contents: readonly ConfigContent[]
   readonly resolved: ResolvedSettings
+  /** Resolved without the changes that need a restart. */
+  readonly live: ResolvedSettings
   readonly merged: Merged
 }
 
@@ -92,8 +99,8 @@ export class SettingsLoader {
     holder: string | undefined,
   ): LoadedSettings {
     const { flagSettings, fragments } = this.#deps
-    const { resolved, merged } = this.#resolve(choices.map(({ file, content }) => content ?? file.candidate))
-    const { settings, access, diagnostics } = resolved
+    const { resolved, live, merged } = this.#resolve(chosenContents(choices), before)
+    const { settings, diagnostics } = resolved
     const scriptsEnabled =
       merged.value.enable_script_checks === true || merged.value.enable_local_script_checks === true
     const hasBadFlags =
@@ -104,8 +111,13 @@ export class SettingsLoader {
     const unknown = choices.find(mayHideSettings)?.file.path ?? heldBy
     // An invalid file prevents a first start anyway, and the other files' settings help to report all errors.
     if (isValid && (unknown === undefined || (before === undefined && !this.#deps.isRestart))) {
-      const same = before !== undefined && isDeepStrictEqual(before.settings, settings)
-      const running = { settings: same ? before.settings : settings, merged, access }
+      const running = {
+        settings: reuse(before?.settings, settings),
+        liveSettings: reuse(before?.liveSettings, live.unvalidated),
+        access: live.access,
+        merged,
+        atStart: before?.atStart ?? merged.value,
+      }
       const record = before?.merged === merged ? undefined : this.#record(choices, merged)
       return { running, isRejected: false, scriptsEnabled, diagnostics, record }
     }
@@ -115,7 +127,7 @@ export class SettingsLoader {
     const blockedKeys = isValid && running !== undefined ? changedKeys(running.merged.value, merged.value) : []
     const notice = unknown !== undefined && blockedKeys.length > 0 ? [settingsBlockedBy(unknown, blockedKeys)] : []
     return {
-      running: before === undefined ? running : withRevocations(before, resolved),
+      running: before === undefined ? running : withRevocations(before, live),
       heldBy,
       isRejected: !isValid || blockedKeys.length > 0,
       scriptsEnabled,
@@ -125,8 +137,8 @@ export class SettingsLoader {
 
   /** Returns the running settings while deleted files with settings have not taken effect, since all apply together. */
   postpone(choices: readonly VersionChoice[], deleted: readonly ConfigContent[], last: LoadedSettings): LoadedSettings {
-    const { resolved } = this.#resolve([...choices.map(({ file, content }) => content ?? file.candidate), ...deleted])
-    return { ...last, running: last.running && withRevocations(last.running, resolved), record: undefined }
+    const { live } = this.#resolve([...chosenContents(choices), ...deleted], last.running)
+    return { ...last, running: last.running && withRevocations(last.running, live), record: undefined }
   }
 
   #dropsSettings({ value }: Merged, before: RunningSettings | undefined): boolean {
@@ -164,7 +176,9 @@ export class SettingsLoader {
     ]
     if (changed.length > 0) return { errors: [unsafeToStart(changed)] }
     const { settings, access } = resolve(merged, environment)
-    return { running: settings && { settings, merged, access } }
+    // The cached attempt assumes that the agent starts with the newest files.
+    this.#attempt = undefined
+    return { running: settings && { settings, liveSettings: settings, merged, access, atStart: merged.value } }
   }
 
   #record(choices: readonly VersionChoice[], merged: Merged): PreviousSettings {
@@ -178,7 +192,7 @@ export class SettingsLoader {
   }
 
   /** Merges and resolves the settings in the given contents. Reuses the previous result if they are unchanged. */
-  #resolve(contents: readonly ConfigContent[]): Attempt {
+  #resolve(contents: readonly ConfigContent[], before: RunningSettings | undefined): Attempt {
     const relevant = contents.filter(content => content.settings !== undefined)
     const last = this.#attempt
     const isSame = last?.contents.length === relevant.length && relevant.every((one, i) => one === last.contents[i])
@@ -186,7 +200,12 @@ export class SettingsLoader {
     const written = Object.values(last?.resolved.settings?.writtenAddresses ?? {})
     if (isSame && !written.some(({ isPending }) => isPending)) return last
     const merged = this.#merge(relevant)
-    this.#attempt = { contents: relevant, merged, resolved: resolve(merged, this.#deps.environment) }
+    const resolved = resolve(merged, this.#deps.environment)
+    const value = untilRestart(merged.value, before?.atStart ?? merged.value)
+    const live = isDeepStrictEqual(value, merged.value)
+      ? resolved
+      : resolve({ ...merged, value }, this.#deps.environment)
+    this.#attempt = { contents: relevant, merged, resolved, live }
     return this.#attempt
   }
 
@@ -206,6 +225,12 @@ export class SettingsLoader {
     ])
   }
 }
+
+const chosenContents = (choices: readonly VersionChoice[]): readonly ConfigContent[] =>
+  choices.map(({ file, content }) => content ?? file.candidate)
+
+const reuse = (before: Settings | undefined, next: Settings): Settings =>
+  before !== undefined && isDeepStrictEqual(before, next) ? before : next
 
 /** Applies a valid `acl.declared` by itself if it drops or changes an object, since a revocation must not wait. */
 function withRevocations(running: RunningSettings, { access, diagnostics }: ResolvedSettings): RunningSettings {

@@ -163,7 +163,7 @@ export class ConfigSource {
     const choices = initialChoices(files, limits, this.#choices)
     const stored = this.#state === undefined ? textsOf(this.#input.lastGood) : new Map<string, string>()
     const loadedSettings = (this.#loadedSettings = this.#loadSettings(limits, stored))
-    const { settings, merged, access = new Map<string, never>() } = loadedSettings.running ?? {}
+    const { settings, liveSettings, merged, access = new Map<string, never>() } = loadedSettings.running ?? {}
     const { state, conflicts, waiting, undeclaredServices } = this.#loadEntries(files, limits, loadedSettings, stored)
     if (skipped !== undefined) {
       this.#skipped = withoutNamedFiles(skipped, () => allContents(this.#flags, choices))
@@ -180,6 +180,7 @@ export class ConfigSource {
     this.#persist(state, loadedSettings, unsettled)
     return {
       settings,
+      liveSettings,
       declared: { ...state.declared, access, configFiles: configFilesOf(this.#input, choices) },
       files: reports,
       revisionFiles,
@@ -268,7 +269,7 @@ export class ConfigSource {
       return ids[kind].has(id)
     }
     return {
-      settings: running?.settings,
+      settings: running?.liveSettings,
       scriptsAllowed: running?.settings.enableLocalScriptChecks ?? scriptsEnabled,
       partial: this.#input.partial === true,
       owner: (kind, id, candidates) => {

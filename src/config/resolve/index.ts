@@ -44,6 +44,8 @@ const unknownHistory: AgentHistory = { etcd: false, role: undefined }
 /** `settings` is undefined if there is any error. */
 export interface ResolvedSettings {
   readonly settings: Settings | undefined
+  /** The settings even if there are errors. */
+  readonly unvalidated: Settings
   readonly access: Declared['access']
   readonly diagnostics: readonly Diagnostic[]
 }
@@ -113,7 +115,8 @@ export function resolve(merged: Merged, environment: Environment): ResolvedSetti
   const diagnostics = [...written.diagnostics, ...reader.diagnostics].map(diagnostic => tolerated(diagnostic, settings))
   const hasErrors = diagnostics.some(diagnostic => diagnostic.severity === 'error')
   return {
-    settings: hasErrors ? undefined : deepFreeze(settings),
+    settings: hasErrors ? undefined : settings,
+    unvalidated: deepFreeze(settings),
     access,
     diagnostics: [...merged.conflicts, ...diagnostics],
   }

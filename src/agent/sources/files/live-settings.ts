@@ -11,15 +11,21 @@ export interface SettingsUpdate {
   readonly needsRestart: readonly NeedsRestart[]
 }
 
-/** Applies the reloadable settings and leaves the rest unchanged until a restart. */
+/**
+ * Applies the reloadable settings and leaves the rest unchanged until a restart.
+ * @param written what a restart would apply
+ * @param reloaded the same without the effects of the keys that need a restart
+ */
 export function applyLiveSettings(
   running: Settings,
-  reloaded: Settings,
+  written: Settings,
   origin: (key: string) => Origin | undefined,
+  reloaded = written,
 ): SettingsUpdate {
-  const { live, needsRestart } = settingsDifference(running, reloaded, origin)
+  const { needsRestart } = settingsDifference(running, written, origin)
+  const { live, needsRestart: others } = settingsDifference(running, reloaded, origin)
   if (live.length === 0) return { settings: running, live, needsRestart }
-  if (needsRestart.length === 0) return { settings: reloaded, live, needsRestart }
+  if (others.length === 0) return { settings: reloaded, live, needsRestart }
   let settings = running
   for (const path of differingPaths(running, reloaded, [])) {
     const trial = withValue(settings, path, valueAt(reloaded, path)) as Settings

@@ -287,7 +287,7 @@ export class Reloader {
 
   #settingsUpdate(load: ConfigLoad): SettingsUpdate {
     if (load.settings === undefined || load.settings === this.#initialSettings) return unchanged(this.#settings)
-    const update = applyLiveSettings(this.#settings, load.settings, key => load.settingOrigin(key))
+    const update = applyLiveSettings(this.#settings, load.settings, load.settingOrigin, load.liveSettings)
     return { ...update, needsRestart: maskedRestarts(update.needsRestart, load.secrets) }
   }
 
