@@ -94,6 +94,7 @@ export class ConfigSource {
       return file
     })
     this.#settings = new SettingsLoader({
+      paths: input.paths,
       flags: input.flags,
       flagSettings: this.#flags,
       fragments: this.#fragments,

@@ -60,6 +60,7 @@ const otherTexts: Readonly<Record<Exclude<ProblemCode, keyof typeof fileTexts>, 
   'declared-unusable': 'a query in % has an invalid token',
   'declared-failover': 'a query in % cannot fail over',
   'declared-host-name': 'a host name in % is not resolved',
+  'acl-not-enforced': '% enforces no ACLs, although other servers do',
   'acl-previous-token': 'a previous management token is still valid',
   'acl-unbound-tokens': 'some agent tokens are not bound to their node',
   'acl-binding-ignored': 'an old agent ignores the binding of tokens',
@@ -84,6 +85,7 @@ const texts: ReadonlyMap<string, string> = new Map(Object.entries({ ...fileTexts
 /** For the problems that concern a whole file or directory, by their `kind`. */
 const wholeFileTexts: ReadonlyMap<string, string> = new Map([
   ['emptied-file', 'is empty, so its previous content runs'],
+  ['settings-retained', 'is missing, so its previous settings run'],
   ['removal-held', 'delays the removal of definitions'],
   ['empty-file', 'is empty'],
   ['empty-directory', 'has no config files'],
@@ -93,7 +95,7 @@ const wholeFileTexts: ReadonlyMap<string, string> = new Map([
 ])
 
 export const affectsFiles = (code: string, kind: string | undefined): boolean =>
-  Object.hasOwn(fileTexts, code) || kind === 'emptied-file' || kind === 'removal-held'
+  Object.hasOwn(fileTexts, code) || kind === 'emptied-file' || kind === 'removal-held' || kind === 'settings-retained'
 
 export function problemText(code: string, subject: string, kind = ''): string {
   const ofFile = wholeFileTexts.get(kind)

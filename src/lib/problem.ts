@@ -54,6 +54,7 @@ export const problemSeverities = {
   'declared-failover': 'warning',
   'declared-host-name': 'warning',
   'acl-unapplied': 'warning',
+  'acl-not-enforced': 'error',
   'acl-previous-token': 'warning',
   'acl-unbound-tokens': 'warning',
   'acl-binding-ignored': 'warning',

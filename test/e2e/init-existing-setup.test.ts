@@ -215,3 +215,18 @@ t.test('it warns when it writes its secrets into a git work tree', t =>
     script('[ "$(grep -c "to .gitignore" err)" = 2 ]'),
   ),
 )
+
+t.test('the server stays secured without its file, and the printed command restores the file', t =>
+  onMachine(
+    t,
+    script('start && init && mv conf/10-init.json5 first && stop && start && muster ready -wait=60s'),
+    isSecured,
+    script('init'),
+    isRejected('conf/10-init.json5 is missing, so the agent retains its settings for ...'),
+    script(`eval "$(grep -o 'cp -p [^"]*' err)" && cmp first conf/10-init.json5 && muster reload`),
+    session(`$ stat -c %a conf/10-init.json5 data/config/setup/*; muster reload 2>&1 | grep -c missing
+600
+600
+0`),
+  ),
+)

@@ -18,7 +18,7 @@ import {
   cannotInit,
   validSettings,
 } from './checks.js'
-import { initFileIn } from './init-file.js'
+import { initFileIn, missingInitFile } from './init-file.js'
 import { addressWarnings, etcdWarnings, gitWarnings, tokenWarnings } from './warnings.js'
 
 interface ClusterInitDeps
@@ -56,6 +56,8 @@ export class ClusterInit {
     const { settings } = config
     const activeFile = settings.acl.enabled ? initFileIn(config.initial.load) : undefined
     if (activeFile !== undefined) {
+      const missing = fs.existsSync(activeFile) ? undefined : missingInitFile(config.preview())
+      if (missing !== undefined) throw cannotInit(missing.message, missing.hint ?? '')
       assertStillDenies(settings)
       assertHasBind(settings, bind)
       return {

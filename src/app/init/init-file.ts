@@ -1,7 +1,11 @@
 import path from 'node:path'
-import type { ConfigLoad } from '../../config/index.js'
+import type { ConfigLoad, Diagnostic } from '../../config/index.js'
 import { initFileName } from '../../model/cluster-init.js'
 
-/** The path of the file that `muster init` has written, if it is among the loaded files. */
-export const initFileIn = ({ files }: Pick<ConfigLoad, 'files'>): string | undefined =>
-  files.find(file => path.basename(file.path) === initFileName)?.path
+/** The warning that the file of `muster init` is missing, and that its settings are retained. */
+export const missingInitFile = ({ diagnostics }: Pick<ConfigLoad, 'diagnostics'>): Diagnostic | undefined =>
+  diagnostics.find(({ code, at }) => code === 'settings-retained' && path.basename(at?.file ?? '') === initFileName)
+
+/** The path of the file that `muster init` has written, if it is loaded or retained. */
+export const initFileIn = (load: Pick<ConfigLoad, 'files' | 'diagnostics'>): string | undefined =>
+  load.files.find(file => path.basename(file.path) === initFileName)?.path ?? missingInitFile(load)?.at?.file

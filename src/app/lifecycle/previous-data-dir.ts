@@ -23,10 +23,26 @@ export function previousDataDirs(
   if (flag !== undefined) return [settings?.dataDir ?? flag]
   const dataDirIn = (file: LoadedFile): string | undefined =>
     /\bdata_dir["']?\s*[:=]?\s*["']([^"'\n]+)/i.exec(file.hash === '' ? '' : (tryReadFile(file.path) ?? ''))?.[1]
-  const all = [readPointer(paths), ...files.map(dataDirIn).reverse(), settings?.dataDir, 'muster-data']
+  const all = [...rememberedDataDirs(paths), ...files.map(dataDirIn).reverse(), settings?.dataDir, 'muster-data']
   const existing = all.flatMap(dir => (dir !== undefined && fs.existsSync(path.join(dir, 'config')) ? dir : []))
   return [...new Set(existing)]
 }
+
+/** Like {@link previousDataDirs}, for valid files. If none of them sets `data_dir`, the one that did may be missing. */
+export function usedDataDirs(
+  paths: readonly string[],
+  { settings, settingOrigin }: ConfigLoad,
+  flag: string | undefined,
+): readonly string[] {
+  const isStated = (flag ?? settingOrigin('data_dir')) !== undefined
+  return [...(isStated ? [] : rememberedDataDirs(paths)), settings?.dataDir ?? ''].filter(hasLastGood)
+}
+
+const hasLastGood = (dataDir: string): boolean => fs.existsSync(path.join(dataDir, 'config', 'last-good'))
+
+/** New config paths have no record yet, but the packaged service runs in its data directory. */
+const rememberedDataDirs = (paths: readonly string[]): readonly string[] =>
+  [readPointer(paths) ?? '.'].filter(hasLastGood)
 
 /**
  * Records the data directory of these config paths in the user's state directory, for a start at which the file that

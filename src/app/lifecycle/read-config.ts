@@ -18,8 +18,9 @@ import {
 import type { Logger } from '../../lib/telemetry/index.js'
 import { platform } from '../../lib/platform/index.js'
 import { openDataDir } from './data-dir.js'
-import { previousDataDirs, recordDataDir } from './previous-data-dir.js'
+import { previousDataDirs, recordDataDir, usedDataDirs } from './previous-data-dir.js'
 import { readHistory } from './role-file.js'
+import { lacksSetup, withSetupCopies } from './setup-copies.js'
 
 /** The agent's startup configuration and persisted state. */
 export interface StartConfig {
@@ -42,7 +43,7 @@ export interface StartConfig {
 
 /**
  * Reads the configuration at startup. The last good contents are in the data directory, whose path may itself be set in
- * the files, so files with errors are read again.
+ * the files, so the files are read again if any has errors or is missing.
  * @throws MusterError CONFIG_REFUSED, carrying the load, if the agent cannot start with it; DATA_DIR
  */
 export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): StartConfig {
@@ -73,8 +74,8 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
   const first = attempt()
   const isDev = flagIsSet(flags, 'dev')
   const dataDirFlag = flagValue(flags, 'data-dir')
-  const dataDirs = isDev || isClean(first.load) ? [] : previousDataDirs(paths, first.load, dataDirFlag)
-  const restored = restore(dataDirs, dataDir => attempt(openDataDir(dataDir, clock, log)))
+  const dataDirs = isDev ? [] : (isClean(first.load) ? usedDataDirs : previousDataDirs)(paths, first.load, dataDirFlag)
+  const restored = restore(dataDirs, dataDir => completeAttempt(first, openDataDir(dataDir, clock, log), attempt))
   const { source, bufferedLastGood, load } = restored ?? first
   if (!load.mayStart || load.settings === undefined) throw new ConfigRejectedError(load)
   assertRoleSupported(load.settings)
@@ -99,7 +100,7 @@ export function readStartConfig(flags: ParsedFlags, clock: Clock, log: Logger): 
         withDefaults(flags, defaultFlags),
       ).load(),
     persistLastGood: () => {
-      bufferedLastGood.flushTo(persistence.lastGood)
+      bufferedLastGood.flushTo(isDev ? persistence.lastGood : withSetupCopies(persistence.lastGood, dataDir, log))
       if (!isDev && dataDirFlag === undefined) recordDataDir(paths, load, log)
     },
   }
@@ -116,6 +117,16 @@ interface LoadAttempt {
   readonly load: ConfigLoad
   readonly persistence: Persistence | undefined
 }
+
+/** Loads the files a second time only if they need the persisted contents. */
+const completeAttempt = (
+  first: LoadAttempt,
+  persistence: Persistence,
+  attempt: (persistence: Persistence) => LoadAttempt,
+): LoadAttempt =>
+  isClean(first.load) && !lacksSetup(first.bufferedLastGood, persistence.lastGood)
+    ? { ...first, persistence }
+    : attempt(persistence)
 
 /**
  * Loads the files with the last good contents of each directory in turn, and skips those whose settings name

@@ -52,7 +52,7 @@ export interface RoleDeps {
   readonly proxies: WebProxies | undefined
   readonly views: RateLimitedViews
   /** The config files at the start. */
-  readonly load: Pick<ConfigLoad, 'declared' | 'files'>
+  readonly load: Pick<ConfigLoad, 'declared' | 'files' | 'diagnostics' | 'settingOrigin'>
   /** ACL denials from all interfaces. */
   readonly denials: DenialTracker
   readonly log: Logger

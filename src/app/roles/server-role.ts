@@ -39,6 +39,7 @@ import { ServerPermissions } from '../acl/server-permissions.js'
 import { overloadProblems, rejectionProblems, replicationProblems } from '../problems/server-problems.js'
 import { isSecondary } from '../../config/index.js'
 import { bindingProblems } from '../problems/binding-problems.js'
+import { enforcementProblems } from '../problems/enforcement-problems.js'
 import { initialTokenProblems } from '../problems/token-problems.js'
 import { openSnapshots } from '../snapshots/server-snapshots.js'
 import { unlessRejected } from './rejected-server.js'
@@ -120,7 +121,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
     log: log.child('cluster'),
     ...(backend.formation !== undefined && { formation: backend.formation }),
     leaderTasks: [
-      () => startAclLeaderTask({ settings, catalog, clock, log: log.child('acl') }, declarations),
+      () => startAclLeaderTask({ settings, load: deps.load, catalog, clock, log: log.child('acl') }, declarations),
       () => startAclReplication({ settings, catalog, wan, tokens, clock, log: log.child('acl') }),
       mirror.start,
       () => externalChecks.start(),
@@ -236,7 +237,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
  * cluster the ACLs are initialized first, so that the configured token is valid as soon as the server is ready.
  */
 function syncTargetOf(
-  { settings, clock, log, denials }: RoleDeps,
+  { settings, load, clock, log, denials }: RoleDeps,
   { catalog, store }: ServerBackend,
   permissions: ServerPermissions | undefined,
 ): SyncTarget {
@@ -253,7 +254,7 @@ function syncTargetOf(
     read: async (node, token) => {
       await catalog.barrier()
       if (catalog.policies.get(managementPolicyId) === undefined)
-        await initializeServerAcls({ settings, catalog, clock, log })
+        await initializeServerAcls({ settings, load, catalog, clock, log })
       return target.read(node, token)
     },
   }
@@ -304,6 +305,9 @@ function monitorAcls(
   { catalog, store }: ServerBackend,
   membership: AgentRole['membership'],
 ): void {
+  problems.add(
+    enforcementProblems(() => membership.members(), { name: settings.nodeName, hasAcls: settings.acl.enabled }),
+  )
   if (!settings.acl.enabled) return
   const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
   problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))

@@ -22,7 +22,7 @@ export async function singleServerBackend(deps: RoleDeps, store: Store): Promise
     catalog,
     changeLog: openChangeLog(deps, catalog),
     readiness: singleServerReadiness(store),
-    start: () => initializeServerAcls({ settings, catalog, clock, log }),
+    start: () => initializeServerAcls({ settings, load: deps.load, catalog, clock, log }),
   }
 }
 

@@ -7,11 +7,20 @@ import { removalRecordKey } from './removal-record.js'
 /** The record's key among the last good contents. Earlier releases treat it as a deleted file and remove it. */
 export const previousSettingsKey = '-settings'
 
+const setups = ['none', 'join', 'init'] as const
+
+/** The command that set up a machine. */
+export type Setup = (typeof setups)[number]
+
 /** The files with agent settings, in merge order, from the last load in which all settings were valid. */
 export interface PreviousSettings {
   readonly files: readonly { readonly path: string; readonly format: ConfigFormat; readonly text: string }[]
   /** The settings that decided who could reach the agent, flags included. Earlier releases did not record them. */
   readonly exposure?: unknown
+  /** Earlier releases did not record it. */
+  readonly setup?: Setup | undefined
+  /** The setup files that were missing. */
+  readonly missing?: PreviousSettings['files']
 }
 
 /**
@@ -27,8 +36,14 @@ export function readPreviousSettings(
   if (stored.size === 0) return undefined
   const record = stored.get(previousSettingsKey)
   if (record !== undefined) {
-    const { files, exposure } = fieldsOf(tryParseJson(record))
-    return Array.isArray(files) && files.every(isFile) ? { files, exposure } : undefined
+    const { files, exposure, setup, missing } = fieldsOf(tryParseJson(record))
+    if (!Array.isArray(files) || !files.every(isFile)) return undefined
+    return {
+      files,
+      exposure,
+      setup: setups.find(one => one === setup),
+      missing: Array.isArray(missing) ? missing.filter(isFile) : [],
+    }
   }
   const rank = (file: string): number =>
     roots.findIndex(root => [path.resolve(file), path.resolve(file, '..')].includes(path.resolve(root)))

@@ -57,6 +57,11 @@ export function applyEnrollment(
   return { merged: layered({}, { default_policy: 'deny', down_policy: 'deny' }), state: 'pending' }
 }
 
+/** Whether the agent has enrolled, or is a client agent only because of `muster join ADDRESS`. */
+export const hasJoined = (history: AgentHistory | undefined, { server, retry_join, start_join }: Written): boolean =>
+  history?.enrollment !== undefined
+  || (history?.role === 'client' && (server ?? retry_join ?? start_join) === undefined)
+
 /**
  * Tokens are bound to a node name, which an agent retains when the host name changes. A client agent that can enroll
  * again tries that first, since it may be a clone.

@@ -68,6 +68,7 @@ export const posixLocations = {
 } as const
 
 export const posixAdvice = {
+  restorePrivateFile: 'cp -p',
   changeOwner: 'chown -R',
   queryDns: (host: string, port: number, name: string, type = ''): string =>
     `dig @${host} -p ${port} ${name} ${type}`.trimEnd(),

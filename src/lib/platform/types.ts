@@ -108,6 +108,8 @@ export interface Advice {
   readonly startAgent: string
   readonly restartAgent: string
   readonly listAddresses: string
+  /** Puts a file at another path with its owner and permissions. */
+  readonly restorePrivateFile: string
   readonly changeOwner: string
   deniedPort(portKey: string): string
   queryDns(host: string, port: number, name: string, type?: string): string

@@ -47,6 +47,7 @@ export const windows: Platform = {
     startAgent: '"Start-Service muster" starts an installed agent; docs/windows-and-macos.md says where it logs',
     restartAgent: 'muster stop -restart',
     listAddresses: 'ipconfig',
+    restorePrivateFile: 'move',
     changeOwner: 'icacls',
     deniedPort: key =>
       `Windows or another program has reserved the port ("netsh interface ipv4 show excludedportrange tcp" lists ranges): set ${key} to another one`,

@@ -11,7 +11,8 @@ void t.test('only the primary datacenter turns initial_management into a token',
   for (const primaryDatacenter of ['dc1', 'dc0']) {
     const { catalog } = await openCatalog(t)
     const settings = settingsWith({ acl: enabled, primaryDatacenter })
-    await initializeServerAcls({ settings, catalog, clock: new FakeClock(), log: new RecordingLog() })
+    const load = { settingOrigin: () => undefined, diagnostics: [] }
+    await initializeServerAcls({ settings, load, catalog, clock: new FakeClock(), log: new RecordingLog() })
     t.equal(catalog.tokens.withSecret(uuid('a')) !== undefined, primaryDatacenter === 'dc1')
   }
 })

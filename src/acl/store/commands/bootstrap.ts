@@ -41,6 +41,8 @@ export interface AclInitOptions {
   readonly now: number
   /** The initial management token from the configuration, with an accessor ID to use if it is new. */
   readonly initial?: TokenIds
+  /** Creates that token only in a store that was never bootstrapped, where nobody can have deleted it. */
+  readonly onlyToBootstrap?: boolean
   /** Decides the description of a new initial management token. */
   readonly consul?: ConsulVersion
 }
@@ -51,12 +53,18 @@ export interface AclInitOptions {
  * written.
  */
 export const initializeAcls =
-  ({ now, initial, consul = consulVersions['1.10'] }: AclInitOptions): CatalogCommand<boolean> =>
+  ({
+    now,
+    initial,
+    onlyToBootstrap = false,
+    consul = consulVersions['1.10'],
+  }: AclInitOptions): CatalogCommand<boolean> =>
   state =>
     drafted(draft => {
       putBuiltinPolicies(draft, state)
       if (state.tokens.get(anonymousAccessor) === undefined) putToken(draft, anonymousToken(now))
-      if (initial !== undefined && state.tokens.withSecret(initial.secret) === undefined) {
+      const mayCreate = !onlyToBootstrap || !state.aclBootstrap.has('done')
+      if (initial !== undefined && mayCreate && state.tokens.withSecret(initial.secret) === undefined) {
         putToken(draft, { ...managementToken(initial, consul.initialTokenDescription, now), type: 'management' })
         if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
       }
