@@ -1,6 +1,5 @@
 // The sentences that the command and the web UI both show.
 import { isBefore05 } from '../compat/before-0-5.js'
-import { count } from '../lib/text/count.js'
 import { shortAge } from '../lib/time/short-age.js'
 import type { FleetStatus, UnhealthyServer } from '../model/fleet-status.js'
 
@@ -24,7 +23,8 @@ function revisionText({ Revisions, Agents: { Alive, Failed } }: StatusParts, wan
   const revisions = wanted === undefined ? [...new Set(Revisions.map(({ Revision }) => Revision))] : [wanted]
   const parts = revisions.slice(0, maxVersions).map((revision, index) => {
     const { size } = new Set(Revisions.flatMap(({ Revision, Nodes }) => (Revision === revision ? Nodes : [])))
-    return `${size}${index === 0 ? ` of ${count(Alive + Failed, 'agent')}` : ''} ${size === 1 ? 'runs' : 'run'} ${revision}`
+    if (index === 0) return `${size} of ${Alive + Failed} agents run ${revision}`
+    return `${size} ${size === 1 ? 'runs' : 'run'} ${revision}`
   })
   return parts.join(', ') + (revisions.length > maxVersions ? ', ...' : '')
 }

@@ -30,7 +30,7 @@ t.test('a broken file, a frozen agent and a dead server each appear on every age
   await untilFine()
 
   c1.write('REVISION', 'aaa')
-  t.match(await c2.cli('status', '-node=c1', '-revision=aaa', '-wait=2m'), { code: 0, out: /1 of 1 agent runs aaa/ })
+  t.match(await c2.cli('status', '-node=c1', '-revision=aaa', '-wait=2m'), { code: 0, out: /1 of 1 agents run aaa/ })
   await until('the change log has the revision', async () =>
     /c1 +deployed +revision aaa/.test((await c2.cli('changes')).out),
   )

@@ -88,7 +88,7 @@ t.test('an edited check must succeed, and without automatic reloads the revision
   deploy(agent, 'bbb', web('/b'))
   await untilFailing(agent, 'aaa', /runs aaa, but has bbb on disk; the files wait for a reload/)
   await agent.api('/v1/agent/reload', { method: 'PUT' })
-  await untilFailing(agent, 'bbb', /1 of 1 agent runs bbb.*has not run yet.*all are healthy/s)
+  await untilFailing(agent, 'bbb', /1 of 1 agents run bbb.*has not run yet.*all are healthy/s)
   code = 200
   for (const response of held) response.end()
   t.match(await status(agent, 'bbb'), { code: 0 })
