@@ -17,7 +17,7 @@ export interface DirectoryRevision {
 /** A check that has not run yet, or that is new or edited and has failed in its latest run. */
 export interface UnprovenCheck {
   readonly id: string
-  /** The name of its service. '' for a check of the node, or for an entry that stands for the checks that do not fit. */
+  /** The name of its service. '' for a check of the node, or for the entry of all checks that do not fit. */
   readonly service: string
   readonly hasRun: boolean
 }

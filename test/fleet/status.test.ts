@@ -168,7 +168,7 @@ t.test('a failed server that still responds has its problems listed', async t =>
   t.strictSame((await status(callerAllowed('node:read:*'))).Problems, [])
 })
 
-t.test('an age that stands for "never" is not printed', async t => {
+t.test('an age that means "never" is not printed', async t => {
   const { clock, report, status } = await newFleet(t)
   report('s1', [{ code: 'views-stale', subject: 'dc2', since: clock.now() - 2 ** 42 }])
   t.match(statusLines(await status()), /the cached data of dc2 is old\n/)
