@@ -22,11 +22,14 @@ ip link set lo up
 ip link set eth0 up
 ip address add 10.0.2.15/24 dev eth0
 ip route add default via 10.0.2.2
+# dockerd gives its own containerd 15 seconds to start, which is too short on a busy emulator.
+containerd &
+until ctr version > /dev/null; do sleep 1; done
 while :; do
-  dockerd --host tcp://0.0.0.0:2375 --tls=false &
+  dockerd --containerd /run/containerd/containerd.sock --host tcp://0.0.0.0:2375 --tls=false &
   read line
   kill $!
-  wait
+  wait $!
 done
 `
 
