@@ -12,7 +12,7 @@ import { noSecrets, SecretValues } from '../../src/lib/text/secret-values.js'
 
 const value = 'Zq8vXw3kLm9pRt2y'
 const limits = { checkOutputMaxSize: 4096 }
-const secretNames = 'token key KEY access_key sig Amz-Signature auth pass pwd jwt sub-key token_v2'.split(' ')
+const secretNames = 'authKey token key KEY access_key sig Amz-Signature auth pass pwd jwt sub-key token_v2'.split(' ')
 const ordinaryNames = 'monkey design author keys key_file passing authmethod'.split(' ')
 
 /** The text of each output, by its name. */

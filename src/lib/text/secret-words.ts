@@ -10,7 +10,7 @@ export const lookupSecretWords = `${secretWords}|access.?key`
  * The same for the end of a name that another program defines, such as a URL parameter or a header. It does not apply
  * to muster's config keys and log fields, where `key` names a KV key.
  */
-export const secretName = String.raw`(?:(?:${lookupSecretWords})[\w-]{0,32}(?<!file|path|ttl)|(?<![a-z])(?:key|pass|pwd|auth|sig|signature|jwt))`
+export const secretName = String.raw`(?:(?:${lookupSecretWords})[\w-]{0,32}(?<!file|path|ttl)|(?<![a-z])(?:(?:auth|app|client|licen[cs]e|subscription)?key|pass|pwd|auth|sig|signature|jwt))`
 
 /** Regular expression source for the value of a URL parameter, also if it was pasted after a space or in quotes. */
 export const parameterValue = String.raw`(?:(?:[ \u00a0]|\\?["'])(?=[\w$]))?([^&\s"']+)`
