@@ -29,6 +29,9 @@ export interface Selection {
 
 const lower = (name: string): string => name.toLowerCase()
 
+const aclNote = (authorizer: AclAuthorizer, ...resources: readonly ('node' | 'service')[]): string =>
+  resources.every(resource => authorizer.allowsAll(resource, 'read')) ? '' : ', as far as the token may read'
+
 /** Without `nodes`, the nodes that have an instance of the services are selected. */
 export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query: StatusQuery): Promise<Selection> {
   const { nodes, unmatched } = await selectNodes(facts, authorizer, query.nodes)
@@ -41,8 +44,8 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
   for (const name of services) {
     const instances = facts.catalog.health.instances(name).filter(isSelected)
     for (const { node } of instances) nodes.add(lower(node.node))
-    if (instances.length === 0)
-      unmatched.push(noMatch(`the service ${JSON.stringify(name)} has no instance${hasNodes ? ' on these nodes' : ''}`))
+    const where = (hasNodes ? ' on these nodes' : '') + aclNote(authorizer, 'node', 'service')
+    if (instances.length === 0) unmatched.push(noMatch(`the service ${JSON.stringify(name)} has no instance${where}`))
     await nextTurn()
   }
   const isNarrowed = hasNodes || services.size > 0
@@ -65,7 +68,8 @@ async function selectNodes({ catalog }: FleetFacts, authorizer: AclAuthorizer, s
     ).filter(({ info }) => canSeeAgent(authorizer, info.name))
     const Nodes = [...new Set(members.map(({ info }) => info.name))]
     for (const name of Nodes) nodes.add(lower(name))
-    if (members.length === 0) unmatched.push(noMatch(`no agent matches ${JSON.stringify(selector)}`))
+    if (members.length === 0)
+      unmatched.push(noMatch(`no agent matches ${JSON.stringify(selector)}${aclNote(authorizer, 'node')}`))
     else if (members.every(({ state }) => state === 'left'))
       unmatched.push({ Code: 'stopped', Message: 'the agent has stopped', Nodes })
     if (isPattern) await nextTurn()

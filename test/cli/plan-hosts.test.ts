@@ -105,6 +105,8 @@ t.test('mistaken -hosts and -shared flags fail the plan', async t => {
 })
 
 t.test('a plan of directories without config files suggests -hosts', async t => {
+  const files = checkout({ a: {} })
+  t.match(await plan(t, files, files), { out: 'may not cover all files', err: 'pass -hosts' }, 'with a file at the top')
   t.match(await commandLine(['plan', temporaryDirectory(t), temporaryDirectory(t)]), {
     code: 0,
     out: 'may not cover all files',

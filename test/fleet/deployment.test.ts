@@ -95,7 +95,9 @@ t.test('what a token may not read is not named, and does not pass', async t => {
   const { deploy, status } = await deployedFleet(t)
   t.equal((await status(callerAllowed('agent:read:*', 'node:read:web-1', 'service:read:*'), gate)).State, 'unknown')
   t.strictSame((await status(callerAllowed('node:read:*', 'service:read:*'), gate)).Revisions, [])
-  t.match((await status(callerAllowed(), { nodes: ['db'] })).Unmet, [{ Message: 'no agent matches "db"' }])
+  t.match((await status(callerAllowed(), { nodes: ['db'] })).Unmet, [
+    { Message: 'no agent matches "db", as far as the token may read' },
+  ])
   deploy('web-1', { revisions: [runs('new')], checks: [{ id: 'service:pay', service: 'pay', hasRun: false }] })
   const { Unmet } = await status(callerAllowed('agent:read:*', 'node:read:*', 'service:read:web'), gate)
   t.match(Unmet, [{ Message: 'a check has not run yet' }])
@@ -110,7 +112,7 @@ t.test('the output names the agents that are behind, and why', async t => {
     statusLines(result, Infinity, true),
     'Revision  0 of 2 agents run new\n            web-1  runs old; a.json:4 is invalid\n            web-2  runs old\nAgents',
   )
-  t.equal(firstObstacle(result), '0 of 2 agents run new; web-1: runs old; a.json:4 is invalid')
+  t.equal(firstObstacle(result), 'web-1: runs old; a.json:4 is invalid (0 of 2 agents run new)')
   t.match(
     statusLines(await status()),
     /^Revision {2}2 of 6 agents run old, 1 runs new\n.*old in conf\n +db +new in conf/,

@@ -27,7 +27,7 @@ t.test('the commands in docs/deploy-from-git.md deploy and roll back, and lose n
   const head = () => inClone('git rev-parse --short HEAD')
   const commit = (edit: string) => inClone(`${edit} && git add -A && git commit -m edit`).then(head)
   const deploy = () => inClone('./deploy.sh client1')
-  const onDisk = () => onAll('cat /etc/muster-deploy/common/REVISION')
+  const onDisk = () => onAll('cat /etc/muster-deploy/hosts/*/REVISION')
   const instances = async (name: string) =>
     JSON.parse(
       await server.get(

@@ -5,7 +5,7 @@ import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/ca
 
 /**
  * Returns the declared checks whose status does not show yet that a deployment works. An edited check retains its
- * status until it has run, and thresholds hide its first failures.
+ * status until it has run, and thresholds hide the failures that follow a success.
  * @param since when the previous deployment was complete, in monotonic ms
  */
 export function unprovenChecks(

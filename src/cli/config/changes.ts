@@ -27,7 +27,6 @@ export interface RestartRow extends OnHosts {
 }
 
 export interface DiagnosticRow {
-  readonly Code?: string
   readonly Severity: 'error' | 'warning'
   readonly Text: string
 }

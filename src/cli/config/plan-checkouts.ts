@@ -6,9 +6,11 @@ import {
   maskExpanded,
   restartJson,
   singleTarget,
+  type Diagnostic,
   type PlanTarget,
 } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
+import { tryStat } from '../../lib/fs/file-signature.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import type { Io } from '../output/io.js'
 import { allDiagnostics } from './all-diagnostics.js'
@@ -18,6 +20,9 @@ import { mergeDiagnostics } from './merge-diagnostics.js'
 import { withRootAdvice } from './permission.js'
 
 const layoutHint = 'subdirectories are not compared; if each machine has one, pass -hosts and -shared'
+
+const suggestsLayout = ({ code, at }: Diagnostic): boolean =>
+  code === 'empty-directory' || (code === 'skipped-file' && tryStat(at?.file ?? '')?.isDirectory() === true)
 
 /** The report of `plan OLD NEW`. */
 export async function planOfCheckouts(
@@ -58,7 +63,7 @@ async function planOf(target: PlanTarget, options: ReturnType<typeof expansionOf
   const { host, before, after } = target
   const { changes, settings, oldDiagnostics, validation, secrets } = compareTarget(target, options)
   const diagnostics = maskExpanded(await allDiagnostics(validation, after.paths), secrets).map(one =>
-    host === undefined && one.code === 'empty-directory' ? { ...one, hint: layoutHint } : one,
+    host === undefined && suggestsLayout(one) ? { ...one, hint: layoutHint } : one,
   )
   return {
     host,

@@ -119,8 +119,8 @@ async function planOfPaths(flags: ParsedFlags, io: Io): Promise<ReloadPlanRespon
 }
 
 /** Whether -hosts or -shared seems to be missing. A pull request shows only the output, and not the warnings. */
-const isPartial = ({ Diagnostics, Hosts }: ChangeReport): boolean =>
-  Diagnostics.some(({ Code }) => Code === (Hosts === undefined ? 'empty-directory' : 'not-compared'))
+const isPartial = ({ Diagnostics }: ChangeReport): boolean =>
+  Diagnostics.some(({ Text }) => Text.includes(' not compared'))
 
 /** One section for each set of hosts that share changes, the largest set first. */
 function linesByHosts(report: ChangeReport, color: boolean): string {

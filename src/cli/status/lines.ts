@@ -64,7 +64,9 @@ export function firstObstacle({ Summary, Agents, Unmet, Problems, Services, Serv
     ...Services.Affected.filter(({ State }) => State === 'down').map(serviceText),
     ...(Servers.Unhealthy.length > 0 ? [`of the servers, ${Summary.Servers}`] : []),
   ]
-  return printable(Summary.Revision === undefined ? first : `${Summary.Revision}; ${first}`)
+  return printable(
+    Unmet[0]?.Code === 'revision' && Summary.Revision !== undefined ? `${first} (${Summary.Revision})` : first,
+  )
 }
 
 const groupText = ({ Nodes, Message }: AgentGroup): string =>
