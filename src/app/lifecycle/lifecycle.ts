@@ -171,6 +171,24 @@ export class Lifecycle {
   }
 }
 
+/**
+ * Repeats `run` while it requests a restart within the process, and resolves with the exit code. It listens to signals
+ * throughout, because Node.js drops a signal that arrives just before its last listener is removed.
+ */
+export async function withRestarts(run: () => Promise<number | 'restart'>): Promise<number> {
+  const received = new Set<NodeJS.Signals>()
+  const signals = listenToSignals({ reload: () => undefined, stop: signal => received.add(signal) })
+  try {
+    for (;;) {
+      const outcome = await run()
+      if (outcome !== 'restart') return outcome
+      if (received.size > 0) return 1
+    }
+  } finally {
+    signals.close()
+  }
+}
+
 interface SignalActions {
   reload(): void
   stop(signal: NodeJS.Signals): void

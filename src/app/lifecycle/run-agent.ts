@@ -13,7 +13,7 @@ import { EarlyLog } from './early-log.js'
 import { BufferedOutput } from './buffered-output.js'
 import { writePidFile } from './pid-file.js'
 import { ConfigRejectedError, readStartConfig, type StartConfig } from './read-config.js'
-import { Lifecycle } from './lifecycle.js'
+import { Lifecycle, withRestarts } from './lifecycle.js'
 import { ServiceManager } from '../../lib/process/service-manager.js'
 import { sandboxHint } from '../../lib/process/systemd-sandbox.js'
 
@@ -34,10 +34,7 @@ export async function runAgent(flags: ParsedFlags, io: DaemonIo): Promise<number
   const moveFailures = new MoveFailures(systemClock)
   const history = { hasChangedAddress: false }
   try {
-    for (;;) {
-      const outcome = await runOnce(flags, io, { manager, moveFailures, history })
-      if (outcome !== 'restart') return outcome
-    }
+    return await withRestarts(() => runOnce(flags, io, { manager, moveFailures, history }))
   } finally {
     manager.close()
   }
