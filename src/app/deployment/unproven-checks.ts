@@ -1,7 +1,6 @@
-import type { LocalCheck } from '../../agent/index.js'
+import { maintenanceCheckId, type LocalCheck } from '../../agent/index.js'
 import type { UnsuccessfulCheck } from '../../checks/index.js'
 import { maxDeploymentEntries, type UnprovenCheck } from '../../fleet/index.js'
-import { nodeMaintenanceCheckId, serviceMaintenancePrefix } from '../../model/catalog/health.js'
 
 /**
  * Returns the declared checks whose status does not show yet that a deployment works. An edited check retains its
@@ -17,7 +16,7 @@ export function unprovenChecks(
   for (const { id, changedAt, hasRun, hasPassed } of unsuccessful) {
     const check = checks.get(id)
     if (check?.origin.source.isDeclarative !== true || byService.get(check.serviceName)?.hasRun === true) continue
-    const isDrained = checks.has(nodeMaintenanceCheckId) || checks.has(serviceMaintenancePrefix + check.serviceId)
+    const isDrained = [undefined, check.serviceId].some(serviceId => checks.has(maintenanceCheckId(serviceId)))
     if (!hasRun || (changedAt > since && !(hasPassed && isDrained)))
       byService.set(check.serviceName, { id, service: check.serviceName, hasRun })
   }
