@@ -65,7 +65,7 @@ export function acceptSecondServer(deps: SecondServerDeps): void {
         const message = `server ${settings.nodeName} cannot accept another server: ${reason}`
         throw new MusterError('CLUSTER_JOIN_FAILED', message, { hint, cause })
       })),
-    id => deps.catalog.enrollments.named(id),
+    deps.catalog,
   )
 }
 

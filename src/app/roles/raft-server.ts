@@ -10,6 +10,7 @@ import type { RoleDeps } from './role.js'
 import { divergedDataProblems, etcdProcessProblems, peerProblems, quotaProblems } from '../problems/server-problems.js'
 import { openAutoJoin } from '../cluster/auto-join.js'
 import { withKeyringOverride } from '../cluster/keyring-file.js'
+import { initFileIn } from '../init/init-file.js'
 import { selfServer } from '../cluster/self-info.js'
 import type { ServerBackend } from './server-role.js'
 import { openSharedStore, sharedPeers } from './shared-store.js'
@@ -34,6 +35,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
   move.moveFailures.started()
   const targets = openAutoJoin(deps, 'lan')
   const peers = sharedPeers(deps, () => catalog)
+  const isSetUp = settings.enrollment === 'done' || initFileIn(move.config.initial.load) !== undefined
   const formation: OpenedFormation = openFormation({
     self: selfServer(settings, nodeId, rpc.server),
     dataDir: settings.dataDir,
@@ -54,6 +56,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     restart: move.restart,
     rejoinAfterLeave: cluster.rejoinAfterLeave,
     aclToken: () => settings.acl.tokens.initialManagement || deps.tokens.agent,
+    agentToken: () => (isSetUp && deps.tokens.agent !== '' ? deps.tokens.agent : undefined),
     server: rpc.server,
     client: rpc.client,
     agentRpc: rpc.agentRpc,
@@ -63,7 +66,7 @@ export function raftBackend(deps: RoleDeps, move: RaftMoveDeps): ServerBackend {
     recordChange: changeLog.record,
     autopilotStore: catalogAutopilotStore(catalog, cluster.autopilot),
     holdTimeout: cluster.rpcHoldTimeout,
-    enrollmentOf: id => catalog.enrollments.named(id),
+    catalog,
     ...(settings.acl.enabled && { enrollmentBarrier: () => catalog.barrier() }),
     memberStatus: id => statusOf(catalog, id),
     ...(deps.previousStore && { singleServerCatalog: deps.previousStore }),

@@ -31,6 +31,9 @@ export interface EnrollmentData {
   readonly removeTime?: number
 }
 
+/** The `node` of a removed machine whose name another machine has taken. */
+export const namelessRemoval = (nodeId: string): string => `removed:${nodeId}`
+
 export interface JoinToken extends JoinTokenData, Revisions {}
 export interface Enrollment extends EnrollmentData, Revisions {}
 

@@ -2,7 +2,7 @@ import { count } from '../../lib/text/count.js'
 import type { Change, ChangeKind } from '../../model/changes.js'
 import type { StoreEntry } from '../../store/index.js'
 import { decodeAuthMethod, decodeBindingRule, decodePolicy, decodeRole, decodeToken } from '../acl/acl-codec.js'
-import { decodeEnrollment, decodeJoinToken } from '../acl/enrollment-codec.js'
+import { decodeEnrollment, decodeJoinToken, namelessRemoval } from '../acl/enrollment-codec.js'
 import type { CatalogReads } from '../api.js'
 import { decodeCheck } from '../entry-codec.js'
 import { checkKey, keyComponents, kvKey, nodeKey } from '../keys.js'
@@ -86,8 +86,10 @@ export const queryChange = objectChange(
 export function enrollmentChange(plan: PlannedRows, key: string): Change | undefined {
   const after = written(plan, key, decodeEnrollment)
   const enrollment = after ?? plan.state.enrollments.get(keyComponents(key)[0] ?? '')
+  // The removal itself was recorded under the machine's name.
+  if (enrollment === undefined || enrollment.node === namelessRemoval(enrollment.nodeId)) return undefined
   const action = after === undefined ? 'deleted' : after.removeTime === undefined ? 'created' : 'revoked'
-  return enrollment && { Kind: 'enrollment', Action: action, Node: enrollment.node, ID: enrollment.nodeId }
+  return { Kind: 'enrollment', Action: action, Node: enrollment.node, ID: enrollment.nodeId }
 }
 
 export function keyChange(plan: PlannedRows, key: string): Change | undefined {

@@ -1,6 +1,7 @@
 import type { Store } from '../../store/index.js'
 import type { ClusterOperator, ServerInfo } from '../types.js'
 import type { JoinFailure } from '../join-failure.js'
+import { currentRejection } from './join/raft-rejection.js'
 import { Admission } from './join/admission.js'
 import { deferred } from '../../lib/async/deferred.js'
 import type { PendingCalls, EffectDeps } from './state-machine/effect-deps.js'
@@ -152,13 +153,13 @@ export class EtcdFormation implements OpenedFormation {
     await joined
   }
 
-  #registerHandlers({ enrollmentOf, enrollmentBarrier }: FormationOptions): void {
+  #registerHandlers(options: FormationOptions): void {
     const { serverGroup, context, search, raft, portChecks } = this.#deps
     registerServerHandlers(serverGroup, {
       context,
       admission: new Admission(context),
-      enrollmentOf: id => enrollmentOf?.(id),
-      enrollmentBarrier,
+      catalog: options.catalog,
+      rejectionOf: candidate => currentRejection(options, context, candidate),
       operator: raft,
       portChecks,
       cluster: () => this.#cluster,

@@ -11,6 +11,7 @@ import { PortChecks } from './discovery/port-checks.js'
 import { RecentFailures } from '../recent-failures.js'
 import { HistoryCheck } from './join/history-check.js'
 import { Learners } from './join/learners.js'
+import { currentRejection, raftRejection } from './join/raft-rejection.js'
 import { localServerStatus } from './member-rpcs.js'
 import { hasCatalogToImport, type MemberContext } from './member-context.js'
 import { methods, readServerRaftStatus, type ServerRaftStatus } from '../server-messages.js'
@@ -140,6 +141,7 @@ const createMemberContext = (
   },
   signal: group.signal,
   aclToken: options.aclToken ?? (() => ''),
+  agentToken: options.agentToken,
   newId: options.newId ?? randomUUID,
   openStore: async () =>
     options.openStore({
@@ -174,7 +176,7 @@ function createRaftOperations(
     configurationStore: autopilotStore,
     servers: () => member.raftServers(),
     knownServer: id => knownServers.get(id),
-    memberStatus: options.memberStatus ?? (() => undefined),
+    memberStatus: id => options.memberStatus?.(id) ?? (isRejected(options, context, id) ? 'left' : undefined),
     msSinceContact,
     remove: id => raft.remove(id, { reason: 'autopilot removes dead servers' }),
     etcdResponds: ({ address }) => etcdResponds(address),
@@ -194,7 +196,7 @@ function createRaftOperations(
   })
   const canPromote = (id: string): boolean => autopilot.canPromote(id)
   const learners = new Learners({
-    isRemoved: id => options.enrollmentOf?.(id)?.removeTime !== undefined,
+    rejectionOf: id => currentRejection(options, context, { id, info: knownServers.get(id) }),
     admin,
     clock,
     log,
@@ -210,6 +212,11 @@ function createRaftOperations(
   })
   return { raft, leaderTasks: new RaftLeaderTasks(autopilot, learners, security) }
 }
+
+/** Autopilot removes such a voter like one that has left. It may have been replaced while it was down. */
+const isRejected = ({ catalog }: FormationOptions, { self, knownServers }: MemberContext, id: string): boolean =>
+  catalog !== undefined
+  && raftRejection(catalog, { id, info: id === self.id ? self : knownServers.get(id) }) !== undefined
 
 async function callStatusRpc({ knownServers, rpc, signal }: MemberContext, id: string): Promise<unknown> {
   const info = knownServers.get(id)

@@ -38,6 +38,8 @@ export interface MemberContext {
   readonly signal: AbortSignal
   /** The ACL token for joining a cluster that does not know this server, or ''. Never logged. */
   readonly aclToken: () => string
+  /** Returns the agent token, if `muster init` or `muster join` has set this machine up. */
+  readonly agentToken?: (() => string | undefined) | undefined
   /** Returns a unique ID for a bootstrap candidacy or a join attempt. */
   readonly newId: () => string
   readonly openStore: () => Promise<Store>

@@ -2,9 +2,10 @@
 // cluster, to join it, and to operate Raft. The `token` of a vote is a random ID of one candidacy, and that of a join
 // request is a random ID of one attempt. Neither is an ACL token.
 
-import type { Enrollment } from '../../catalog/index.js'
-import { checkMayJoin, checkNotRemoved, joinRequirements } from './join/join-permission.js'
-import { MusterError } from '../../lib/errors.js'
+import type { CatalogReads } from '../../catalog/index.js'
+import { checkJoinPermission, joinRequirements } from './join/join-permission.js'
+import type { RaftCandidate } from './join/raft-rejection.js'
+import { MusterError, errorCode } from '../../lib/errors.js'
 import type { Admission } from './join/admission.js'
 import { handleVoteRequest, isVoteValid, type BootstrapState } from './discovery/bootstrap-votes.js'
 import type { PortChecks } from './discovery/port-checks.js'
@@ -32,8 +33,8 @@ export interface MemberRpcDeps {
   readonly context: MemberContext
   /** Adds joining servers to Raft as learners. */
   readonly admission: Admission
-  readonly enrollmentOf: (nodeId: string) => Enrollment | undefined
-  readonly enrollmentBarrier: (() => Promise<void>) | undefined
+  readonly catalog: CatalogReads | undefined
+  readonly rejectionOf: (candidate: RaftCandidate) => Promise<Error | undefined>
   readonly operator: RaftOperator
   readonly portChecks: PortChecks
   /** The ID of the cluster in which this server is a voter, if any. */
@@ -96,7 +97,7 @@ function registerBootstrapHandlers(group: ServerGroup, deps: MemberRpcDeps): voi
 }
 
 function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
-  const { context, admission, cluster, joinAttemptId, enrollmentOf } = deps
+  const { context, admission, cluster, joinAttemptId, catalog, rejectionOf } = deps
   group.handle(methods.joinRaft, joinRequirements, async (body, caller) => {
     const request = new MessageReader(body, 'a join request')
     const clusterId = cluster()
@@ -104,11 +105,11 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     const server = readServer((body as { readonly server: unknown }).server)
     checkDatacenter(server, context.self)
     const attemptId = request.text('token')
-    // A server that has just started does not know of removals yet. A new cluster has none, and no catalog to wait for.
-    if (awaitedVoters(context) === undefined) await deps.enrollmentBarrier?.()
-    checkNotRemoved(server, enrollmentOf(server.id))
+    const rejection = await rejectionOf({ id: server.id, info: server, agentToken: request.optionalText('agentToken') })
+    // A removed server has no valid token. The other rejections name members, so they follow the authorization.
+    if (rejection !== undefined && errorCode(rejection) === 'ACL_DENIED') throw rejection
     if (!caller.isServer() && !(await admission.isKnown(server, attemptId)))
-      checkMayJoin(await caller.authorize(), server, enrollmentOf(server.id))
+      checkJoinPermission(await caller.authorize(), server, catalog)
     const conflict = versionConflict(
       { name: `server ${server.name}`, version: request.optionalText('etcd') },
       { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
@@ -116,6 +117,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
     if (conflict !== undefined) throw conflict
     const original = await runningOriginal(context, server.id, request.text('peerUrl'))
     if (original !== undefined) throw cloneError(server, original)
+    if (rejection !== undefined) throw rejection
     context.knownServers.add(server)
     context.member.expectChange()
     const response = await admission.admit({ server, peerUrl: request.text('peerUrl'), attemptId }, clusterId)

@@ -1,4 +1,4 @@
-import type { Enrollment } from '../../catalog/index.js'
+import type { CatalogReads } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
 import type { MusterError } from '../../lib/errors.js'
 import type { EtcdConnection, Snapshot, Store } from '../../store/index.js'
@@ -45,6 +45,8 @@ export interface FormationOptions {
   readonly rejoinAfterLeave: boolean
   /** The ACL token for joining a cluster that does not know this server, or ''. */
   readonly aclToken?: () => string
+  /** Returns the agent token, if `muster init` or `muster join` has set this machine up. */
+  readonly agentToken?: () => string | undefined
   readonly server: Pick<RpcServer, 'handle'>
   readonly client: Pick<RpcClient, 'call'>
   /** An RPC client that can also reach client agents, to join through them. Defaults to `client`. */
@@ -58,9 +60,9 @@ export interface FormationOptions {
   readonly autopilotStore: ConfigurationStore
   /** Returns a server's membership status, or undefined if it is not known yet. */
   readonly memberStatus?: (id: string) => MemberStatus | undefined
-  /** Looks up a joining server in the catalog. */
-  readonly enrollmentOf?: (nodeId: string) => Enrollment | undefined
-  /** Resolves once `enrollmentOf` reflects all committed writes. Absent without ACLs. */
+  /** The state that decides who may be in Raft. */
+  readonly catalog?: CatalogReads
+  /** Resolves once `catalog` reflects all committed removals. Absent without ACLs. */
   readonly enrollmentBarrier?: () => Promise<void>
   /** Set if this server has such a catalog. It is imported only if this server bootstraps the cluster. */
   readonly singleServerCatalog?: SingleServerCatalog

@@ -35,7 +35,7 @@ t.test(
         msSinceContact: () => 0,
         raftStatus: statuses[status],
         canPromote: () => isAllowed,
-        isRemoved: () => false,
+        rejectionOf: async () => undefined,
       })
       const learner = { id: 'e2', name: '', peerUrls: [], learner: true }
       await learners.tick([learner])
@@ -46,7 +46,7 @@ t.test(
   },
 )
 
-t.test('a learner that the operator has removed meanwhile is removed from Raft instead of promoted', async t => {
+t.test('a learner is removed if the catalog rejects it, and waits if the catalog is unavailable', async t => {
   const calls: string[] = []
   const admin: Pick<EtcdAdmin, 'promote' | 'remove'> = {
     promote: id => Promise.resolve(void calls.push(`promote ${id}`)),
@@ -60,8 +60,11 @@ t.test('a learner that the operator has removed meanwhile is removed from Raft i
     msSinceContact: () => 0,
     raftStatus: statuses['serves clients'],
     canPromote: () => true,
-    isRemoved: id => id === 's2',
+    rejectionOf: async id => {
+      if (id === 's4') throw new Error('No cluster leader')
+      return id === 's2' ? new Error('it was removed') : undefined
+    },
   })
-  await learners.tick(['2', '3'].map(n => ({ id: `e${n}`, name: `s${n}`, peerUrls: [], learner: true })))
+  await learners.tick(['2', '3', '4'].map(n => ({ id: `e${n}`, name: `s${n}`, peerUrls: [], learner: true })))
   t.strictSame(calls, ['remove e2', 'promote e3'])
 })

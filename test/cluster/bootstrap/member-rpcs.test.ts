@@ -2,7 +2,7 @@ import t from 'tap'
 import { registerServerHandlers } from '../../../src/cluster/bootstrap/member-rpcs.js'
 import { methods } from '../../../src/cluster/server-messages.js'
 import type { RpcHandler } from '../../../src/cluster/rpc/index.js'
-import { errorMessage } from '../../../src/lib/errors.js'
+import { MusterError, errorMessage } from '../../../src/lib/errors.js'
 import { callerAllowed } from '../../support/caller.js'
 import { serverInfo } from '../membership/samples.js'
 
@@ -12,8 +12,6 @@ function join({ datacenter = 'dc1', isServer = false, isKnown = false, isRemoved
   const group = {
     handle: (method: string, _requirements: unknown, handler: RpcHandler) => handlers.set(method, handler),
   }
-  // As on a server that has just started, the removal is known only after a barrier.
-  let isCurrent = false
   const deps = {
     context: {
       self: serverInfo('s1', '1'),
@@ -22,8 +20,7 @@ function join({ datacenter = 'dc1', isServer = false, isKnown = false, isRemoved
     },
     admission: { isKnown: async () => isKnown },
     cluster: () => 'id',
-    enrollmentBarrier: async () => (isCurrent = true),
-    enrollmentOf: () => (isRemoved && isCurrent ? { removeTime: 1 } : undefined),
+    rejectionOf: async () => (isRemoved ? new MusterError('ACL_DENIED', 'it was removed') : undefined),
   }
   registerServerHandlers(group as never, deps as never)
   const caller = { isServer: () => isServer, authorize: () => callerAllowed(...(mayWriteAcls ? ['acl:write'] : [])) }

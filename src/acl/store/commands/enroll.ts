@@ -7,7 +7,7 @@ import {
   filesPolicy,
   type AgentTokenKind,
 } from '../../../model/acl/agent-token-names.js'
-import { encodeEnrollment, type JoinToken } from '../../../catalog/acl/enrollment-codec.js'
+import { encodeEnrollment, namelessRemoval, type JoinToken } from '../../../catalog/acl/enrollment-codec.js'
 import type { Grants } from '../../../catalog/acl/types.js'
 import type { CatalogCommand, CatalogReads } from '../../../catalog/api.js'
 import { drafted, type CatalogDraft } from '../../../catalog/commands/draft.js'
@@ -21,7 +21,7 @@ import {
 } from './enroll-admission.js'
 import { writeJoinToken } from './join-token.js'
 import { policyWrites } from './policy.js'
-import { deleteTokensOfNode, releaseUnusedId } from './remove-machine.js'
+import { deleteTokensOfNode, vacateRecord } from './remove-machine.js'
 import { assertFreeId, putToken } from './token-writes.js'
 
 const maxEnrollments = 100_000
@@ -70,7 +70,9 @@ export const enroll =
       deleteTokensOfNode(draft, state, { node, datacenter, isSecondary: context.isSecondary })
       const tokens = agentTokenKinds.map(kind => createToken(draft, state, kind, { request, token, context }))
       const { ephemeral } = token
-      if (existing !== undefined) releaseUnusedId(draft, existing)
+      if (existing !== undefined) vacateRecord(draft, existing, nodeId)
+      const removal = state.enrollments.get(namelessRemoval(nodeId))
+      if (removal !== undefined) draft.delete(enrollmentKey(removal.node))
       draft.claimNodeId(nodeId)
       draft.requireUnchanged(enrollmentKey(node), existing?.modified)
       draft.put(enrollmentKey(node), encodeEnrollment({ node, nodeId, server, ephemeral, joinToken: hash, tokens }))

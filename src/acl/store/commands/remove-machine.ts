@@ -1,6 +1,6 @@
 import { sameName } from '../../../lib/text/same-name.js'
 import { agentTokenDescription, agentTokenKinds } from '../../../model/acl/agent-token-names.js'
-import { encodeEnrollment, type Enrollment } from '../../../catalog/acl/enrollment-codec.js'
+import { encodeEnrollment, namelessRemoval, type Enrollment } from '../../../catalog/acl/enrollment-codec.js'
 import { declaredLocation } from '../../../catalog/acl/origins.js'
 import type { Token } from '../../../catalog/acl/types.js'
 import type { CatalogCommand, CatalogReads } from '../../../catalog/api.js'
@@ -47,16 +47,27 @@ export function deleteTokensOfNode(
 }
 
 /** Releases the ID that an enrollment has claimed. If a node has the ID, deleting that node releases it. */
-export function releaseUnusedId(draft: CatalogDraft, { nodeId }: Enrollment): void {
+function releaseUnusedId(draft: CatalogDraft, { nodeId }: Enrollment): void {
   if (draft.nodeWithId(nodeId) === undefined) draft.releaseNodeId(nodeId)
 }
 
 /**
+ * Prepares to overwrite the record of a node name with one for `nodeId`. The removal of another machine moves to a name
+ * under which nothing can enroll. Servers of earlier releases find it there by its ID too.
+ */
+export function vacateRecord(draft: CatalogDraft, record: Enrollment, nodeId: string): void {
+  releaseUnusedId(draft, record)
+  if (record.removeTime === undefined || record.nodeId === '' || sameName(record.nodeId, nodeId)) return
+  const node = namelessRemoval(record.nodeId)
+  draft.put(enrollmentKey(node), encodeEnrollment({ ...record, node }))
+}
+
+/**
  * Deletes a machine's tokens, and records its removal, so that no existing join token enrolls it again.
- * @param nodeId '' if it is not a member
+ * @param memberId '' if it is not a member
  */
 export const revokeMachine =
-  (machine: NodeInDatacenter, nodeId: string, now: number): CatalogCommand<ReturnType<typeof deleteTokensOfNode>> =>
+  (machine: NodeInDatacenter, memberId: string, now: number): CatalogCommand<ReturnType<typeof deleteTokensOfNode>> =>
   state =>
     drafted(draft => {
       const { node } = machine
@@ -64,13 +75,17 @@ export const revokeMachine =
       const removeTime = state.joinTokens.all().reduce((time, { createTime }) => Math.max(time, createTime), now)
       const removed = state.enrollments.all().filter(one => one.removeTime !== undefined && one !== existing)
       if (removed.length >= maxRemovedMachines) draft.delete(enrollmentKey(removed.reduce(earlier).node))
-      if (existing !== undefined) releaseUnusedId(draft, existing)
+      // If a member has the enrolled ID under another name, only its previous name is being removed.
+      const enrolledId = existing?.nodeId ?? ''
+      const nodeId = memberId || (state.members.get(enrolledId) === undefined ? enrolledId : '')
+      if (existing !== undefined) vacateRecord(draft, existing, nodeId)
+      detachOtherEnrollments(draft, node, nodeId)
       draft.requireUnchanged(enrollmentKey(node), existing?.modified)
       draft.put(
         enrollmentKey(node),
         encodeEnrollment({
           node,
-          nodeId: nodeId || (existing?.nodeId ?? ''),
+          nodeId,
           server: false,
           ephemeral: false,
           joinToken: existing?.joinToken ?? '',
@@ -80,6 +95,15 @@ export const revokeMachine =
       )
       return deleteTokensOfNode(draft, state, machine)
     })(state)
+
+/** An enrollment under a previous name must not count as one that was made after the removal. */
+function detachOtherEnrollments(draft: CatalogDraft, node: string, nodeId: string): void {
+  for (const other of nodeId === '' ? [] : draft.state.enrollments.allNamed(nodeId)) {
+    if (other.removeTime !== undefined || sameName(other.node, node)) continue
+    draft.requireUnchanged(enrollmentKey(other.node), other.modified)
+    draft.put(enrollmentKey(other.node), encodeEnrollment({ ...other, nodeId: '' }))
+  }
+}
 
 const earlier = (a: Enrollment, b: Enrollment): Enrollment => ((a.removeTime ?? 0) <= (b.removeTime ?? 0) ? a : b)
 

@@ -2,14 +2,16 @@
 // from its catalog. These functions handle that request and persist the decision in `servers.json`.
 
 import { randomUUID } from 'node:crypto'
-import type { Enrollment } from '../../../catalog/index.js'
+import type { CatalogReads } from '../../../catalog/index.js'
 import { fieldsOf } from '../../../lib/data/plain-data.js'
-import type { RpcServer } from '../../rpc/index.js'
+import { errorCode } from '../../../lib/errors.js'
+import { MessageReader, type RpcServer } from '../../rpc/index.js'
 import { methods, readServer, type RaftJoinResponse } from '../../server-messages.js'
 import type { ServerInfo } from '../../types.js'
 import { directoryFiles } from '../files.js'
 import { FormationRecord } from '../formation-record.js'
-import { checkMayJoin, checkNotRemoved, joinRequirements } from '../join/join-permission.js'
+import { checkJoinPermission, joinRequirements } from '../join/join-permission.js'
+import { raftRejection } from '../join/raft-rejection.js'
 import { checkDatacenter } from '../member-rpcs.js'
 
 /**
@@ -20,13 +22,15 @@ export function registerSecondServerHandler(
   rpc: Pick<RpcServer, 'handle'>,
   self: () => ServerInfo,
   admit: (server: ServerInfo) => Promise<void>,
-  enrollmentOf: (nodeId: string) => Enrollment | undefined,
+  catalog: CatalogReads,
 ): void {
   rpc.handle(methods.joinRaft, joinRequirements, async (body, caller): Promise<RaftJoinResponse> => {
     const server = readServer(fieldsOf(body).server)
     checkDatacenter(server, self())
-    checkNotRemoved(server, enrollmentOf(server.id))
-    checkMayJoin(await caller.authorize(), server, enrollmentOf(server.id))
+    const agentToken = new MessageReader(body, 'a join request').optionalText('agentToken')
+    const rejection = raftRejection(catalog, { id: server.id, info: server, agentToken })
+    if (errorCode(rejection) !== 'ACL_DENIED') checkJoinPermission(await caller.authorize(), server, catalog)
+    if (rejection !== undefined) throw rejection
     await admit(server)
     return { wait: `server ${self().name} is moving its catalog to etcd` }
   })

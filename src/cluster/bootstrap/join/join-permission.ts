@@ -1,5 +1,4 @@
-import type { Enrollment } from '../../../catalog/index.js'
-import { MusterError } from '../../../lib/errors.js'
+import type { CatalogReads } from '../../../catalog/index.js'
 import type { Caller } from '../../../model/acl/access.js'
 import { checkPermission } from '../../../policy/index.js'
 import type { RpcRequirements } from '../../rpc/index.js'
@@ -20,26 +19,11 @@ export const joinRequirements: RpcRequirements = {
   filtersBy: 'nothing',
 }
 
-/**
- * @param enrollment the one with the server's node ID
- * @throws MusterError ACL_DENIED
- */
-export function checkMayJoin(caller: Caller, { name }: ServerInfo, enrollment: Enrollment | undefined): void {
-  if (enrollment?.server === true && enrollment.tokens.includes(caller.token?.accessor ?? '')) return
+/** @throws MusterError ACL_DENIED */
+export function checkJoinPermission(caller: Caller, { id, name }: ServerInfo, state: CatalogReads | undefined): void {
+  const accessor = caller.token?.accessor ?? ''
+  if (state?.enrollments.allNamed(id).some(({ server, tokens }) => server && tokens.includes(accessor)) === true) return
   checkPermission(caller, 'acl', 'write', undefined, {
     message: `Permission denied: server '${name}' is new to this cluster and would receive the entire catalog: set its acl.tokens.agent to a token with acl:write until it has joined`,
   })
-}
-
-/**
- * Rejects a server that was removed with `muster remove`. It still has its secrets, and would otherwise rejoin by
- * itself.
- * @throws MusterError ACL_DENIED
- */
-export function checkNotRemoved({ name }: ServerInfo, enrollment: Enrollment | undefined): void {
-  if (enrollment?.removeTime !== undefined)
-    throw new MusterError('ACL_DENIED', `server '${name}' was removed from this cluster with "muster remove"`, {
-      status: 403,
-      hint: 'to add it again, run "muster join" on it with a new server token, or empty its data directory',
-    })
 }

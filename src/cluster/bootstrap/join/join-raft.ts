@@ -37,6 +37,7 @@ export async function joinRaft(
           server: context.self,
           peerUrl: etcdProcess.peerUrl,
           token: attemptId,
+          agentToken: context.agentToken?.(),
           etcd: await etcdProcess.programVersion(),
         },
         { timeout: 15_000, signal, token: aclToken() },

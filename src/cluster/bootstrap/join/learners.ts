@@ -22,8 +22,8 @@ export interface LearnersOptions {
   readonly raftStatus: (id: string) => Promise<{ readonly leader: string }>
   /** Whether autopilot allows the promotion of a learner yet. */
   readonly canPromote: (id: string) => boolean
-  /** Whether `muster remove` has removed a server, which may have been admitted again just before. */
-  readonly isRemoved: (id: string) => boolean
+  /** Why a server may not be in Raft, which can change after its admission. Rejects without a quorum. */
+  readonly rejectionOf: (id: string) => Promise<Error | undefined>
 }
 
 /**
@@ -46,8 +46,8 @@ export class Learners {
     for (const learner of learners) {
       if (!this.#firstSeenAt.has(learner.id)) this.#firstSeenAt.set(learner.id, now)
       const age = now - (this.#firstSeenAt.get(learner.id) ?? now)
-      if (this.#isAbandoned(learner, age)) await this.#remove(learner)
-      else if (learner.name !== '' && (await this.#isReady(learner, age))) await this.#promote(learner)
+      if (this.#isAbandoned(learner, age)) await this.#remove(learner, 'it never finished joining')
+      else if (learner.name !== '') await this.#promoteOrReject(learner, await this.#isReady(learner, age))
     }
   }
 
@@ -63,12 +63,15 @@ export class Learners {
 
   #isAbandoned({ name }: EtcdMember, age: number): boolean {
     if (name === '') return age > timingMs.unstarted
-    if (this.#options.isRemoved(name)) return true
     return age > timingMs.silent && (this.#options.msSinceContact(name) ?? Infinity) > timingMs.silent
   }
 
-  async #promote({ id, name }: EtcdMember): Promise<void> {
+  async #promoteOrReject(learner: EtcdMember, isReady: boolean): Promise<void> {
+    const { id, name } = learner
     try {
+      const rejection = await this.#options.rejectionOf(name)
+      if (rejection !== undefined) await this.#remove(learner, rejection.message)
+      if (rejection !== undefined || !isReady) return
       await this.#options.admin.promote(id)
       this.#options.recordRaftChange('promoted', name, { reason: 'it has caught up, and is now a voter' })
       this.#options.log.info('promoted a server to voter', { id: name })
@@ -77,13 +80,14 @@ export class Learners {
     }
   }
 
-  async #remove({ id, name, peerUrls }: EtcdMember): Promise<void> {
+  async #remove({ id, name, peerUrls }: EtcdMember, reason: string): Promise<void> {
     try {
       await this.#options.admin.remove(id)
-      this.#options.recordRaftChange('removed', name, { reason: 'it never finished joining' })
+      this.#options.recordRaftChange('removed', name, { reason })
       this.#options.log.warn('removed a server from Raft that never finished joining', {
         id: name,
         raft: peerUrls.join(','),
+        reason,
       })
     } catch (error) {
       this.#options.log.debug('failed to remove a server that never finished joining', {

@@ -46,7 +46,8 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
   // Raft may reject a removal that would cost the quorum, and the server then needs its tokens.
   const servers = members.flatMap(({ info }) => (info.server ? info.id : []))
   for (const id of servers) await removeFromRaft(deps, id, cause())
-  const { id = '', name = node } = (members.find(({ state }) => state !== 'left') ?? members[0])?.info ?? {}
+  const { id = awaited?.id ?? '', name = node } =
+    (members.find(({ state }) => state !== 'left') ?? members[0])?.info ?? {}
   const machine = { node: name, datacenter, isSecondary: isSecondary(settings) }
   const wasServer = members.some(({ info }) => info.server) || catalog.enrollments.get(node)?.server === true
   const { deleted = [], remaining = [] } = settings.acl.enabled

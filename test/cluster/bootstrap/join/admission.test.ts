@@ -2,7 +2,7 @@ import t from 'tap'
 import type { Enrollment } from '../../../../src/catalog/index.js'
 import { Admission, type AdmissionOptions } from '../../../../src/cluster/bootstrap/join/admission.js'
 import { compareLog } from '../../../../src/cluster/bootstrap/join/history-check.js'
-import { checkMayJoin, checkNotRemoved } from '../../../../src/cluster/bootstrap/join/join-permission.js'
+import { checkJoinPermission } from '../../../../src/cluster/bootstrap/join/join-permission.js'
 import type { Caller } from '../../../../src/model/acl/access.js'
 import { callerAllowed } from '../../../support/caller.js'
 import { RecordingLog } from '../../../support/recording-log.js'
@@ -48,18 +48,17 @@ void t.test('a join removes no Raft member that is running, or that has joined s
   }
 })
 
-void t.test('a new server needs acl:write or a token of its own enrollment as a server, and no removal', async t => {
+void t.test('a new server needs acl:write or a token of its own enrollment as a server', async t => {
   const enrollment = { server: true, tokens: ['own'] } as unknown as Enrollment
   const holderOf = (accessor: string) => ({ ...callerAllowed(), token: { accessor } }) as Caller
-  const join = (caller: Caller, record?: Enrollment) => checkMayJoin.bind(undefined, caller, server, record)
+  const join = (caller: Caller, ...records: Enrollment[]) =>
+    checkJoinPermission.bind(undefined, caller, server, { enrollments: { allNamed: () => records } } as never)
   const denied = { code: 'ACL_DENIED' }
   t.doesNotThrow(join(callerAllowed('acl:write')))
   t.doesNotThrow(join(holderOf('own'), enrollment))
   t.throws(join(callerAllowed('acl:read', 'operator:write')), denied)
   t.throws(join(holderOf('other'), enrollment), denied)
   t.throws(join(holderOf('own'), { ...enrollment, server: false }), denied)
-  t.doesNotThrow(checkNotRemoved.bind(undefined, server, enrollment))
-  t.throws(checkNotRemoved.bind(undefined, server, { ...enrollment, removeTime: 1 }), denied)
 })
 
 void t.test("only the confirmed leader of a member's own cluster reports its log as diverged, with proof", async t => {
