@@ -76,6 +76,7 @@ function answer(context: DnsLookupContext, question: ZoneQuestion, parsed: Parse
       if (isForeign(context, parsed.datacenter)) return noSuchName(context, question)
       const outcome = resolveQuery(context, parsed.query)
       const set = answerQuery(context, question, outcome)
+      if (outcome?.isIncomplete === true && set.rcode === rcode.NXDOMAIN) context.unavailable = true
       return outcome?.isParent === true && set.rcode === rcode.NXDOMAIN ? noData(context, question) : set
     }
     case 'apex':
@@ -102,7 +103,9 @@ function resolveQuery(context: DnsLookupContext, name: string): ResolvedQuery | 
   const [, bare] = /^_(.+)\._[^.]+$/.exec(name) ?? []
   if (bare === undefined || (literal?.instances.length ?? 0) > 0) return literal
   const found = context.query(bare) ?? literal
-  return found?.instances.length === 0 && literal?.critical !== undefined ? literal : found
+  if (found?.instances.length !== 0) return found
+  const isIncomplete = found.isIncomplete === true || literal?.isIncomplete === true
+  return { ...(literal?.critical === undefined ? found : literal), isIncomplete }
 }
 
 /** Only local prepared queries are served; they fail over to other datacenters themselves. */

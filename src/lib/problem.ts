@@ -26,6 +26,7 @@ export const problemSeverities = {
   'source-error': 'error',
   'source-warning': 'warning',
   'views-stale': 'warning',
+  'query-failover-failed': 'warning',
   'dns-serving-critical': 'warning',
   'request-flood': 'warning',
   'rate-limited': 'warning',

@@ -155,6 +155,9 @@ void t.test('a prepared query returns critical instances only after its failover
   await catalog.execute(createQuery(queryData({ id: queryId(2), name: 'below.q' })))
   t.equal(await lookUp(dns, 'q.query'), '1', 'the failover is unreachable, and the name is also a parent')
   dns.update(on({ serveCritical: { db: true } }))
+  for (const name of ['q.query', '_q._tcp.query'])
+    t.equal(await lookUp(dns, name, 'SRV'), 'SERVFAIL', 'the unreachable datacenter may have instances')
+  far.instances = []
   t.equal(await lookUp(dns, 'q.query'), 'NOERROR', 'the setting is by the name of the service')
   await catalog.execute(register(web(1)))
   t.equal(await lookUp(dns, 'q.query'), '1')

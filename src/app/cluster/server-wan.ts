@@ -46,6 +46,7 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
   closers.add('WAN', () => {
     wan.close()
   })
+  deps.problems.add(() => wan.failovers.problems())
   return wan
 }
 

@@ -1,4 +1,4 @@
-import { preparedQueries, type Catalog } from '../../catalog/index.js'
+import { preparedQueries, type Catalog, type RemoteDatacenters } from '../../catalog/index.js'
 import {
   encodeServerReadiness,
   memberMethods,
@@ -20,6 +20,7 @@ import { registerCertificateHandler } from '../../cluster/rpc/index.js'
 import { registerServerTimes } from '../../compat/server-times.js'
 import { queryResultFilter } from '../../dns/index.js'
 import { recordSyncDenial } from '../acl/acl-denials.js'
+import { failoverTokens } from '../acl/failover-tokens.js'
 import type { ServerPermissions } from '../acl/server-permissions.js'
 import type { serverRemoteViews } from '../cluster/remote-views.js'
 import type { AgentRole, RoleDeps } from './role.js'
@@ -82,16 +83,32 @@ export const hubOptionsOf = (catalog: Catalog, permissions: ServerPermissions | 
   ...(permissions && { callerOf: (token: string) => permissions.of(token) }),
 })
 
+export const failoverDatacenters = (
+  { tokens }: RoleDeps,
+  catalog: Catalog,
+  { remote }: Wan,
+  permissions: ServerPermissions | undefined,
+): RemoteDatacenters =>
+  permissions === undefined
+    ? remote
+    : { ...remote, tokensOfMachine: machine => failoverTokens(catalog, permissions, { machine, server: tokens.dns }) }
+
 /** Returns a factory for prepared query runners, each for one source node and filtered by one token. */
 export const queriesFor =
-  ({ settings, random }: RoleDeps, catalog: Catalog, wan: Wan, permissions: ServerPermissions | undefined) =>
+  (
+    { settings, random }: RoleDeps,
+    catalog: Catalog,
+    others: RemoteDatacenters,
+    permissions: ServerPermissions | undefined,
+  ) =>
   (nodeName: string, token: () => string) =>
     preparedQueries({
       catalog,
       random,
       datacenter: settings.datacenter,
       nodeName,
-      others: wan.remote,
+      others,
       token,
+      isMachine: true,
       ...(permissions && { sees: queryResultFilter({ of: secret => permissions.ofSync(secret) }, token) }),
     })

@@ -45,7 +45,7 @@ import { openSnapshots } from '../snapshots/server-snapshots.js'
 import { unlessRejected } from './rejected-server.js'
 import { afterDeclarations, openDeclarations, referencesOf } from './server-declarations.js'
 import { openExternalChecks, otherLeader } from './server-external-checks.js'
-import { hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
+import { failoverDatacenters, hubOptionsOf, queriesFor, registerHandlers } from './server-handlers.js'
 import { openFleet } from './server-fleet.js'
 import { readProblemReport, readRevisions, ReportTable, revisionChange } from '../../fleet/index.js'
 
@@ -152,7 +152,8 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   rpc.key.setSource(() => catalog.clusterKey.get())
   if (callers !== undefined) rpc.access.setResolver(callers)
   const readiness = afterDeclarations(backend, declarations)
-  const queriesOf = queriesFor(deps, catalog, wan, callers)
+  const datacenters = failoverDatacenters(deps, catalog, wan, callers)
+  const queriesOf = queriesFor(deps, catalog, datacenters, callers)
   const views = serverRemoteViews(deps, wan, hubOptionsOf(catalog, callers))
   registerHandlers(deps, { ...backend, readiness }, { membership, wan, views, queriesOf, permissions: callers })
 
@@ -207,7 +208,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       },
       ofDatacenters: () => wan.coordinates(),
     },
-    datacenters: wan.remote,
+    datacenters,
     ...keyringsOf(deps, membership, wan),
     ...(permissions && { permissions }),
     ...(callers && { callers }),

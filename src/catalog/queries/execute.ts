@@ -59,7 +59,7 @@ export interface RemoteDatacenters {
   nearest(): readonly string[]
   /**
    * Runs a query in another datacenter with the token's permissions there. Returns at most `limit` instances (0 for
-   * all) in response order, or undefined if no server responds. Never rejects.
+   * all) in response order, or undefined if no server runs the query. Never rejects.
    */
   remote(
     datacenter: string,
@@ -67,6 +67,8 @@ export interface RemoteDatacenters {
     limit: number,
     token: string,
   ): Promise<readonly Instance[] | undefined>
+  /** Returns the tokens to try for a machine that has this token. Omitted without ACLs. */
+  readonly tokensOfMachine?: (token: string) => readonly string[]
 }
 
 export interface QueryRunner {
@@ -80,6 +82,8 @@ export interface QueryRunner {
   readonly sees?: (query: PreparedQuery, instance: Instance) => boolean
   /** The caller's token, for queries that have none of their own. */
   readonly token?: () => string
+  /** Whether the caller's token is that of a machine, which can also look up other datacenters in DNS. */
+  readonly isMachine?: boolean
 }
 
 /**
@@ -104,6 +108,8 @@ export interface QueryOutcome {
   readonly ordered: boolean
   /** The local instances to use as a last resort, if neither this datacenter nor a failover has a healthy one. */
   readonly critical?: readonly Instance[]
+  /** Set if there are no instances, but these datacenters may have some: they were down or rejected the query. */
+  readonly failedDatacenters?: readonly string[]
 }
 
 /**
@@ -116,7 +122,7 @@ export function runQuery(
   idOrName: string,
   run: QueryRun,
 ): QueryOutcome | undefined | Promise<QueryOutcome> {
-  const { catalog, datacenter, random, others, sees, token = () => '' } = runner
+  const { catalog, datacenter, random, others, sees } = runner
   const query = resolveQuery(catalog, idOrName)
   if (query === undefined) return undefined
   const { service } = query
@@ -148,7 +154,7 @@ export function runQuery(
   const targets = found.length > 0 || others === undefined ? [] : failoverTargets(service, others.nearest())
   return others === undefined || targets.length === 0
     ? outcome
-    : failOver(outcome, { others, targets, sees, token: query.token || token() }, serviceQuery, run.limit)
+    : failOver(outcome, { ...runner, others }, targets, { query: serviceQuery, limit: run.limit })
 }
 
 /** Returns at most `limit` instances (0 for all), by priority and otherwise in their order. */
@@ -183,25 +189,30 @@ const hedgeMs = 800
 
 async function failOver(
   local: QueryOutcome,
-  {
-    others,
-    targets,
-    sees = () => true,
-    token,
-  }: {
-    readonly others: RemoteDatacenters
-    readonly targets: readonly string[]
-    readonly sees: QueryRunner['sees']
-    readonly token: string
-  },
-  query: ServiceQuery,
-  limit: number,
+  { others, sees = () => true, token, isMachine = false }: QueryRunner & { readonly others: RemoteDatacenters },
+  targets: readonly string[],
+  { query, limit }: { readonly query: ServiceQuery; readonly limit: number },
 ): Promise<QueryOutcome> {
+  const own = local.query.token || (token?.() ?? '')
+  // Anyone may execute a query, so the token of a query never gets the reach of a machine.
+  const tokens = (isMachine && local.query.token === '' ? others.tokensOfMachine?.(own) : undefined) ?? [own]
+  const failed = new Set<string>()
   const attempt = async ([position, datacenter]: [number, string]): Promise<QueryOutcome | undefined> => {
-    const instances = (await others.remote(datacenter, query, limit, token))?.filter(one => sees(local.query, one))
-    if (instances === undefined || instances.length === 0) return undefined
-    return { query: local.query, instances, datacenter, failovers: position + 1, ordered: false }
+    for (const secret of tokens) {
+      // With another token, instances that the caller may not read would count toward the limit.
+      const all = await others.remote(datacenter, query, secret === own ? limit : 0, secret)
+      if (all === undefined) {
+        failed.add(datacenter)
+        break
+      }
+      const visible = all.filter(one => sees(local.query, one))
+      const instances = limited(visible, limit)
+      if (instances.length > 0)
+        return { query: local.query, instances, datacenter, failovers: position + 1, ordered: false }
+    }
+    return undefined
   }
   const found = await hedged(targets.entries(), attempt, { clock: others.clock, delay: hedgeMs })
-  return found ?? { ...local, failovers: targets.length }
+  const failedDatacenters = targets.filter(name => failed.has(name))
+  return found ?? { ...local, failovers: targets.length, ...(failed.size > 0 && { failedDatacenters }) }
 }

@@ -28,6 +28,8 @@ export interface ResolvedQuery {
   readonly isParent?: boolean
   /** The last resort if there are no instances and the client requested it. Older servers omit it. */
   readonly critical?: readonly Instance[]
+  /** Set if there are no instances, but a datacenter of the failover did not run the query. Older servers omit it. */
+  readonly isIncomplete?: boolean
 }
 
 /** Whether a query below the name, also in the form `_NAME._PROTOCOL`, may have results for the caller. */
@@ -48,6 +50,7 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
     ordered: outcome.ordered,
     ...(outcome.datacenter !== runner.datacenter && { datacenter: outcome.datacenter }),
     ...(outcome.critical && { critical: outcome.critical }),
+    ...(outcome.failedDatacenters && { isIncomplete: true }),
   })
   return {
     resolve(nameOrId: string, client: QueryClient): ResolvedQuery | undefined | Promise<ResolvedQuery | undefined> {
@@ -63,7 +66,7 @@ export function preparedQueries(runner: QueryRunner & { readonly nodeName: strin
         const outcome = runQuery(runner, nameOrId, run)
         const result = (found: QueryOutcome | undefined): ResolvedQuery | undefined =>
           (found?.instances.length ?? 0) === 0 && isParent(runner, nameOrId)
-            ? { instances: [], ttl: undefined, ...(found?.critical && named(found)), isParent: true }
+            ? { instances: [], ttl: undefined, ...(found && named(found)), isParent: true }
             : found && named(found)
         return outcome instanceof Promise ? outcome.then(result) : result(outcome)
       } catch (error) {

@@ -26,6 +26,7 @@ const topics: ReadonlyMap<string, string> = new Map(
     'node': 'node',
     'not-enrolled': 'enrollment',
     'not-listening': 'ports',
+    'query': 'queries',
     'rate': 'requests',
     'registrations': 'registrations',
     'request': 'requests',

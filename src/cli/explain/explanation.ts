@@ -152,6 +152,8 @@ export const verdictCauses = {
     'this agent is too old to report its verdict; upgrade it, or use a token with agent:read and a name in its domain',
 }
 
+const failoverCause = ', or a datacenter of the failover is down or rejects the token; "muster status" shows which'
+
 /** Why a name without instances is not in DNS, by kind of name. */
 const absenceReasons: Readonly<Record<string, (facts: Facts) => string>> = {
   service: ({ service, verdict: { Datacenter } }) =>
@@ -176,7 +178,8 @@ export function summary(facts: Facts): string {
     instances,
   } = facts
   const head = `${Name} ${InDNS === null ? 'may be' : InDNS ? 'is' : 'is not'} in DNS`
-  if (Cause !== '') return `${head}${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}`
+  if (Cause !== '')
+    return `${head}${InDNS === null ? ' (unknown)' : ''}: ${verdictCauses[Cause]}${Kind === 'query' && Cause === 'no-data' ? failoverCause : ''}`
   if (instances.length > 0 && instances.some(isInDns) === InDNS)
     return `${head}: ${instances.filter(isInDns).length} of ${count(instances.length, 'instance')}${instances.some(one => InDNS && one.selected?.LastResort) ? ', as a last resort' : ''}`
   if (InDNS === true || (Kind === 'service' && !facts.isComplete && facts.verdict.Datacenter === '')) return head

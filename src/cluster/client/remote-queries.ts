@@ -51,6 +51,7 @@ export function registerQueryHandler(
           found: true,
           ordered: found.ordered === true,
           ...(found.isParent === true && { isParent: true }),
+          ...(found.isIncomplete === true && { isIncomplete: true }),
           ...(found.ttl !== undefined && { ttl: found.ttl }),
           ...(found.datacenter !== undefined && { datacenter: found.datacenter }),
           instances: found.instances.slice(0, maxInstances),
@@ -148,6 +149,7 @@ async function fetchResult(
     ttl: response.has('ttl') ? (response.number('ttl') as Duration) : undefined,
     ...(datacenter !== undefined && { datacenter }),
     ...(response.has('isParent') && { isParent: response.flag('isParent') }),
+    ...(response.has('isIncomplete') && { isIncomplete: response.flag('isIncomplete') }),
     ...(response.has('critical') && { critical: response.list('critical', maxInstances, readInstance) }),
   }
 }

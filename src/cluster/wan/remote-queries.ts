@@ -9,10 +9,9 @@ import {
   type RemoteDatacenters,
 } from '../../catalog/index.js'
 import type { Clock } from '../../lib/async/clock.js'
-import { errorMessage } from '../../lib/errors.js'
 import { fieldsOf } from '../../lib/data/plain-data.js'
-import type { Logger } from '../../lib/telemetry/index.js'
 import { isUnreachable, type RpcClient, type RpcServer } from '../rpc/index.js'
+import type { FailoverFailures } from './failover-failures.js'
 import { methods } from './wan-messages.js'
 import type { Routes } from './routes.js'
 
@@ -26,7 +25,7 @@ interface WanQueriesDeps {
   readonly datacenters: () => readonly string[]
   readonly clock: Clock
   readonly random: () => number
-  readonly log: Logger
+  readonly failures: FailoverFailures
 }
 
 /** Timeout per server, in ms. */
@@ -47,7 +46,7 @@ export function wanQueries({
   datacenters,
   clock,
   random,
-  log,
+  failures,
 }: WanQueriesDeps): RemoteDatacenters {
   server.handle(
     methods.query,
@@ -88,8 +87,8 @@ export function wanQueries({
         }
       }
       const found = await routes.tryServers(datacenter, send, true)
-      if (found === undefined && failure !== undefined)
-        log.warn('failed to run a prepared query in another datacenter', { datacenter, error: errorMessage(failure) })
+      if (found === undefined) failures.onFailure(datacenter, token, failure)
+      else failures.onSuccess(datacenter, token)
       return found
     },
   }

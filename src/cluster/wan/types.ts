@@ -6,6 +6,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import type { Coordinate } from '../../model/catalog/coordinate.js'
 import type { Duration } from '../../lib/time/duration.js'
 import type { MusterError } from '../../lib/errors.js'
+import type { Problem } from '../../lib/problem.js'
 import type { Logger } from '../../lib/telemetry/index.js'
 import type { DatacenterCoordinates } from '../coordinates/types.js'
 import type { RequestRoute, RpcClient, RpcServer } from '../rpc/index.js'
@@ -85,6 +86,7 @@ export interface Wan {
   servers(datacenter: string): readonly ServerInfo[]
   /** Failover for prepared queries with no local results. */
   readonly remote: RemoteDatacenters
+  readonly failovers: { problems(): readonly Problem[] }
   /**
    * Marks a failed `node.datacenter` as left; `prune` also removes it from the list. Resolves to whether the server
    * exists.

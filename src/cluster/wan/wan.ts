@@ -13,6 +13,7 @@ import { serverTags } from '../member-tags.js'
 import { wanMember } from '../member-entries.js'
 import { methods } from './wan-messages.js'
 import { Pings } from './pings.js'
+import { FailoverFailures } from './failover-failures.js'
 import { wanQueries } from './remote-queries.js'
 import { Routes, infoOf } from './routes.js'
 import type { RequestRoute } from '../rpc/index.js'
@@ -42,6 +43,7 @@ class WanNode implements Wan {
   readonly #joiner: WanJoiner
   readonly #routes: Routes
   readonly remote: Wan['remote']
+  readonly failovers: FailoverFailures
   #timer: Timer | undefined
   #exchangedAt = -Infinity
   #leaving = false
@@ -84,6 +86,7 @@ class WanNode implements Wan {
       log,
       pings: this.#pings,
     })
+    this.failovers = new FailoverFailures(clock, log)
     this.remote = wanQueries({
       server,
       client,
@@ -91,7 +94,7 @@ class WanNode implements Wan {
       catalog,
       clock,
       random,
-      log,
+      failures: this.failovers,
       datacenters: () => this.datacenters().slice(1),
     })
   }

@@ -24,6 +24,7 @@ import { freshRead } from '../reads/fresh-read.js'
 import { aclFilterHeaders } from '../reads/acl-filter-headers.js'
 import { readQuery } from '../request/query-body.js'
 import { agentHeader, addressTranslationFor } from '../middleware/forwarding.js'
+import { warningHeader } from '../middleware/registration-warnings.js'
 import { builtJson } from '../reads/reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { hiddenToken, QueryNodes, preparedQueryJson } from '../serializers/query-json.js'
@@ -199,6 +200,7 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
         catalog,
         datacenter,
         random,
+        isMachine: caller.authorizer.binding?.isLocal === true,
         ...(datacenters !== undefined && { others: datacenters, token: () => caller.secret }),
         ...(!aclFilter.isDisabled && {
           sees: (_query: QueryData, { node, service }: Instance) => aclFilter.canReadInstance(node.node, service.name),
@@ -208,7 +210,7 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
       run,
     )
     if (outcome === undefined) throw notFound()
-    const { query, instances, failovers } = outcome
+    const { query, instances, failovers, failedDatacenters = [] } = outcome
     const translation = addressTranslationFor(request, outcome.datacenter, settings)
     // Anyone may execute any query, but a caller that cannot read its service must not even learn the name.
     const service = aclFilter.canRead('service', query.service.service) ? query.service.service : ''
@@ -219,14 +221,10 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
     }
     // Reveal nothing about the query's own token to the caller.
     const filtersBy = token === '' ? request.filtersBy : 'nothing'
-    return {
-      members,
-      headers: aclFilterHeaders(
-        { leftOut: aclFilter.hasFiltered, isEmpty: instances.length === 0 },
-        request.caller,
-        filtersBy,
-      ),
-    }
+    const filtering = { leftOut: aclFilter.hasFiltered, isEmpty: instances.length === 0 }
+    // The status stays 200, as in Consul.
+    const warnings = failedDatacenters.map(name => `${name} may have instances, but is down or has rejected the token`)
+    return { members, headers: [...aclFilterHeaders(filtering, request.caller, filtersBy), ...warningHeader(warnings)] }
   })
 }
 

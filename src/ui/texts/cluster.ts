@@ -14,6 +14,7 @@ export const clusterTexts = {
       'template-waiting': destination => `The template for ${destination} is waiting`,
       'no-leader': () => 'The servers have no leader',
       'no-servers': () => 'This agent is not in contact with a server',
+      'query-failover-failed': datacenter => `A prepared query could not fail over to ${datacenter}`,
       'views-stale': datacenter => `The cached data of ${datacenter} is old`,
       'etcd-unreachable': endpoint => `etcd at ${endpoint} is unreachable`,
       'declared-conflict': section => `The servers' files differ in ${section}`,

@@ -30,7 +30,12 @@ void t.test("a server filters views and prepared queries by the caller's token",
   t.equal((await hubOptionsOf(catalog, permissions).callerOf?.('other'))?.authorizer.allows('node', 'read', 'a'), false)
   await catalog.execute(register({ node: 'a', address: '192.0.2.1', service: serviceData({ id: 'web', node: 'a' }) }))
   await catalog.execute(createQuery(queryData({ id: queryId(1), name: 'q', service: { service: 'web' } })))
-  const queries = queriesFor({ settings: settingsWith(), random: () => 0 } as never, catalog, {} as never, permissions)
+  const queries = queriesFor(
+    { settings: settingsWith(), random: () => 0 } as never,
+    catalog,
+    { nearest: () => [] } as never,
+    permissions,
+  )
   const countFor = async (token: string) =>
     (await queries('a', () => token).resolve('q', { address: '', subnet: undefined }))?.instances.length
   t.strictSame([await countFor('reader'), await countFor('other')], [1, 0])

@@ -191,3 +191,28 @@ void t.test('a DNS prepared query returns its TTL, failover datacenter and insta
     'DNS does not resolve a template by its ID',
   )
 })
+
+void t.test(
+  "only a machine fails over with its server's token, and sees no more than its own token allows",
+  async t => {
+    const { catalog } = await openCatalog(t)
+    const service = { service: 'absent', failover: { nearestN: 1, datacenters: null } }
+    await withNodes(catalog, service)
+    await catalog.execute(createQuery(queryData({ id: queryId(2), name: 'own', token: 'local', service })))
+    const results: Record<string, readonly Instance[]> = { blind: [], server: catalog.health.instances('web') }
+    const remote: RemoteDatacenters = {
+      ...others(catalog, { dc2: 0 }),
+      remote: async (_datacenter, _query, limit, token) => results[token]?.slice(0, limit || undefined),
+      tokensOfMachine: () => ['blind', 'server'],
+    }
+    const sees = (_: unknown, { node }: Instance): boolean => node.node !== 'n1'
+    const run = async (name: string, isMachine: boolean) =>
+      runQuery({ ...runner(catalog), others: remote, token: () => 'local', sees, isMachine }, name, {
+        ...plainRun,
+        limit: 2,
+      })
+    t.equal(nodesOf((await run('q', true))?.instances), 'n2 n3')
+    for (const outcome of [await run('q', false), await run('own', true)])
+      t.match(outcome, { instances: EmptyArray, failedDatacenters: ['dc2'] })
+  },
+)

@@ -200,3 +200,21 @@ void t.test('requests and blocking queries move away from a remote server that i
   t.equal(await blocking, other)
   t.equal(e1.wan.servers('dc2')[0]?.name, other)
 })
+
+void t.test('a rejected failover is a problem until that token succeeds, or for a minute', async t => {
+  const { e1, clock, failures, dc3 } = await federation(t)
+  const run = (token: string) => e1.wan.remote.remote('dc3', queryData({}).service, 0, token)
+  const reject = async (): Promise<void> => {
+    failures.set(dc3, () => Promise.reject(new MusterError('ACL_NOT_FOUND', 'ACL not found')))
+    await run('new')
+    failures.clear()
+  }
+  await reject()
+  await run('other')
+  t.match(e1.wan.failovers.problems(), [{ subject: 'dc3', cause: 'rejected the token: ACL not found' }])
+  await run('new')
+  t.strictSame(e1.wan.failovers.problems(), [])
+  await reject()
+  await clock.advance(60_000)
+  t.strictSame(e1.wan.failovers.problems(), [])
+})
