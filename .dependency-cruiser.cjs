@@ -55,7 +55,7 @@ const modules = {
   'changes': ['catalog'],
   'fleet': ['catalog'],
   'declared': ['config', 'acl/auth', ...catalogWithAcls],
-  'agent': ['cluster', 'checks', 'checks/schema', 'config', 'catalog'],
+  'agent': ['cluster', 'checks', 'checks/schema', 'config', 'catalog', 'policy'],
   'cluster': ['auto-join', 'cluster/rpc', ...catalogWithAcls, 'store', 'store/etcd/supervisor', 'lib/tls'],
   'cluster/rpc': ['cluster/timings.ts', 'lib/tls'],
   'checks': ['checks/schema', 'lib/tls'],

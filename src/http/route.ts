@@ -1,5 +1,5 @@
 import type { HeaderList } from './header-list.js'
-import type { Caller, ResultFilter } from '../model/acl/access.js'
+import type { Caller, RequestedRead, ResultFilter } from '../model/acl/access.js'
 import type { SocketEnds } from '../model/acl/local-credential.js'
 import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { Settings } from '../config/index.js'
@@ -33,6 +33,7 @@ export interface ApiRequest {
   readonly accepts: AcceptedRequests
   /** The resources by which the response is filtered. */
   readonly filtersBy: ResultFilter
+  readonly reads?: RequestedReads | undefined
   /** The Consul version of the agent that the client sent the request to. */
   readonly consul: ConsulVersion
   readonly caller: Caller
@@ -62,6 +63,8 @@ export type AcceptedRequests = 'local' | 'own-node' | 'forwarded'
 export const isAcceptedOn = (accepts: AcceptedRequests, port: RpcPort): boolean =>
   accepts === 'forwarded' || (accepts === 'own-node' && port === 'lan')
 
+export type RequestedReads = (request: Pick<ApiRequest, 'rest' | 'query'>) => readonly RequestedRead[]
+
 export type RouteHandler = (request: ApiRequest) => ApiResponse | Promise<ApiResponse>
 
 /** An operation's documentation in the API reference, besides its access requirements. */
@@ -82,6 +85,8 @@ export interface OperationDocs {
 export interface Operation extends OperationDocs {
   readonly requires: RequestRequirements
   readonly filtersBy: ResultFilter
+  /** Limits the rule that an empty result suggests. The default is all names of the resources in `filtersBy`. */
+  readonly reads?: RequestedReads
   readonly handler: RouteHandler
   /**
    * Returns the datacenter that must handle the request, whichever one received it; '' for this one. That datacenter

@@ -78,6 +78,11 @@ export class Authorizer implements AclAuthorizer {
     return true
   }
 
+  /** Returns the rules for `prefix` and the names below it that do not grant the access. */
+  rulesDenyingBelow(resource: NamedResource, access: Access, prefix: string): readonly Rule[] {
+    return [...this.#tableFor(resource).below(prefix)].flatMap(({ level, rule }) => (grants(level, access) ? [] : rule))
+  }
+
   allowsSpelling(name: string, spelling: string): boolean {
     if (this.allows('service', 'write', spelling)) return true
     const isNamed = this.#ruleFor('service', name)?.rule.match === 'exact' && this.allows('service', 'write', name)

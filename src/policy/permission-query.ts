@@ -68,7 +68,7 @@ export function explainPermissionQuery(permissions: AclAuthorizer, query: Permis
     allowed: reason.allowed,
     ...('rule' in reason && { decidedBy: { policy: reason.policy, rule: ruleText(reason.rule) } }),
     ...('binding' in reason && { binding: reason.binding }),
-    grantedBy: ruleFor({ resource, access, name: query.segment, isPrefix: false }),
+    grantedBy: ruleFor({ resource, access, name: query.segment || undefined, isPrefix: false }),
   }
 }
 

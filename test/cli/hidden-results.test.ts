@@ -50,7 +50,7 @@ t.test('lists that ACLs have emptied', async t => {
   await until('the service is synced', async () => (await cli(management, ['checks'])).out.includes('web'))
 
   for (const [who, token, reason] of [
-    ['a token that reads nothing', powerless, '(token \\S+ lacks \\w+:read; .*|ACLs hide entries from this token)'],
+    ['a token that reads nothing', powerless, '(token \\S+ lacks \\w+:read.*; .*|ACLs hide entries from this token)'],
     ['a token that reads other entries', tenant, 'ACLs hide entries from this token'],
     ['a request without a token', '', 'ACLs may hide entries from a request without a token'],
   ] as const)

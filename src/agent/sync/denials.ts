@@ -1,6 +1,10 @@
+import { createHash } from 'node:crypto'
 import type { DeniedSyncEntry } from '../../catalog/index.js'
+import { tryParseJson } from '../../lib/data/plain-data.js'
+import { shellWord } from '../../lib/text/shell-word.js'
 import { isIdentityName } from '../../model/acl/identity-names.js'
 import { isEnrolledName } from '../../model/acl/join-scope.js'
+import { ruleFor } from '../../policy/index.js'
 import type { LocalReads, SyncDenial } from '../api.js'
 import type { EntryOrigin } from '../sources/source.js'
 import type { EntryTokens } from './entry-tokens.js'
@@ -34,7 +38,7 @@ export function describeDenial(denial: DeniedSyncEntry, context: DenialContext):
   const fix =
     usesAgentTokens || (name !== '' && permission.startsWith('node:'))
       ? renewTokens
-      : ownTokenFix(denial, grantFor(name, context), origin)
+      : ownTokenFix({ ...denial, permission }, grantFor(name, context), origin)
   return { ...entry, reason, fix }
 }
 
@@ -58,9 +62,25 @@ function grantFor(service: string, { node, datacenter }: DenialContext): string 
   return service === '' ? `node-identity ${node}:${datacenter}` : `service-identity ${service}`
 }
 
+/** Uses a policy, because an identity would also let the token read all services. */
+function grantToToken(accessor: string, permission: string): string {
+  const rule = ruleFor({
+    resource: permission.startsWith('node:') ? 'node' : 'service',
+    access: 'write',
+    name: String(tryParseJson(permission.slice(permission.indexOf('"')))),
+    isPrefix: false,
+  })
+  const policy = `register-${createHash('sha256').update(`${accessor} ${rule}`).digest('hex').slice(0, 8)}`
+  return `muster acl policy create -name ${policy} -rules ${shellWord(rule)} && muster acl token update -id ${accessor} -append-policy-name ${policy}`
+}
+
 /** The fix for an entry that is synced with a token of its own. */
-function ownTokenFix({ accessor = '' }: DeniedSyncEntry, grant: string, origin: EntryOrigin | undefined): string {
-  if (accessor !== '') return `muster acl token update -id ${accessor} -append-${grant} && muster reload`
+function ownTokenFix(
+  { accessor = '', permission = '' }: DeniedSyncEntry,
+  grant: string,
+  origin: EntryOrigin | undefined,
+): string {
+  if (accessor !== '') return `${grantToToken(accessor, permission)} && muster reload`
   const { isDeclarative = false, name = '', tokenKey = `"token" in the ${name}` } = origin?.source ?? {}
   const use = isDeclarative ? `set it as ${tokenKey}` : 'register again with it'
   return `muster acl token create -${grant}  # then ${use}`

@@ -1,5 +1,5 @@
 import { allFilteredHint } from '../../policy/index.js'
-import type { Caller, ResultFilter } from '../../model/acl/access.js'
+import type { Caller, RequestedRead, ResultFilter } from '../../model/acl/access.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { hintHeaders } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
@@ -15,17 +15,21 @@ const readsAll = ({ unrestricted, authorizer }: Caller, filtersBy: ResultFilter)
   || filtersBy === 'nothing'
   || filtersBy.every(resource => resource === 'secrets' || authorizer.allowsAll(resource, 'read'))
 
+const readsOfAnyName = (filtersBy: ResultFilter): readonly RequestedRead[] =>
+  filtersBy === 'nothing' ? [] : filtersBy.flatMap(resource => (resource === 'secrets' ? [] : { resource }))
+
 /**
  * Returns the headers that report ACL filtering. As in Consul, a caller with a token is told if entries were filtered
  * out; one without is told only that they may have been. If the result is empty and the caller could not read any
- * entry, a hint names the required rule.
+ * entry, a hint names the rules for `reads`.
  */
 export const aclFilterHeaders = (
   { leftOut, isEmpty }: { readonly leftOut: boolean; readonly isEmpty: boolean },
   caller: Caller,
   filtersBy: ResultFilter,
+  reads?: readonly RequestedRead[],
 ): HeaderList => [
   ...(leftOut && caller.secret !== '' ? ['X-Consul-Results-Filtered-By-ACLs', 'true'] : []),
   ...(caller.secret === '' && !readsAll(caller, filtersBy) ? [mayBeFilteredHeader, 'true'] : []),
-  ...(isEmpty ? hintHeaders(allFilteredHint(caller, filtersBy)) : []),
+  ...(isEmpty ? hintHeaders(allFilteredHint(caller, reads ?? readsOfAnyName(filtersBy))) : []),
 ]

@@ -287,9 +287,9 @@ export class HttpReads {
     { consistency, cached, index }: HttpReadOptions,
     body: PreparedBody,
     caller: Caller,
-    { path, filtersBy }: ApiRequest,
+    request: ApiRequest,
   ): HeaderList {
-    const isServiceHealth = path.startsWith('/v1/health/service/')
+    const isServiceHealth = request.path.startsWith('/v1/health/service/')
     const fromView = this.#deps.view !== undefined && this.#deps.settings().cluster.useStreamingBackend
     const streams = fromView && (cached || index > 0) && isServiceHealth
     // Consul serves blocking service health queries from a stream, which reports no known leader.
@@ -305,7 +305,7 @@ export class HttpReads {
       consistency,
       'X-Consul-Query-Backend',
       streams ? 'streaming' : 'blocking-query',
-      ...aclFilterHeaders(outcome(body), caller, filtersBy),
+      ...aclFilterHeaders(outcome(body), caller, request.filtersBy, request.reads?.(request)),
     ]
   }
 }

@@ -7,6 +7,7 @@ import { cacheHeaders } from '../reads/cache-headers.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { readOptions } from '../reads/read-options.js'
 import { builtJson } from '../reads/reads.js'
+import { readsNamedNode, readsNamedService } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { catalogServiceJson, nodeServiceJson, nodeJson } from '../serializers/catalog-json.js'
@@ -53,6 +54,10 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: ({ query }) =>
+        query.has('filter') || query.has('node-meta')
+          ? [{ resource: 'node' }, { resource: 'service' }]
+          : [{ resource: 'service' }],
       handler: request => services(deps, request),
     },
   },
@@ -64,6 +69,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...near, ...nodeMeta, ...tag, ...waiting, ...cached },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedService,
       handler: request => service(deps, request),
     },
   },
@@ -76,6 +82,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...waiting },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedNode,
       handler: request => node(deps, request),
     },
   },
@@ -88,6 +95,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...waiting },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedNode,
       handler: request => nodeServices(deps, request),
     },
   },

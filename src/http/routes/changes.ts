@@ -1,3 +1,4 @@
+import type { RequestedRead } from '../../model/acl/access.js'
 import { isChangeEntry, mergeCursors, mergeResults } from '../../changes/index.js'
 import { waitAtMost } from '../../lib/async/wait-at-most.js'
 import { list, text } from '../../lib/data/field-values.js'
@@ -59,6 +60,12 @@ interface ServerChanges {
   readonly cursor: string
 }
 
+function selectedReads({ query }: ApiRequest): readonly RequestedRead[] {
+  if (query.has('key')) return [{ resource: 'key', name: query.first('key'), isPrefix: true }]
+  const node = { resource: 'node', name: query.first('node') || undefined } as const
+  return query.has('service') ? [{ resource: 'service', name: query.first('service') }, node] : [node]
+}
+
 async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
   const { changeLog, settings, clock, log } = deps
   const { query, caller } = request
@@ -67,7 +74,7 @@ async function changes(deps: RouteDeps, request: ApiRequest): Promise<ApiRespons
   const { limit, timeout } = readChangeSelection(query, clock.now())
   const filter = new ChangeFilter(caller)
   if (!filter.canReadAny) {
-    const headers = aclFilterHeaders({ leftOut: true, isEmpty: true }, caller, changeResources)
+    const headers = aclFilterHeaders({ leftOut: true, isEmpty: true }, caller, changeResources, selectedReads(request))
     return json({ Changes: [], Truncated: false, Unresponsive: [], Cursor: '' }, 200, headers)
   }
   const others = query.has('local') ? [] : changeLog.otherServers()

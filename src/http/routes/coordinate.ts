@@ -7,6 +7,7 @@ import { readCoordinateUpdate } from '../request/coordinate-body.js'
 import { namedDatacenter } from '../request/registration-body.js'
 import type { RouteDeps } from '../deps.js'
 import { builtJson } from '../reads/reads.js'
+import { readsNamedNode } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { coordinateJson, nodeCoordinateJson } from '../serializers/coordinate-json.js'
@@ -45,6 +46,7 @@ export const coordinateRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: { ...waiting, segment: 'Consul Enterprise only: every named segment is empty.' },
       requires: { resource: 'node', access: 'read', name: ({ rest }) => rest },
       filtersBy: ['node'],
+      reads: readsNamedNode,
       handler: request => node(deps, request),
     },
   },

@@ -76,7 +76,12 @@ async function list({ events, settings, revocations }: RouteDeps, request: ApiRe
     [
       'X-Consul-Index',
       String(EventLog.index(found)),
-      ...aclFilterHeaders({ leftOut: aclFilter.hasFiltered, isEmpty: visible.length === 0 }, caller, request.filtersBy),
+      ...aclFilterHeaders(
+        { leftOut: aclFilter.hasFiltered, isEmpty: visible.length === 0 },
+        caller,
+        request.filtersBy,
+        [{ resource: 'event', name: name || undefined }],
+      ),
     ],
   )
 }

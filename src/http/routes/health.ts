@@ -4,6 +4,7 @@ import type { ReadDeps } from '../deps.js'
 import { cached, filter, near, nodeMeta, tag, waiting } from '../parameters.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { type ReadSpec } from '../reads/reads.js'
+import { readsNamedNode, readsNamedService } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { nodeMetaFilter, orderOf, required, selectInstances, sortNear } from '../reads/selection.js'
 import { checkJson, healthEntryJson } from '../serializers/catalog-json.js'
@@ -19,6 +20,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedNode,
       handler: request => nodeChecks(deps, request),
     },
   },
@@ -30,6 +32,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
       parameters: { ...filter, ...near, ...nodeMeta, ...waiting },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedService,
       handler: request => serviceChecks(deps, request),
     },
   },
@@ -60,6 +63,7 @@ export const healthRoutes = (deps: ReadDeps): readonly Route[] => [
       },
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedService,
       handler: request => instances(deps, request),
     },
   },

@@ -8,6 +8,7 @@ import type { RouteDeps } from '../deps.js'
 import { filter, waiting } from '../parameters.js'
 import { itemFilter, buildFiltered } from '../reads/item-filter.js'
 import { builtJson } from '../reads/reads.js'
+import { readsNamedNode } from '../reads/requested-reads.js'
 import type { ApiRequest, Route } from '../route.js'
 import { required } from '../reads/selection.js'
 import { sessionJson } from '../serializers/session-json.js'
@@ -40,6 +41,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: waiting,
       requires: 'nothing',
       filtersBy: ['node', 'service'],
+      reads: readsNamedNode,
       handler: request => node(deps, request),
     },
   },
@@ -53,6 +55,7 @@ export const internalUiRoutes = (deps: RouteDeps): readonly Route[] => [
       parameters: waiting,
       requires: 'nothing',
       filtersBy: ['session', 'key'],
+      reads: () => [{ resource: 'session' }],
       handler: request => sessions(deps, request),
     },
   },

@@ -42,6 +42,7 @@ export const kvRoutes = (deps: RouteDeps): readonly Route[] => [
         checkedByHandler: '`key:read` on one key, and `key:list` on lists with `acl.enable_key_list_policy`',
       },
       filtersBy: ['key'],
+      reads: ({ rest }) => [{ resource: 'key', name: rest, isPrefix: true }],
       handler: request => read(deps, request),
     },
     PUT: {

@@ -221,10 +221,14 @@ function execute(deps: RouteDeps, nodes: QueryNodes, request: ApiRequest): Promi
     }
     // Reveal nothing about the query's own token to the caller.
     const filtersBy = token === '' ? request.filtersBy : 'nothing'
+    const reads = token === '' ? ([{ resource: 'service', isHidden: true }, { resource: 'node' }] as const) : []
     const filtering = { leftOut: aclFilter.hasFiltered, isEmpty: instances.length === 0 }
     // The status stays 200, as in Consul.
     const warnings = failedDatacenters.map(name => `${name} may have instances, but is down or has rejected the token`)
-    return { members, headers: [...aclFilterHeaders(filtering, request.caller, filtersBy), ...warningHeader(warnings)] }
+    return {
+      members,
+      headers: [...aclFilterHeaders(filtering, request.caller, filtersBy, reads), ...warningHeader(warnings)],
+    }
   })
 }
 

@@ -10,7 +10,7 @@ import {
   denialOf,
   isResultVisible,
 } from '../../catalog/index.js'
-import { builtResponse, type ApiResponse } from '../response/api-response.js'
+import { builtResponse, hintHeaders, type ApiResponse } from '../response/api-response.js'
 import type { HeaderList } from '../header-list.js'
 import { lockErrorText } from '../response/rejections.js'
 import type { RouteDeps } from '../deps.js'
@@ -45,8 +45,10 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
   const { catalog, settings, membership, lastContact, reads } = deps
   const { limits, datacenter } = settings()
   const ops = readTransaction(request.body, limits.kvMaxValueSize, request.consul.maxTxnOperations)
+  const hints = new Set<string | undefined>()
   const authorize = (op: TxnOp, state: CatalogReads): string | undefined => {
     const denial = denialOf(request.caller, op, state)
+    if (denial !== undefined) hints.add(denial.hint)
     return denial && (request.consul.denial(denial.disclosed) ?? denial).message
   }
   const aclFilter = AclFilter.of(request.caller, request.filtersBy)
@@ -59,13 +61,17 @@ async function transact(deps: RouteDeps, request: ApiRequest): Promise<ApiRespon
     const op = ops[opIndex]
     return { opIndex, what: op?.kind === 'kv' ? lockErrorText(request.consul, what, op.session) : what }
   }
-  const respond = async (outcome: TxnOutcome, extra?: object, headers?: HeaderList): Promise<ApiResponse> => {
+  const respond = async (outcome: TxnOutcome, extra?: object, headers: HeaderList = []): Promise<ApiResponse> => {
     const visible =
       'errors' in outcome
         ? { errors: outcome.errors.map(reworded) }
         : { results: outcome.results.filter(one => isResultVisible(one, aclFilter)) }
+    const hint = hintHeaders('errors' in outcome && hints.size > 0 ? [...hints].join(' | ') : undefined)
     // The size was checked before the commit; an applied transaction always gets its results.
-    return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), headers)
+    return builtResponse(await reads.serialize(request, txnContent(visible, datacenter, extra), Infinity), [
+      ...headers,
+      ...hint,
+    ])
   }
   if (ops.some(isWriteOp)) return respond(await runTransaction(catalog, ops, authorize, limit, request.cause))
   const { consistency } = readOptions(request.query, request.header('cache-control'), settings(), {

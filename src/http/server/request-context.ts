@@ -41,6 +41,7 @@ export function requestOf(
     reauthorize,
     cause: () => requestCause(exchange, parsed.route?.path ?? '', caller),
     filtersBy: operation.filtersBy,
+    reads: operation.reads,
   }
 }
 

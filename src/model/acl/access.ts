@@ -74,6 +74,15 @@ export type Requirements<Request> = Requirement<Request> | 'nothing' | { readonl
  */
 export type ResultFilter = readonly (NamedResource | 'secrets')[] | 'nothing'
 
+/** Entries that a filtered read asks for. Without `name`, they may have any name. */
+export interface RequestedRead {
+  readonly resource: NamedResource
+  readonly name?: string | undefined
+  readonly isPrefix?: boolean
+  /** The request is for one name that the caller must not learn, so no rule can be suggested. */
+  readonly isHidden?: boolean
+}
+
 /** Prefix of all built-in ACL IDs. Other IDs must not start with it. */
 export const reservedPrefix = '00000000-0000-0000-0000-0000000000'
 /** Accessor of the anonymous token, which applies to requests without a token. */

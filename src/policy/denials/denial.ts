@@ -2,15 +2,15 @@ import {
   hasToken,
   type Access,
   type Caller,
+  type RequestedRead,
   type Requirement,
   type Requirements,
   type Resource,
-  type ResultFilter,
 } from '../../model/acl/access.js'
 import { describeBinding } from '../../model/acl/node-binding.js'
 import { bindingDenies } from '../binding.js'
 import { AccessDenied, type MissingPermission } from './missing-permission.js'
-import { ruleFor } from './rule-for.js'
+import { ruleChanges } from './rule-changes.js'
 
 /**
  * Checks the access requirements of an HTTP request or RPC before it is handled.
@@ -90,8 +90,8 @@ export const denied = (
   const name = subject === undefined ? undefined : disclosableName(caller, resource, subject)
   const hint =
     subject !== undefined && name === undefined && caller.unresolved !== true
-      ? `${describeToken(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
-      : remedy(caller, { resource, access, name, isPrefix })
+      ? lacksOnHidden(caller, resource, access)
+      : remedy(caller, [{ resource, access, name, isPrefix }])
   // ACL administrators get the actual name.
   const missing: MissingPermission = { resource, access, name: nameOf(subject), isPrefix }
   return new AccessDenied(message, { status, hint }, caller, missing, name)
@@ -105,30 +105,44 @@ function describeToken(caller: Requester): string {
   return caller.token === undefined ? 'the recovery token' : `token ${caller.token.accessor}`
 }
 
-/** Describes the missing permission and a rule that would grant it. */
-function remedy(caller: Requester, permission: MissingPermission): string {
+const lacksOnHidden = (caller: Requester, resource: Resource, access: Access): string =>
+  `${describeToken(caller)} lacks ${resource}:${access} on the requested object, whose name it may not see`
+
+const describePermission = ({ resource, access, name, isPrefix }: MissingPermission): string =>
+  `${resource}:${access}${name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`}`
+
+/** Describes the missing permissions and the rules that would grant them. */
+function remedy(caller: Requester, permissions: readonly MissingPermission[]): string {
   if (caller.unresolved === true)
     return 'no server could be reached to resolve the token, so acl.down_policy applies; "muster ready" shows the cause'
-  const { resource, access, name, isPrefix } = permission
-  const target = name === undefined ? '' : ` on ${isPrefix ? 'all that begins with ' : ''}${JSON.stringify(name)}`
-  const lacks = `${describeToken(caller)} lacks ${resource}:${access}${target}`
+  const lacks = `${describeToken(caller)} lacks ${permissions.map(describePermission).join(' and ')}`
   const { binding } = caller.authorizer
-  if (binding !== undefined && bindingDenies(binding, resource, access, name))
+  if (
+    binding !== undefined
+    && permissions.some(({ resource, access, name }) => bindingDenies(binding, resource, access, name))
+  )
     return `${lacks}: it ${describeBinding(binding)}, whatever its policies allow; use another token`
-  const rule = ruleFor(permission)
+  // Another token does not have the rules of the anonymous token.
+  const { add, remove } = ruleChanges(hasToken(caller) ? caller.authorizer : undefined, permissions)
   return hasToken(caller)
-    ? `${lacks}; add ${rule} to one of its policies`
-    : `${lacks}; use a token that has ${rule} in a policy`
+    ? `${lacks}; add ${add} to one of its policies${remove === '' ? '' : `, and remove ${remove}, which takes precedence`}`
+    : `${lacks}; use a token that has ${add} in a policy`
 }
 
 /**
  * Returns a hint if the caller's rules filter out every possible result, or undefined if some may be visible. It
- * depends only on the rules, so it reveals nothing about the data.
+ * depends only on the rules and the request, so it reveals nothing about the data.
  */
-export function allFilteredHint(caller: Caller, filtersBy: ResultFilter): string | undefined {
-  if (caller.unrestricted || filtersBy === 'nothing') return undefined
-  for (const resource of filtersBy)
-    if (resource !== 'secrets' && !caller.authorizer.allowsSome(resource, 'read'))
-      return remedy(caller, { resource, access: 'read', name: undefined, isPrefix: false })
-  return undefined
+export function allFilteredHint(caller: Caller, reads: readonly RequestedRead[]): string | undefined {
+  const { authorizer, unrestricted, unresolved } = caller
+  if (unrestricted || reads.every(({ resource }) => authorizer.allowsSome(resource, 'read'))) return undefined
+  const lacking = reads.filter(({ resource, name }) =>
+    name === undefined ? !authorizer.allowsSome(resource, 'read') : !authorizer.allows(resource, 'read', name),
+  )
+  const hidden = lacking.find(({ isHidden }) => isHidden)
+  if (hidden !== undefined && unresolved !== true) return lacksOnHidden(caller, hidden.resource, 'read')
+  return remedy(
+    caller,
+    lacking.map(({ resource, name, isPrefix = false }) => ({ resource, access: 'read', name, isPrefix })),
+  )
 }

@@ -2,8 +2,9 @@ import type { MissingPermission } from './missing-permission.js'
 import { ruleText } from '../rules/rule-text.js'
 import type { Rule } from '../rules/types.js'
 
-/** Returns the narrowest rule that grants a permission. An empty name or `list` access yields a prefix rule. */
-export function grantingRule({ resource, access, name = '', isPrefix }: MissingPermission): Rule {
+/** Returns the narrowest rule that grants a permission. An undefined name or `list` access yields a prefix rule. */
+export function grantingRule(permission: MissingPermission): Rule {
+  const { resource, access, name = '', isPrefix } = permission
   switch (resource) {
     case 'acl':
     case 'keyring':
@@ -16,7 +17,7 @@ export function grantingRule({ resource, access, name = '', isPrefix }: MissingP
         : { match: 'exact', resource: 'service', name, level: 'read', intentions: access }
     default:
       return {
-        match: isPrefix || name === '' || access === 'list' ? 'prefix' : 'exact',
+        match: isPrefix || permission.name === undefined || access === 'list' ? 'prefix' : 'exact',
         resource,
         name,
         level: access,

@@ -64,7 +64,7 @@ t.test(
         'service',
         'own',
         'service:write on "own"',
-        'muster acl token update -id 7 -append-service-identity own && muster reload',
+        `muster acl policy create -name register-83f9c206 -rules 'service "own" { policy = "write" }' && muster acl token update -id 7 -append-policy-name register-83f9c206 && muster reload`,
         { accessor: '7' },
       ],
     ]

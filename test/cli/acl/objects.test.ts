@@ -295,6 +295,8 @@ t.test('acl explain names the deciding policy, and exits with 0 if allowed and 2
 `,
   })
   t.equal(stub.requests.at(-1), 'GET /v1/acl/explain?resource=service&segment=web&access=write')
+  body = { ...body, Rule: 'service "web" { policy = "deny" }' }
+  t.match((await explain('service:web', 'write')).out, 'would allow it, in place of that rule: service "web"')
   body = { ...explanation, ...grant, Allow: true, DefaultPolicy: 'allow', AccessorID: '' }
   t.match(await explain('service:web', 'write'), {
     code: 0,

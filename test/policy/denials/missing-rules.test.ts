@@ -49,9 +49,9 @@ const examples: readonly {
     rules: ['key_prefix "app/" { policy = "write" }', 'key "app/x" { policy = "write" }'],
   },
   {
-    name: 'the ACL rule suggested for a missing permission with an empty name covers all names',
+    name: 'the ACL rule suggested for a missing permission with an empty name covers no other name',
     missing: [permission('session', 'write', '')],
-    rules: ['session_prefix "" { policy = "write" }'],
+    rules: ['session "" { policy = "write" }'],
   },
 ]
 

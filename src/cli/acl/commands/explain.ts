@@ -84,10 +84,14 @@ function explanation(result: ExplainResponse): readonly string[] {
 function reasonLines(result: ExplainResponse): readonly string[] {
   const { BoundNode: node, BoundDatacenter: datacenter = '' } = result
   if (node !== undefined) return [`  it ${describeBinding({ node, datacenter })}, so no rule can allow this`]
+  // Of two rules for the same name, the one that denies takes precedence.
+  const mustReplace = result.Rule === result.GrantedBy.replace(/"\w+"(?=(?: \})?$)/, '"deny"')
   return [
     result.Rule === undefined
       ? `  no rule matches, so acl.default_policy applies: ${result.DefaultPolicy ?? ''}`
       : `  policy ${JSON.stringify(result.Policy)} says: ${result.Rule}`,
-    ...(result.Allow ? [] : [`  this rule would allow it: ${result.GrantedBy}`]),
+    ...(result.Allow
+      ? []
+      : [`  this rule would allow it${mustReplace ? ', in place of that rule' : ''}: ${result.GrantedBy}`]),
   ]
 }
