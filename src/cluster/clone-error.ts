@@ -1,5 +1,6 @@
 import { errorCode, MusterError } from '../lib/errors.js'
 import { sameName } from '../lib/text/same-name.js'
+import { cloneRemedy } from '../model/catalog/same-agent.js'
 import type { AgentInfo } from './types.js'
 
 /** The codes for a node ID that is certainly another agent's. `renamed`: that agent also has another name. */
@@ -15,13 +16,12 @@ export const isIdConflict = (error: unknown): error is MusterError =>
 /** The error for an agent whose original has responded at its own address. */
 export function cloneError(clone: Pick<AgentInfo, 'name'>, { id, name, address }: AgentInfo): MusterError {
   const hasSameName = sameName(clone.name, name)
-  const newId = 'delete node-id in its data directory or change node_id'
   return new MusterError(
     hasSameName ? cloneCodes.sameName : cloneCodes.renamed,
     `Node id ${id} belongs to ${name}, which is running at ${address}`,
     {
       status: 409,
-      hint: `this machine is a clone: ${hasSameName ? 'change its host name or node_name, ' : ''}${newId}, and restart the agent`,
+      hint: `this machine is a clone: ${cloneRemedy}`,
     },
   )
 }

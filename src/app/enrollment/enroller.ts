@@ -23,6 +23,7 @@ import type { StartConfig } from '../lifecycle/read-config.js'
 import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { pendingEnrollment, persistEnrollment, persistPending, readEnrollment } from './enrollment-file.js'
 import { newName, renameProblem, returnToEnrollment } from './host-name-change.js'
+import { createTokenCommand, joinAgainHint } from './join-again-hint.js'
 import { assertAddresses } from './join-arguments.js'
 import { preflight, settingsWith } from './preflight.js'
 
@@ -36,8 +37,6 @@ export interface EnrollerDeps extends RoleDeps {
 const checkIntervalMs = 5000
 const firstDelayMs = 1000
 const maxFileBytes = 64 * 1024
-
-const joinAgainHint = 'create a token with "muster join-token create", and run "muster join TOKEN" on this machine'
 
 /**
  * Enrolls this agent with a join token, from `muster join` or from `join_token_file`. The result is persisted, and the
@@ -140,9 +139,9 @@ export class Enroller {
           : enrollment?.isCopy === true
             ? `this machine is a clone of ${enrollment.node}, and needs an enrollment of its own`
             : `this agent has enrolled as ${enrollment?.node ?? 'another node'}, but its name is now ${nodeName}`
-      throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint })
+      throw new MusterError('ENROLL_NEEDED', reason, { hint: joinAgainHint(settings) })
     }
-    const token = readTokenFile(joinTokenFile)
+    const token = readTokenFile(settings)
     // The agent reuses its secrets, so that they still work after the restore of a snapshot with its earlier tokens.
     const secrets = isOwn && this.#hasKeyOf(token) ? enrollment?.secrets : undefined
     await this.#enroll(token, this.#configured, secrets)
@@ -229,19 +228,20 @@ export class Enroller {
   #problems(): readonly Problem[] {
     if (this.#failure === undefined) return []
     if (this.failure === undefined) return [renameProblem(this.#deps.settings, this.#failure)]
-    const { reason: cause, hint = joinAgainHint, since } = this.#failure
+    const { reason: cause, hint = joinAgainHint(this.#deps.settings), since } = this.#failure
     return [{ code: 'not-enrolled', subject: this.#deps.settings.nodeName, cause, remedy: hint, since }]
   }
 }
 
 const defaultLanPort = 8301
 
-function readTokenFile(file: string): JoinString {
+function readTokenFile(settings: RoleDeps['settings']): JoinString {
+  const file = settings.joinTokenFile
   // Callers without a token see the error.
   const name = hasSecretShape(file) ? '<hidden>, whose name looks like a token or a key,' : file
   const unreadable = (reason: string): MusterError =>
     new MusterError('JOIN_TOKEN_FILE', `the join_token_file ${name} ${reason}`, {
-      hint: 'write the output of "muster join-token create" to it, readable by the user of the agent',
+      hint: `write the output of "${createTokenCommand(settings)}" to it, readable by the user of the agent`,
     })
   let bytes: Buffer | undefined
   try {

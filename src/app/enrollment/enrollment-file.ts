@@ -31,7 +31,7 @@ export function readEnrollment(dataDir: string): AgentEnrollment | undefined {
     }
   } catch (cause) {
     throw new MusterError('ENROLLMENT_FILE', `${file} cannot be read: ${errorMessage(cause)}`, {
-      hint: 'restore the file, or remove it and join again with a token from "muster join-token create -node=NAME"',
+      hint: 'restore the file, or remove it and join again with a token from "muster join-token create -node=NAME", with -server for a server',
     })
   }
 }

@@ -5,6 +5,14 @@ import type { AgentContext, DoctorResult } from './types.js'
 /** Longer than a server waits for another one. */
 const timeoutMs = 5000
 
+const remedies = {
+  running: 'run "muster doctor" on each server that has no leader, and follow the fix for its problem no-leader',
+  minority: 'start each server that is down; if one is lost for good, run "muster remove NAME" and replace it',
+  // "muster remove" is a write, so it needs a quorum.
+  majority:
+    'start the servers that are down; if a majority is lost for good, stop one surviving server, write its own Raft address as ["ADDRESS:8300"] to raft/peers.json in its data directory, and start it',
+}
+
 /** Reports the servers that are down. If no server responds, the agent has a problem that says so. */
 export async function examineServers({ client, isReachable }: AgentContext): Promise<readonly DoctorResult[]> {
   if (!isReachable) return []
@@ -12,7 +20,10 @@ export async function examineServers({ client, isReachable }: AgentContext): Pro
     .get<unknown>('/v1/status/fleet', {}, AbortSignal.timeout(timeoutMs))
     .catch(() => undefined)
   const { Servers, Summary } = fieldsOf(status)
-  if (objectsOf(fieldsOf(Servers).Unhealthy).length === 0) return []
-  const remedy = 'start each server that is down; if one is lost for good, run "muster remove NAME" and replace it'
+  const { Unhealthy, FailureTolerance } = fieldsOf(Servers)
+  const unhealthy = objectsOf(Unhealthy)
+  if (unhealthy.length === 0) return []
+  const areAllRunning = unhealthy.every(({ Status }) => Status === 'no-leader')
+  const remedy = remedies[areAllRunning ? 'running' : Number(FailureTolerance) < 0 ? 'majority' : 'minority']
   return [{ topic: 'servers', state: 'warning', message: printable(String(fieldsOf(Summary).Servers)), remedy }]
 }

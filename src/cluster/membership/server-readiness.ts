@@ -63,7 +63,7 @@ export function serverReadiness(input: ServerReadinessInput): ClusterReadiness {
     const hint =
       state === undefined
         ? 'check that store.etcd.endpoints are reachable and have a leader'
-        : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them'
+        : 'start the servers that are down, or check their disks and the network between them: "muster operator raft list-peers -stale" lists them; if a majority is lost for good, recover with raft/peers.json, as docs/servers.md describes'
     return { ...notWritable, reason, hint: [summarizeFailures(failures).hint, hint].filter(Boolean).join('; ') }
   }
   if (!loaded) return { ...notWritable, reason: 'the catalog is being loaded', hint: 'wait for it' }

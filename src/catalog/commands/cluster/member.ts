@@ -8,7 +8,7 @@ import type { CatalogReads, CatalogCommand } from '../../api.js'
 import { noValue } from '../../fields.js'
 import { aliveKey, assertId, memberKey, reapKey, leaderKey } from '../../keys.js'
 import { encodeLeaseMark, encodeMember } from '../../members/member-codec.js'
-import { isSameAgent, nodeIdInUse } from '../../../model/catalog/same-agent.js'
+import { cloneRemedy, isSameAgent, nodeIdInUse } from '../../../model/catalog/same-agent.js'
 import type { Absence, AgentInfo, LeaseMarkerData, MemberData, MemberRecord } from '../../members/types.js'
 import type { Node, ServiceData } from '../../types.js'
 import { drafted, type CatalogDraft } from '../draft.js'
@@ -349,5 +349,5 @@ const nameTaken = (joining: AgentInfo, { info }: MemberRecord, ttl: Duration | u
 const idTaken = (joining: AgentInfo, { info }: MemberRecord): MusterError =>
   new MusterError('CLUSTER_ID_TAKEN', `Node id ${joining.id} is that of server ${info.name} (${info.address})`, {
     status: 409,
-    hint: 'each agent needs a unique node ID; if the data directory was copied, delete its node-id file',
+    hint: `each agent needs a unique node ID; if the data directory was copied, ${cloneRemedy}`,
   })

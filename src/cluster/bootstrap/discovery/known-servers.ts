@@ -1,3 +1,4 @@
+import { cloneRemedy } from '../../../model/catalog/same-agent.js'
 import type { Clock } from '../../../lib/async/clock.js'
 import { MusterError } from '../../../lib/errors.js'
 import type { Logger } from '../../../lib/telemetry/index.js'
@@ -291,7 +292,7 @@ export class KnownLanServers {
         'CLUSTER_ID_CONFLICT',
         `Member '${other.name}' has conflicting node ID '${other.id}' with this agent's ID`,
         {
-          hint: 'each agent needs a unique node ID: delete the node-id file in the copied data directory',
+          hint: `each agent needs a unique node ID: ${cloneRemedy}`,
         },
       )
     }
