@@ -45,22 +45,7 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
       handler: request => nodes(deps, request),
     },
   },
-  {
-    path: '/v1/catalog/services',
-    accepts: 'forwarded',
-    GET: {
-      summary: 'List the names of services with their tags',
-      details: '`filter` selects instances, with the fields of `/v1/catalog/service/*`.',
-      parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
-      requires: 'nothing',
-      filtersBy: ['node', 'service'],
-      reads: ({ query }) =>
-        query.has('filter') || query.has('node-meta')
-          ? [{ resource: 'node' }, { resource: 'service' }]
-          : [{ resource: 'service' }],
-      handler: request => services(deps, request),
-    },
-  },
+  servicesRoute(deps),
   {
     path: '/v1/catalog/service/*',
     accepts: 'forwarded',
@@ -100,6 +85,23 @@ export const catalogReads = (deps: ReadDeps): readonly Route[] => [
     },
   },
 ]
+
+const servicesRoute = (deps: ReadDeps): Route => ({
+  path: '/v1/catalog/services',
+  accepts: 'forwarded',
+  GET: {
+    summary: 'List the names of services with their tags',
+    details: '`filter` selects instances, with the fields of `/v1/catalog/service/*`.',
+    parameters: { ...filter, ...nodeMeta, ...waiting, ...cached },
+    requires: 'nothing',
+    filtersBy: ['node', 'service'],
+    reads: ({ query }) =>
+      query.has('filter') || query.has('node-meta')
+        ? [{ resource: 'node' }, { resource: 'service' }]
+        : [{ resource: 'service' }],
+    handler: request => services(deps, request),
+  },
+})
 
 function datacenters({ membership, settings }: RouteDeps, { query, header }: ApiRequest): ApiResponse {
   const { cached: isHit } = readOptions(query, header('cache-control'), settings())
