@@ -23,7 +23,7 @@ export interface EnrollingMachine {
   readonly address: string
 }
 
-const newTokenHint = 'create another with "muster join-token create"'
+const newTokenHint = 'create another with "muster join-token create", with the same -server or -service flags'
 
 const denied = (code: string, message: string, hint: string): MusterError =>
   new MusterError(code, message, { status: 403, hint })
