@@ -110,6 +110,13 @@ export class ChangeLog {
     this.append({ ...this.#gap(copiedUntil, this.#deps.clock.now(), reason), Node: node })
   }
 
+  /** Records that the cluster continues without a majority of its servers, which may have had both copies of a file. */
+  majorityLost(): void {
+    const reason =
+      'the cluster was recovered from raft/peers.json, so changes that the lost servers recorded may be missing'
+    this.append(this.#gap(0, this.#deps.clock.now(), reason))
+  }
+
   /** Records that entries were lost. */
   drop(entries: number, cause: string, since = this.#deps.clock.now()): void {
     if (!this.settings.enabled) return

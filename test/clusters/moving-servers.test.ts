@@ -45,6 +45,7 @@ t.test('a cluster survives server address changes and the loss of two of three s
     t.equal(await cluster.leader([last]), last)
     t.equal(await (await last.api('/v1/kv/x?raw&consistent')).text(), 'kept')
     t.notOk(fs.existsSync(file), 'the file is deleted')
+    t.match((await last.cli('changes')).out, / gap .*recovered from raft\/peers.json/)
     await last.put('/v1/kv/x', 'and changed')
     t.strictSame(await last.get('/v1/status/peers'), [`${last.address}:8300`])
   })

@@ -38,6 +38,7 @@ export function openChangeLog(deps: RoleDeps, catalog: Catalog): ServerChangeLog
       const Node = change.Node ?? (isRemoval ? catalog.members.get(ID)?.info.name : undefined)
       recorder.record({ ...change, Node }, cause)
       if (isRemoval && Node !== undefined) changeLog.serverRemoved(Node, copier?.serverRemoved(ID) ?? 0)
+      if (Kind === 'raft' && Action === 'recovered') changeLog.majorityLost()
     },
     read: new ChangeReader({ storage, changeLog, copier, server, nodeId, clock }).read,
     otherServers: () =>
