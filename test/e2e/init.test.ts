@@ -23,6 +23,8 @@ For more join tokens, run "muster join-token create", with -server for a server.
 10.0.0.1
 $ timeout 60 sh -c 'until ls data/snapshots/*.snap; do sleep 0.1; done' 2> /dev/null
 data/snapshots/...Z_n1_..._1.snap
+$ muster snapshot inspect data/snapshots/*.snap | awk '$1 == "ACLToken" { print $2 }'
+5
 $ muster kv get color
 blue
 $ curl -s 127.0.0.1:8500/v1/kv/color

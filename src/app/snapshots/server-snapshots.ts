@@ -2,24 +2,36 @@ import fs from 'node:fs/promises'
 import { catalogArchive } from '../../backup/snapshot/index.js'
 import { clusterIdOf, type Catalog } from '../../catalog/index.js'
 import type { Membership } from '../../cluster/index.js'
+import { isSecondary } from '../../config/index.js'
+import { closingController } from '../../lib/async/closing-controller.js'
+import { initializeServerAcls } from '../acl/acl-leader-task.js'
 import type { ServerClusterId } from '../cluster/server-cluster-id.js'
 import type { RoleDeps } from '../roles/role.js'
 import { assertSpaceFor } from './disk-space.js'
+import { waitForOwnTokens } from './own-tokens.js'
 import { SnapshotSchedule } from './snapshot-schedule.js'
 
 export function openSnapshots(
-  { settings, clock, log, metrics, problems, closers }: RoleDeps,
+  { settings, load, clock, log, metrics, problems, closers }: RoleDeps,
   catalog: Catalog,
   clusterId: ServerClusterId,
   membership: Membership,
 ): SnapshotSchedule {
-  const { nodeName, datacenter, dataDir } = settings
+  const { nodeName, datacenter, dataDir, acl } = settings
+  const closed = closingController()
+  let mayLackTokens = acl.enabled && !isSecondary(settings)
   const schedule = new SnapshotSchedule(
     {
       nodeName,
       clusterId: () => clusterId.expected,
       save: async () => {
         await clusterId.store()
+        if (mayLackTokens) {
+          // The leader may not have created the management token yet.
+          if (!catalog.aclBootstrap.has('done')) await initializeServerAcls({ settings, load, catalog, clock, log })
+          await waitForOwnTokens(catalog, acl.tokens, clock, closed.signal)
+          mayLackTokens = false
+        }
         // Needs a quorum: a server that is cut off would replace its snapshots by copies of stale data.
         const saved = await catalog.save()
         const term = Number((await membership.stats()).raft?.term ?? 1)
@@ -34,6 +46,9 @@ export function openSnapshots(
   )
   metrics.gauge('snapshot.age_seconds', "Age of this server's last scheduled snapshot", () => schedule.ageSeconds)
   problems.add(() => schedule.problems())
-  closers.add('snapshots', () => schedule.close())
+  closers.add('snapshots', () => {
+    closed.abort()
+    return schedule.close()
+  })
   return schedule
 }
