@@ -3,7 +3,7 @@ import type { AbortSignalLike } from '../lib/async/light-signal.js'
 import type { MusterError } from '../lib/errors.js'
 import type { CauseSource } from '../model/changes.js'
 import type { Condition, LeaseId, Revision, Snapshot, StoreWrite } from '../store/index.js'
-import type { SavedAt, SavedEntry } from './saved-state.js'
+import type { AclScope, SavedAt, SavedEntry } from './saved-state.js'
 import type { HealthReads } from './service-health.js'
 import type { Session } from './sessions/types.js'
 import type { TableReads } from './tables.js'
@@ -95,12 +95,13 @@ export interface CatalogWrites {
    */
   save(options?: { readonly stale?: boolean }): Promise<Snapshot>
   /**
-   * Restores a snapshot by writing the difference, and resolves to the resulting revision. A large state takes several
+   * Restores a snapshot by writing the difference, and resolves to notes for the operator. A large state takes several
    * transactions, during which readers see a mix of old and new. Only a server without other members adopts the
    * snapshot's cluster ID, since members would otherwise be locked out.
    * @param savedAt makes a single server continue above the snapshot's revision
+   * @param acls makes the restore retain the credentials of the members and the operator
    */
-  restore(saved: readonly SavedEntry[], savedAt?: SavedAt): Promise<Revision>
+  restore(saved: readonly SavedEntry[], savedAt?: SavedAt, acls?: AclScope): Promise<readonly string[]>
   /** Resolves when reads reflect every write acknowledged before the call. A no-op on an embedded store. */
   barrier(options?: BarrierOptions): Promise<void>
 }

@@ -13,17 +13,16 @@ import {
   type Store,
   type Subscription,
   type StoreWrite,
+  type Transaction,
 } from '../store/index.js'
 import type { BarrierOptions, CatalogWrites, CatalogCommand, CommitObserver, Plan, PlannedWrite } from './api.js'
-import { removeNode } from './commands/remove-node.js'
 import { CommitOrder } from './commit-order.js'
-import { outdatedSessions, planRestore } from './restore-plan.js'
-import { savedPart, type SavedAt, type SavedEntry } from './saved-state.js'
+import { restoreSnapshot } from './restore/restore.js'
+import { savedPart, type AclScope, type SavedAt, type SavedEntry } from './saved-state.js'
 import { SharedLeases } from './shared-leases.js'
 import { CatalogState } from './state.js'
 import type { UnreadableHandler } from './table-set.js'
 import type { Session, SessionListener } from './sessions/types.js'
-import { destroySession } from './commands/session.js'
 
 export interface CatalogDeps {
   readonly store: Store
@@ -199,26 +198,16 @@ export class Catalog extends CatalogState implements CatalogWrites {
     return savedPart(await (await this.#opened()).load({ local: stale }))
   }
 
-  async restore(saved: readonly SavedEntry[], savedAt?: SavedAt): Promise<Revision> {
+  async restore(entries: readonly SavedEntry[], savedAt?: SavedAt, acls?: AclScope): Promise<readonly string[]> {
     await this.barrier()
     const store = await this.#opened()
-    const { entries } = await store.load()
-    const { steps, dead, skipTo } = planRestore(this, entries, { entries: saved, savedAt }, this.#clock.now())
-    if (skipTo !== undefined) store.skipTo?.(skipTo)
-    for (const step of steps) {
+    const commit = async (step: Transaction): Promise<boolean> => {
       this.#assertOpen()
-      const { revision } = await store.commit(step)
+      const { ok, revision } = await store.commit(step)
       await this.#waitForRevision(revision)
+      return ok
     }
-    const cause = { reason: 'it is in the restored snapshot, but is no longer a member' }
-    for (const { node, id } of dead)
-      if (this.members.named(node).every(({ state }) => state === 'left'))
-        await this.execute(removeNode(node, id), cause)
-    for (const { id } of outdatedSessions(this))
-      await this.execute(destroySession(id), {
-        reason: 'it is in the restored snapshot, but its check no longer passes',
-      })
-    return this.revision
+    return restoreSnapshot({ catalog: this, store, commit }, { entries, savedAt, acls }, this.#clock.now())
   }
 
   async renewSession(id: string): Promise<Session | undefined> {

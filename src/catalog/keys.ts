@@ -86,6 +86,9 @@ export const aclMethodKey = (name: string): string => `acl-method/${escape(name.
 export const aclBindingRuleKey = (id: string): string => `acl-binding-rule/${escape(id.toLowerCase())}`
 export const joinTokenKey = (id: string): string => `acl-join-token/${escape(id.toLowerCase())}`
 export const enrollmentKey = (node: string): string => `acl-enrollment/${escape(node.toLowerCase())}`
+export const revivedTokenKey = (id: string): string => `acl-revived/${escape(id.toLowerCase())}`
+/** Identifies the management token in a server's files, by node ID. */
+export const initialTokenKey = (server: string): string => `acl-initial/${escape(server.toLowerCase())}`
 /** Identifies a declared ACL object in the origins table. */
 export const declaredKey = ({ kind, id }: { readonly kind: string; readonly id: string }): string => `${kind}/${id}`
 /** The origin record of a declared ACL object. `object` comes from {@link declaredKey}. */

@@ -26,6 +26,7 @@ const savedTables: ReadonlySet<string> = new Set([
   'acl-role-name',
   'acl-method',
   'acl-binding-rule',
+  'acl-revived',
   'acl-token',
   'acl-claim',
   'acl-join-token',
@@ -45,6 +46,12 @@ export interface SavedAt {
   readonly revision: number
   /** Unix milliseconds; NaN if unknown. */
   readonly time: number
+}
+
+/** The datacenter of a server that has ACLs enabled. */
+export interface AclScope {
+  readonly datacenter: string
+  readonly isSecondary: boolean
 }
 
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))
@@ -159,18 +166,24 @@ function inSteps(writes: readonly StoreWrite[]): readonly Transaction[] {
   const steps: Transaction[] = []
   let step: StoreWrite[] = []
   let bytes = 0
+  let operations = 0
   for (const write of writes) {
-    const size = sizeOf(write)
-    if (step.length > 0 && (step.length >= maxWrites || bytes + size > maxBytes)) {
+    // Writing a lock has two conditions, and etcd limits conditions as it limits writes.
+    const weight = write.kind === 'put' && tableOf(write.key) === 'lock' ? 2 : 1
+    const size = weight * sizeOf(write)
+    if (step.length > 0 && (operations + weight > maxWrites || bytes + size > maxBytes)) {
       steps.push({ when: [], then: step })
       step = []
       bytes = 0
+      operations = 0
     }
     step.push(write)
     bytes += size
+    operations += weight
   }
   return step.length === 0 ? steps : [...steps, { when: [], then: step }]
 }
 
+/** A key counts three times, because a condition on its lock repeats it twice. */
 const sizeOf = (write: StoreWrite): number =>
-  write.kind === 'put' ? write.key.length + write.value.length : write.kind === 'delete' ? write.key.length : 0
+  write.kind === 'delete-range' ? 0 : 3 * Buffer.byteLength(write.key) + (write.kind === 'put' ? write.value.length : 0)

@@ -1,6 +1,7 @@
 import { decodeAclOrigin, decodeAuthMethod, decodeBindingRule, decodePolicy, decodeRole } from './acl/acl-codec.js'
 import { decodeEnrollment, decodeJoinToken } from './acl/enrollment-codec.js'
 import { decodeReplicationState } from './acl/replication-state.js'
+import { decodeInitialToken, decodeRevivedToken } from './acl/restore-records.js'
 import {
   aclBindingRuleKey,
   aclBootstrapKey,
@@ -13,9 +14,11 @@ import {
   awaitedNodeKey,
   declaredKey,
   enrollmentKey,
+  initialTokenKey,
   joinTokenKey,
   lockDelayKey,
   reapKey,
+  revivedTokenKey,
   leaderKey,
 } from './keys.js'
 import { decodeAwaitedNode } from './members/awaited-node.js'
@@ -122,6 +125,26 @@ const enrollmentTables = (topics: Topics) => ({
   }),
 })
 
+const restoreTables = (topics: Topics) => ({
+  /** By node ID. */
+  initialTokens: new NamedRows(topics, {
+    prefix: 'acl-initial',
+    topic: 'acl-initial-tokens',
+    keyOf: initialTokenKey,
+    decode: decodeInitialToken,
+    idOf: ({ server }) => server,
+    nameOf: ({ server }) => server,
+  }),
+  revivedTokens: new NamedRows(topics, {
+    prefix: 'acl-revived',
+    topic: 'acl-revived-tokens',
+    keyOf: revivedTokenKey,
+    decode: decodeRevivedToken,
+    idOf: ({ id }) => id,
+    nameOf: ({ id }) => id,
+  }),
+})
+
 /** The tables that the catalog and health endpoints read. */
 export function registrationTables(topics: Topics) {
   const services: ServiceTable = new ServiceTable(topics, node => nodes.named(node) !== undefined)
@@ -179,6 +202,7 @@ export function createTables(topics: Topics, tombstoneLimit?: number) {
     tokens: new TokenTable(topics),
     ...aclTables(topics),
     ...enrollmentTables(topics),
+    ...restoreTables(topics),
     /** The marker exists once the ACL system is bootstrapped. */
     aclBootstrap: new MarkTable('acl-bootstrap', () => aclBootstrapKey),
   } satisfies Record<string, Table<unknown>>

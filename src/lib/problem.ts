@@ -57,6 +57,7 @@ export const problemSeverities = {
   'acl-unapplied': 'warning',
   'acl-not-enforced': 'error',
   'acl-previous-token': 'warning',
+  'acl-tokens-revived': 'warning',
   'acl-unbound-tokens': 'warning',
   'acl-binding-ignored': 'warning',
   'acl-replication-failing': 'error',

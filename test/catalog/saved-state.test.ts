@@ -159,9 +159,12 @@ void t.test('a snapshot can be restored into the same catalog and into an empty 
   await catalog.execute(kvPut({ key: 'b', value: Buffer.from('new'), flags: 0n }))
   t.not(JSON.stringify(shown(catalog)), JSON.stringify(before))
   const at = catalog.revision
-  t.ok((await catalog.restore(saved.entries)) > at)
+  await catalog.restore(saved.entries)
+  const restoredAt = catalog.revision
+  t.ok(restoredAt > at)
   t.strictSame(shown(catalog), before)
-  t.equal(await catalog.restore(saved.entries), catalog.revision, 'a second restore writes nothing')
+  await catalog.restore(saved.entries)
+  t.equal(catalog.revision, restoredAt, 'a second restore writes nothing')
   const other = await open()
   await other.restore(saved.entries)
   t.strictSame(shown(other), before)

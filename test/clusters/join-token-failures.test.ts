@@ -98,7 +98,7 @@ void t.test('a machine that loses the response, reboots or is cloned spends one 
   t.strictSame([await uses(server), await tokensOf(server, 'original')], [[2], tokens])
 })
 
-void t.test('a machine that a restored snapshot does not know enrolls again, but a removed one does not', async t => {
+void t.test('a restore retains machines and removals, and names the join token that it revives', async t => {
   const { cluster, server } = await startFirstServer(t)
   const token = await createJoinToken(server)
   const snapshot = path.join(temporaryDirectory(t), 'backup.snap')
@@ -109,13 +109,15 @@ void t.test('a machine that a restored snapshot does not know enrolls again, but
   t.match(await manual.cli('join', token), { code: 0, out: 'This agent is a client agent in that cluster already.' })
   await waitForInstances(server, 'automatic', 'manual')
 
-  t.match(await asOperator(server, 'snapshot restore', snapshot), { code: 0 })
-  await waitForReason(manual, /newer than a restored snapshot.*muster join TOKEN/s)
-  t.match(await manual.cli('join', token), { code: 0, out: 'Joined the cluster' })
-  await until('both have tokens', async () => (await tokensOf(server, 'automatic')).length === 3)
-  await waitForInstances(server, 'automatic', 'manual')
+  const tokens = await tokensOf(server, 'manual')
+  const [{ ID }] = await read<[{ ID: string }]>(server, '/v1/acl/join-tokens')
+  t.match(await asOperator(server, 'join-token revoke', ID), { code: 0 })
+  t.match(await asOperator(manual, 'snapshot restore', snapshot), { code: 0, err: `join token valid again: ${ID}` })
+  t.strictSame(await tokensOf(server, 'manual'), tokens)
+  t.match(JSON.stringify(await read(server, '/v1/agent/problems')), new RegExp(`acl-tokens-revived.*${ID}`))
 
   t.match(await asOperator(server, 'remove', 'automatic'), { code: 0 })
+  t.match(await asOperator(server, 'snapshot restore', snapshot), { code: 0 })
   await waitForReason(automatic, /was removed from the cluster, and the join token \w+ was created before/)
   t.strictSame(await instances(server), ['manual'])
   giveToken(automatic, await createJoinToken(server))

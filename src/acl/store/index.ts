@@ -6,13 +6,20 @@ export { enroll } from './commands/enroll.js'
 export { unknownJoinToken } from './commands/enroll-admission.js'
 export { joinTokenStatus, putJoinToken, revokeJoinToken } from './commands/join-token.js'
 export { revokeMachine, tokensOfNode } from './commands/remove-machine.js'
+export { describeRevived, revivedTokens } from './revived-tokens.js'
 export { startTokenReaper } from './reaper.js'
 export { PermissionWatch } from './permission-watch.js'
 export { TokenPermissions } from './token-permissions.js'
 export { deleteAuthMethod, readAuthMethod, setAuthMethod, type AuthMethodRequest } from './commands/auth-method.js'
 export { createBindingRule, deleteBindingRule, unknownBindType, updateBindingRule } from './commands/binding-rule.js'
 export type { BindingRuleRequest } from './commands/binding-rule.js'
-export { bootstrapAcl, closeBootstrap, completeBuiltinPolicies, initializeAcls } from './commands/bootstrap.js'
+export {
+  bootstrapAcl,
+  closeBootstrap,
+  completeBuiltinPolicies,
+  initializeAcls,
+  publishInitialToken,
+} from './commands/bootstrap.js'
 export { destroyLegacyToken, putLegacyToken } from './commands/legacy.js'
 export { createLoginToken, logout, methodNotFound, type LoginRequest } from './commands/login.js'
 export { createPolicy, deletePolicy, updatePolicy } from './commands/policy.js'

@@ -1,4 +1,6 @@
+import { describeRevived, revivedTokens } from '../../acl/store/index.js'
 import { awaitedNodesOf, type CatalogReads } from '../../catalog/index.js'
+import type { Clock } from '../../lib/async/clock.js'
 import { countWithNames } from './count-with-names.js'
 import type { ProblemSource } from './problem-list.js'
 
@@ -19,3 +21,14 @@ export const restoreProblems =
       },
     ]
   }
+
+/** @param ca returns the public key of the servers' current CA */
+export const revivedTokenProblems =
+  (catalog: CatalogReads, ca: () => string | undefined, clock: Clock): ProblemSource =>
+  ({ authorizer }) =>
+    revivedTokens(catalog, ca(), clock.now()).map(revived => ({
+      code: 'acl-tokens-revived',
+      subject: `${revived.noun}s`,
+      cause: describeRevived(revived, authorizer.allows('acl', 'read')),
+      remedy: `${revived.remedy}; otherwise this warning ends a day after the restore`,
+    }))

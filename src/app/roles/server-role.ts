@@ -22,11 +22,12 @@ import { unrestrictedCaller } from '../../policy/index.js'
 import { DnsPermissions } from '../../dns/index.js'
 import { startAclReplication } from '../acl/acl-replication.js'
 import { initializeServerAcls, startAclLeaderTask } from '../acl/acl-leader-task.js'
+import { startPublishingInitialToken } from '../acl/initial-token.js'
 import { enrollmentReaperTask, serveEnrollments } from '../enrollment/server-enrollment.js'
 import { MirrorTask } from '../mirror/mirror-task.js'
 import { openCoordinates } from '../cluster/local-coordinates.js'
 import { openNodeRequests } from '../cluster/node-requests.js'
-import { restoreProblems } from '../problems/restore-problems.js'
+import { restoreProblems, revivedTokenProblems } from '../problems/restore-problems.js'
 import { openProbeKey } from '../cluster/probe-key.js'
 import { hostResponds, isClosedPort } from '../../lib/net/host-responds.js'
 import { recordDnsDenial, recordSyncDenial } from '../acl/acl-denials.js'
@@ -224,6 +225,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       changeLog.start()
       await backend.start()
       await clusterId.start()
+      if (acl.enabled) startPublishingInitialToken(deps, catalog)
       if (isSingleServer) await membership.start()
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
@@ -302,7 +304,7 @@ function keyringsOf(
 }
 
 function monitorAcls(
-  { settings, problems }: RoleDeps,
+  { settings, identities, clock, problems }: RoleDeps,
   { catalog, store }: ServerBackend,
   membership: AgentRole['membership'],
 ): void {
@@ -312,6 +314,7 @@ function monitorAcls(
   if (!settings.acl.enabled) return
   const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
   problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))
+  problems.add(revivedTokenProblems(catalog, () => identities.agent.keyring?.keys[0].servers.publicKey, clock))
   if (store !== 'single-server') problems.add(replicationProblems(catalog, settings.primaryDatacenter))
   if (!isSecondary(settings)) problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }

@@ -38,6 +38,7 @@ const types: Readonly<Record<string, string>> = {
   'acl-binding-rule': 'ACLBindingRule',
   'acl-token': 'ACLToken',
   'acl-claim': 'ACLToken',
+  'acl-revived': 'ACLToken',
   'acl-join-token': 'JoinToken',
   'acl-enrollment': 'Enrollment',
   'acl-bootstrap': 'ACLBootstrap',
@@ -49,7 +50,15 @@ const types: Readonly<Record<string, string>> = {
 }
 
 /** The records of these tables belong to an object of another. They add to its size, but not to the count. */
-const dependentTables = new Set(['awaited-node', 'lock', 'query-name', 'acl-policy-name', 'acl-role-name', 'acl-claim'])
+const dependentTables = new Set([
+  'awaited-node',
+  'lock',
+  'query-name',
+  'acl-policy-name',
+  'acl-role-name',
+  'acl-claim',
+  'acl-revived',
+])
 
 const tableOf = (key: string): string => key.split('/')[0] ?? ''
 

@@ -5,9 +5,7 @@ import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
 import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
-
-/** The KV flags value that identifies semaphore keys to all Consul tools. */
-const semaphoreFlags = 16210313421097356768n
+import { semaphoreFlags } from '../../model/catalog/semaphore.js'
 
 /** The value of the coordination key: the slot limit and the sessions that hold a slot. */
 interface Slots {

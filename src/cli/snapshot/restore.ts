@@ -7,7 +7,9 @@ import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
 export const command: CliCommand = {
   usage: 'snapshot restore [options] FILE',
   description:
-    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost. A damaged file is '
+    'Replaces the catalog, keys, sessions and prepared queries with the contents of FILE. Writes made since the snapshot are lost, '
+    + "but the members' tokens, removals and the management token in the servers' files are retained. "
+    + 'Deleted tokens that become valid again are listed by ID. A damaged file is '
     + 'rejected before anything changes. Agents re-register their services automatically. Consul snapshots can be '
     + 'restored too: data that muster does not support is skipped and reported.',
   examples: [

@@ -1,4 +1,4 @@
-import { completeBuiltinPolicies } from '../../acl/store/index.js'
+import { completeBuiltinPolicies, describeRevived, initializeAcls, revivedTokens } from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
@@ -121,7 +121,7 @@ class Restores {
 
   /** Returns warnings for the operator. */
   async #restore({ upload, reauthorize, query, cause }: ApiRequest): Promise<readonly string[]> {
-    const { agent, catalog, changeLog, log, settings } = this.#deps
+    const { agent, catalog, changeLog, clock, log, settings } = this.#deps
     const allowUnprotected = query.flag('allow-unprotected', 'Invalid value for allow-unprotected: use true or false')
     const saved = await withUpload(settings().dataDir, upload(), async (chunks, file) => {
       await checkArchive(chunks, { limit: stateLimit })
@@ -137,31 +137,45 @@ class Restores {
     // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
     changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
     const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
-    const revision = await catalog.restore(entries, savedAt).catch((error: unknown) => {
+    const { datacenter, acl } = settings()
+    const scope = { datacenter, isSecondary: isSecondary(settings()) }
+    const renames = await catalog.restore(entries, savedAt, acl.enabled ? scope : undefined).catch((error: unknown) => {
       changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
       throw error
     })
-    if (!isSecondary(settings())) await catalog.execute(completeBuiltinPolicies, cause)
+    if (!scope.isSecondary)
+      await catalog.execute(acl.enabled ? initializeAcls({ now: clock.now() }) : completeBuiltinPolicies, cause)
     const lost = tokens.filter(({ secret }) => catalog.tokens.withSecret(secret) === undefined)
     agent.serversChanged()
     log.warn('the catalog was restored from a snapshot', {
       snapshot: saved.meta.ID,
       writer: saved.writer,
       entries: entries.length,
-      revision,
+      revision: catalog.revision,
     })
     for (const note of notes) log.warn('warning about the restored Consul snapshot', { note })
-    const isUnenforced = !settings().acl.enabled && [...catalog.tokens.all()].length > 0
+    for (const note of renames) log.warn('the restore has renamed an ACL object', { note })
+    const isUnenforced = !acl.enabled && [...catalog.tokens.all()].length > 0
     if (isUnenforced) log.warn(unenforcedNote)
     const savedId = clusterIdOf(entries)
     const hasOtherId = savedId !== undefined && savedId !== catalog.clusterId.get()
     if (hasOtherId) log.warn(otherClusterNote)
     return [
-      ...(isUnenforced ? [unenforcedNote] : []),
+      ...(isUnenforced ? [unenforcedNote] : this.#reportRevived()),
       ...(lost.length === 0 ? [] : [lostTokensNote(lost)]),
       ...(hasOtherId ? [otherClusterNote] : []),
+      ...renames,
       ...notes,
     ]
+  }
+
+  #reportRevived(): readonly string[] {
+    const { catalog, joinTokens, clock, log } = this.#deps
+    return revivedTokens(catalog, joinTokens?.ca(), clock.now()).map(revived => {
+      for (const id of revived.ids)
+        log.warn('a restore has made a deleted token valid again', { kind: revived.noun, id })
+      return `${describeRevived(revived)}; ${revived.remedy}`
+    })
   }
 
   /** A snapshot from a Consul without ACLs has no ACL data, so this datacenter's is retained. */
@@ -192,11 +206,11 @@ const unenforcedNote = 'the snapshot has ACL tokens, but ACLs are disabled here:
 const otherClusterNote =
   'the snapshot is from another cluster, and this cluster retains its own ID because it has other members. Agents of the other cluster join this cluster only through retry_join or "muster join"'
 
-/** Agents may still use tokens that were created after the snapshot. */
+/** An agent may use a token that nothing identifies as an agent token. */
 function lostTokensNote(lost: readonly Token[]): string {
   const list = new SkippedRecordList()
   for (const { description, accessor } of lost) list.add('token', 'deleted by the restore', description || accessor)
-  return `${list.all.map(formatSkipped).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for each agent, with a management token of the snapshot`
+  return `${list.all.map(formatSkipped).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for that agent`
 }
 
 /** Maximum total length of the notes in a header, since clients reject oversized headers. */

@@ -236,7 +236,7 @@ void t.test('a removed machine loses its tokens, and returns only with a newer j
   t.equal(await tryEnroll(catalog, machine, await addJoinToken(catalog, {}, now)), 'new')
 })
 
-void t.test('after a restore, a newer machine enrolls again with the secrets that it has', async t => {
+void t.test('after a total loss, a newer machine enrolls again with the secrets that it has', async t => {
   const { catalog } = await openCatalog(t)
   const token = await addJoinToken(catalog)
   const [older, removed, newer] = [newMachine('older'), newMachine('removed'), newMachine('newer')]

@@ -1,12 +1,13 @@
 import { builtinPolicies } from '../../../catalog/acl/management.js'
 import { invalidAcl, permissionDenied } from '../../../catalog/acl/names.js'
+import { encodeInitialToken, hashOfSecret } from '../../../catalog/acl/restore-records.js'
 import { anonymousAccessor } from '../../../model/acl/access.js'
 import { anonymousSecret, managementPolicyId, type TokenData } from '../../../catalog/acl/types.js'
 import { consulVersions, type ConsulVersion } from '../../../consul-version.js'
 import type { Revision } from '../../../store/index.js'
 import type { CatalogReads, CatalogCommand } from '../../../catalog/api.js'
 import { noValue } from '../../../catalog/fields.js'
-import { aclBootstrapKey } from '../../../catalog/keys.js'
+import { aclBootstrapKey, initialTokenKey } from '../../../catalog/keys.js'
 import { drafted } from '../../../catalog/commands/draft.js'
 import type { KeyDraft } from '../../../catalog/commands/kv/key-draft.js'
 import { policyWrites } from './policy.js'
@@ -69,6 +70,17 @@ export const initializeAcls =
         if (!state.aclBootstrap.has('done')) markBootstrapped(draft, undefined)
       }
       return draft.size > 0
+    })(state)
+
+/** Records which management token a server's files name, so that a restore on any server retains that token. */
+export const publishInitialToken =
+  (server: string, secret: string): CatalogCommand<true> =>
+  state =>
+    drafted(draft => {
+      const hash = hashOfSecret(secret)
+      if (state.initialTokens.get(server)?.hash !== hash)
+        draft.put(initialTokenKey(server), encodeInitialToken({ server, hash }))
+      return true as const
     })(state)
 
 /** Adds the built-in policies that a snapshot of an earlier release lacks. Does nothing if it had no ACL objects. */

@@ -1,17 +1,34 @@
-import { maxAbsenceMs, serfHealthCheckId } from '../model/catalog/health.js'
-import { revision, type Revision, type StoreEntry, type Transaction } from '../store/index.js'
-import type { CatalogReads } from './api.js'
-import { decodeNode, decodeService, encodeService } from './entry-codec.js'
-import { awaitedNodeKey, checkKey, nodeKey, owningNodeKey, serviceKey, tableOf } from './keys.js'
-import { decodeAwaitedNode, encodeAwaitedNode } from './members/awaited-node.js'
-import { clusterIdOf, forMembers, readEntry, restoreSteps, type SavedAt, type SavedEntry } from './saved-state.js'
-import type { Node } from './types.js'
-import { checksOf, type Session } from './sessions/types.js'
+import { maxAbsenceMs, serfHealthCheckId } from '../../model/catalog/health.js'
+import { revision, type Revision, type StoreEntry, type Transaction } from '../../store/index.js'
+import type { CatalogReads } from '../api.js'
+import { decodeNode, decodeService, encodeService } from '../entry-codec.js'
+import { awaitedNodeKey, checkKey, nodeKey, owningNodeKey, serviceKey, tableOf } from '../keys.js'
+import { decodeAwaitedNode, encodeAwaitedNode } from '../members/awaited-node.js'
+import {
+  clusterIdOf,
+  forMembers,
+  readEntry,
+  restoreSteps,
+  type AclScope,
+  type SavedAt,
+  type SavedEntry,
+} from '../saved-state.js'
+import type { Node } from '../types.js'
+import { checksOf, type Session } from '../sessions/types.js'
+import { retainCredentials } from './credentials.js'
+import { Entries } from './entries.js'
+import { retainLocks } from './locks.js'
 
 /*
  * A snapshot has nodes, but no members. After a total loss, their agents are probably running and get time to return.
  * In the cluster that saved the snapshot, the present members show which machines are alive.
  */
+
+export interface RestoreInput {
+  readonly entries: readonly SavedEntry[]
+  readonly savedAt: SavedAt | undefined
+  readonly acls: AclScope | undefined
+}
 
 export interface RestorePlan {
   readonly steps: readonly Transaction[]
@@ -19,6 +36,8 @@ export interface RestorePlan {
   readonly skipTo: Revision | undefined
   /** The nodes to remove after the steps, with their sessions. Their services are never written. */
   readonly dead: readonly Node[]
+  /** For the operator. */
+  readonly notes: readonly string[]
 }
 
 /**
@@ -35,17 +54,18 @@ type Reads = Pick<CatalogReads, 'revision' | 'members' | 'clusterId' | 'awaitedN
 export function planRestore(
   state: Reads,
   present: readonly StoreEntry[],
-  { entries: snapshot, savedAt }: { readonly entries: readonly SavedEntry[]; readonly savedAt: SavedAt | undefined },
+  { entries: snapshot, savedAt, acls }: RestoreInput,
   now: number,
 ): RestorePlan {
   const { members, clusterId, awaitedNodes } = state
   const memberId = (node: string): string | undefined => members.named(node).find(one => one.state !== 'left')?.info.id
-  const saved = new Map(forMembers(snapshot, memberId).map(entry => [entry.key, entry]))
+  const saved = Entries.of(forMembers(snapshot, memberId))
   const savedId = clusterIdOf(snapshot)
   const isOwn = savedId !== undefined && savedId === clusterId.get()
   const isAlone = members.count - members.countOf('left') <= 1
   // While nodes are awaited, the operator may still be choosing among the snapshots of the lost cluster.
-  const isRecovery = isAlone && savedId !== undefined && (!isOwn || awaitedNodes.count > 0)
+  const isRebuilt = isAlone && (!isOwn || awaitedNodes.count > 0)
+  const isRecovery = isRebuilt && savedId !== undefined
 
   const absent = nodesOfAgents(saved).filter(({ node }) => memberId(node) === undefined)
   const awaited = isRecovery ? awaitedEntries(saved, absent, now) : present.filter(isAwaitedEntry)
@@ -55,11 +75,14 @@ export function planRestore(
     dead.length > 0 && deadNames.has(readEntry(entry, 'service', decodeService)?.node.toLowerCase() ?? '')
 
   retainEntriesOfMembers(saved, present, node => memberId(node) !== undefined)
+  const live = Entries.of(present)
+  retainLocks(saved, live)
+  const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, isOwn, isRebuilt, now })
 
   const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
   const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))
   const skipTo = isOtherStore ? revisionAbove(savedAt, now) : undefined
-  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead }
+  return { steps: restoreSteps(present, entries, isAlone), skipTo, dead, notes }
 }
 
 /**
@@ -86,11 +109,19 @@ function withSavedTags(present: SavedEntry, saved: SavedEntry | undefined): Save
   return tags ? { key: present.key, value: encodeService({ ...service, tags }) } : present
 }
 
-/** The restored sessions that depend on a check which has failed or was removed since the snapshot. */
-export const outdatedSessions = ({ sessions, checks }: Pick<CatalogReads, 'sessions' | 'checks'>): readonly Session[] =>
+/** The sessions whose node is gone after a restore, or that depend on a check which has failed or was removed. */
+export const outdatedSessions = ({
+  nodes,
+  sessions,
+  checks,
+}: Pick<CatalogReads, 'nodes' | 'sessions' | 'checks'>): readonly Session[] =>
   sessions
     .all()
-    .filter(one => [...checksOf(one)].some(id => (checks.get(one.node, id)?.status ?? 'critical') === 'critical'))
+    .filter(
+      one =>
+        nodes.find(one.node) === undefined
+        || [...checksOf(one)].some(id => (checks.get(one.node, id)?.status ?? 'critical') === 'critical'),
+    )
 
 function revisionAbove(savedAt: SavedAt, now: number): Revision | undefined {
   if (!Number.isInteger(savedAt.revision) || savedAt.revision > maxSavedAt) return undefined

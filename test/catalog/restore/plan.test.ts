@@ -10,10 +10,10 @@ import {
   register,
   type AgentInfo,
   type Catalog,
-} from '../../src/catalog/index.js'
-import { hours } from '../../src/lib/time/duration.js'
-import { agentInfo, serverInfo, uuid } from '../cluster/membership/samples.js'
-import { kvData, openCatalog } from './samples.js'
+} from '../../../src/catalog/index.js'
+import { hours } from '../../../src/lib/time/duration.js'
+import { agentInfo, serverInfo, uuid } from '../../cluster/membership/samples.js'
+import { kvData, openCatalog } from '../samples.js'
 
 const [c1, c2] = [agentInfo('c1', '1'), agentInfo('c2', '2', { ports: { raft: 0, lan: 9301, wan: 0 } })]
 

@@ -1,0 +1,242 @@
+import { randomUUID } from 'node:crypto'
+import t, { type Test } from 'tap'
+import {
+  deletePolicy,
+  deleteToken,
+  initializeAcls,
+  publishInitialToken,
+  revokeJoinToken,
+  revokeMachine,
+  updatePolicy,
+} from '../../../src/acl/store/index.js'
+import { revivedTokenProblems } from '../../../src/app/problems/restore-problems.js'
+import { initializeClusterId, linksOf, managementPolicyId, type SavedEntry } from '../../../src/catalog/index.js'
+import { aclClaimKey, aclPolicyNameKey, aclRoleNameKey } from '../../../src/catalog/keys.js'
+import { hours } from '../../../src/lib/time/duration.js'
+import { unrestrictedCaller } from '../../../src/policy/index.js'
+import {
+  addJoinToken,
+  addMember,
+  hasTokens,
+  newMachine,
+  newSecrets,
+  tryEnroll,
+  type TestMachine,
+} from '../../acl/store/enrollments.js'
+import { addPolicy, addRole, addToken, byId, ids, now, policyData, run } from '../../acl/store/requests.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { openCatalog } from '../samples.js'
+
+const dc1 = { datacenter: 'dc1', isSecondary: false }
+const management = { policies: [byId(managementPolicyId)] }
+const binding = { node: 's1', datacenter: 'dc1' }
+
+/** A server s1 with a management token in its files. */
+async function openCluster(t: Test, initial = ids()) {
+  const clock = new FakeClock()
+  const { catalog } = await openCatalog(t, { clock })
+  const server = newMachine('s1')
+  const save = async () => (await catalog.save()).entries
+  await run(catalog, initializeClusterId(randomUUID()))
+  await addMember(catalog, server, true)
+  const beforeInit = await save()
+  await run(catalog, initializeAcls({ now, initial }))
+  await run(catalog, publishInitialToken(server.nodeId, initial.secret))
+  return {
+    catalog,
+    clock,
+    server,
+    initial,
+    beforeInit,
+    save,
+    valid: (...tokens: readonly { secret: string }[]) =>
+      tokens.map(({ secret }) => catalog.tokens.withSecret(secret) !== undefined),
+    warnings: () => revivedTokenProblems(catalog, () => 'the CA', clock)(unrestrictedCaller).map(({ cause }) => cause),
+    enroll: async (machine: TestMachine, time = now) => {
+      const token = await addJoinToken(catalog, { node: machine.node, services: ['web'] })
+      t.equal(await tryEnroll(catalog, machine, token, { now: time }), 'new')
+    },
+    remove: ({ node, nodeId }: TestMachine) => run(catalog, revokeMachine({ node, ...dc1 }, nodeId, now)),
+    restore: async (entries: readonly SavedEntry[], scope = dc1) => {
+      const notes = await catalog.restore(entries, undefined, scope)
+      const claims = [
+        ...catalog.tokens.all().flatMap(({ accessor, secret }) => [accessor, secret].map(aclClaimKey)),
+        ...catalog.policies.all().map(({ name }) => aclPolicyNameKey(name)),
+        ...catalog.roles.all().map(({ name }) => aclRoleNameKey(name)),
+      ]
+      const stored = (await save()).map(({ key }) => key).filter(key => /^acl-(?:claim|\w+-name)\//.test(key))
+      t.strictSame(stored.sort(), claims.sort(), 'each secret and name has one owner')
+      return notes
+    },
+  }
+}
+
+const old = newMachine('c1')
+const machineCases: Record<string, { removes?: boolean; enrolls?: TestMachine; oldIsValid?: boolean }> = {
+  'another machine has enrolled': { enrolls: newMachine('c2'), oldIsValid: true },
+  'it has enrolled again': { enrolls: { ...old, secrets: newSecrets() } },
+  'it was replaced': { enrolls: newMachine('C1') },
+  'it was removed': { removes: true },
+  'it was removed and replaced': { removes: true, enrolls: newMachine('c1') },
+  'it was renamed': { removes: true, enrolls: { ...old, node: 'c2', secrets: newSecrets() } },
+}
+for (const [title, { removes = false, enrolls, oldIsValid = false }] of Object.entries(machineCases))
+  void t.test(`a restore changes no machine's credentials: ${title}`, async t => {
+    const { catalog, enroll, remove, save, restore, warnings } = await openCluster(t)
+    await enroll(old)
+    const snapshot = await save()
+    if (removes) await remove(old)
+    if (enrolls !== undefined) await enroll(enrolls)
+    const credentials = () => [...catalog.enrollments.all(), ...catalog.tokens.all()]
+    const before = credentials()
+    await restore(snapshot)
+    t.strictSame([credentials(), hasTokens(catalog, old), warnings()], [before, oldIsValid, []])
+  })
+
+void t.test('a removal also applies to a snapshot that has the machine under another name', async t => {
+  const [live, other] = [await openCluster(t), await openCluster(t)]
+  await other.enroll(old)
+  await live.remove({ ...old, node: 'renamed' })
+  await live.restore(await other.save())
+  t.strictSame([hasTokens(live.catalog, old), live.catalog.enrollments.get('c1')], [false, undefined])
+})
+
+void t.test('a member that never enrolled retains its current tokens, and other new tokens are lost', async t => {
+  const { catalog, save, restore, valid } = await openCluster(t)
+  const replaced = await addToken(catalog, { binding })
+  const snapshot = await save()
+  await run(catalog, deleteToken(replaced.accessor, ''))
+  const retained = [
+    await addToken(catalog, { binding }),
+    await addToken(catalog, { nodeIdentities: [binding] }),
+    await addToken(catalog, { description: 'DNS of s1 in dc1 (muster acl agent-tokens)' }),
+    await addToken(catalog, { binding: { node: 'remote', datacenter: 'dc2' } }),
+  ]
+  const lost = [replaced, await addToken(catalog), await addToken(catalog, management)]
+  await restore(snapshot)
+  t.strictSame(valid(...retained), [true, true, true, true])
+  t.strictSame(valid(...lost), [false, false, false])
+})
+
+void t.test('a retained token has the same permissions after a restore', async t => {
+  const { catalog, save, restore } = await openCluster(t)
+  const [wide, narrow] = ['acl = "write"', 'acl = "read"']
+  const edited = await addPolicy(catalog, 'edited', wide)
+  const deleted = await addPolicy(catalog, 'deleted', wide)
+  const twin = await addPolicy(catalog, 'twin', wide)
+  const snapshot = await save()
+  await run(catalog, updatePolicy(policyData({ id: edited, name: 'renamed', rules: narrow })))
+  await run(catalog, deletePolicy(twin))
+  const role = await addRole(catalog, 'new', {
+    policies: [await addPolicy(catalog, 'twin', narrow), deleted].map(byId),
+  })
+  const { accessor } = await addToken(catalog, { binding, policies: [edited, deleted].map(byId), roles: [byId(role)] })
+  await run(catalog, deletePolicy(deleted))
+  t.match(await restore(snapshot), [`the snapshot's policy twin is now named twin-${twin.slice(-8)}`])
+  const linked = [catalog.tokens.get(accessor), catalog.roles.get(role)].flatMap(holder => holder?.policies ?? [])
+  t.strictSame(
+    linksOf(linked, catalog.policies).map(({ id, name }) => `${name}: ${catalog.policies.get(id)?.rules ?? ''}`),
+    [`renamed: ${narrow}`, `twin: ${narrow}`],
+  )
+  t.strictSame(
+    [twin, deleted].map(id => catalog.policies.get(id)?.rules),
+    [wide, wide],
+  )
+})
+
+for (const publishes of [true, false])
+  void t.test(`the management token of another server is retained; that server publishes it: ${publishes}`, async t => {
+    const { catalog, save, restore, valid } = await openCluster(t)
+    const snapshot = await save()
+    const other = newMachine('s2')
+    await addMember(catalog, other, true)
+    const [named, unnamed] = [await addToken(catalog, management), await addToken(catalog, management)]
+    if (publishes) await run(catalog, publishInitialToken(other.nodeId, named.secret))
+    await restore(snapshot)
+    t.strictSame(valid(named, unnamed), [true, !publishes])
+  })
+
+void t.test('a snapshot without ACLs neither opens the bootstrap nor locks the operator out', async t => {
+  const { catalog, server, initial, beforeInit, restore, valid } = await openCluster(t)
+  const agent = await addToken(catalog, { binding })
+  for (const inFiles of [initial.secret, ''])
+    for (const snapshot of [beforeInit, []]) {
+      await run(catalog, publishInitialToken(server.nodeId, inFiles))
+      await restore(snapshot)
+      t.strictSame([...valid(initial, agent), catalog.aclBootstrap.has('done')], [true, true, true])
+      t.ok(catalog.policies.get(managementPolicyId))
+    }
+})
+
+void t.test('revived tokens are reported by ID until they are deleted, or for a day', async t => {
+  const { catalog, clock, save, restore, warnings } = await openCluster(t)
+  const { accessor } = await addToken(catalog)
+  const [revoked, usedUp] = [await addJoinToken(catalog), await addJoinToken(catalog, { uses: 1 })]
+  const unusable = [await addJoinToken(catalog, { expirationTime: 1 }), await addJoinToken(catalog, { ca: 'previous' })]
+  const snapshot = await save()
+  await run(catalog, deleteToken(accessor, ''))
+  for (const { id } of [revoked, ...unusable]) await run(catalog, revokeJoinToken(id))
+  await tryEnroll(catalog, old, usedUp)
+  await restore(snapshot)
+  t.equal(await tryEnroll(catalog, newMachine('c2'), usedUp), 'JOIN_TOKEN_USED')
+  clock.stall(hours(23))
+  await restore(snapshot)
+  const ofJoinToken = `a restore has made 1 deleted join token valid again: ${revoked.id}`
+  t.strictSame(warnings(), [`a restore has made 1 deleted token valid again: ${accessor}`, ofJoinToken])
+  await run(catalog, deleteToken(accessor, ''))
+  t.strictSame(warnings(), [ofJoinToken])
+  clock.stall(hours(1))
+  t.strictSame(warnings(), [])
+})
+
+void t.test('a secondary datacenter restores only its local tokens', async t => {
+  const { catalog, save, restore, valid } = await openCluster(t)
+  const deleted = [await addToken(catalog), await addToken(catalog, { local: true })]
+  const snapshot = await save()
+  for (const { accessor } of deleted) await run(catalog, deleteToken(accessor, ''))
+  const [replicated, policy] = [await addToken(catalog), await addPolicy(catalog, 'replicated')]
+  await restore(snapshot, { ...dc1, isSecondary: true })
+  t.strictSame(valid(...deleted, replicated), [false, true, true])
+  t.ok(catalog.policies.get(policy))
+})
+
+void t.test('after a total loss, the ACLs are those of the snapshot, without a warning', async t => {
+  const lost = await openCluster(t)
+  const rebuilt = await openCluster(t, { ...ids(), secret: lost.initial.secret })
+  const { secret } = ids()
+  for (const { catalog } of [lost, rebuilt])
+    await addToken(catalog, { secret, binding, policies: [byId(await addPolicy(catalog, 'config-file-services'))] })
+  await lost.enroll(old)
+  await rebuilt.restore(await lost.save())
+  const acls = async ({ save }: typeof lost) =>
+    (await save()).flatMap(({ key, value }) =>
+      key.startsWith('acl-') ? `${key} ${Buffer.from(value).toString()}` : [],
+    )
+  t.strictSame((await acls(rebuilt)).sort(), (await acls(lost)).sort())
+})
+
+void t.test('after a total loss, a newer snapshot replaces the enrollments and removals of an older one', async t => {
+  const [lost, rebuilt] = [await openCluster(t), await openCluster(t)]
+  await addMember(lost.catalog, newMachine('awaited'))
+  await lost.enroll(newMachine('c2'))
+  await lost.remove(old)
+  await rebuilt.restore(await lost.save())
+  const successors = [newMachine('c1'), newMachine('c2')]
+  for (const machine of successors) await lost.enroll(machine, now + 1000)
+  await rebuilt.restore(await lost.save())
+  t.ok(successors.every(machine => hasTokens(rebuilt.catalog, machine)))
+})
+
+void t.test("a snapshot of another cluster does not replace a member's credentials", async t => {
+  const [live, other] = [await openCluster(t), await openCluster(t)]
+  const namesake = newMachine('c1')
+  await live.enroll(old)
+  await addMember(live.catalog, old)
+  await other.enroll(namesake)
+  await live.restore(await other.save())
+  t.strictSame(
+    [old, namesake].map(machine => hasTokens(live.catalog, machine)),
+    [true, false],
+  )
+  t.strictSame([live.valid(live.initial, other.initial), live.warnings()], [[true, true], []])
+})
