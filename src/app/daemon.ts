@@ -269,12 +269,11 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
     dns.update(next)
     http.update(next)
     role.mirror?.update(next)
-    role.snapshots?.update(next.snapshots)
     role.changeLog?.update(next)
     if (role.forward.rpcLimiter !== undefined) role.forward.rpcLimiter.limit = rpcLimitOf(next.limits)
     rpc.server.setConnectionLimit(connectionsPerClient(next))
   })
-  agent.onReload(({ cause, isDelayed }, scope) => {
+  agent.onReload(({ cause, isDelayed, needsRestart }, scope) => {
     role.declarations?.update({
       declared: agent.declared,
       settings: agent.settings,
@@ -284,6 +283,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
       isDelayed,
     })
     role.externalChecks?.update(agent.settings)
+    role.snapshots?.update(agent.settings.snapshots, needsRestart)
   })
 
   // DNS and HTTP start before the role, so that they respond while it joins the cluster.

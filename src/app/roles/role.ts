@@ -32,6 +32,7 @@ import type { ExternalChecks } from '../external-nodes/external-checks.js'
 import type { ProblemList } from '../problems/problem-list.js'
 import type { RateLimitedViews } from '../cluster/rate-limited-views.js'
 import type { PreviousStore } from './previous-store.js'
+import type { SnapshotSchedule } from '../snapshots/snapshot-schedule.js'
 
 export interface RoleDeps {
   readonly settings: Settings
@@ -95,7 +96,7 @@ export interface AgentRole {
   /** Absent on a client agent. */
   readonly mirror?: { update(settings: Settings): void }
   /** Absent on a client agent. */
-  readonly snapshots?: { update(settings: Settings['snapshots']): void }
+  readonly snapshots?: Pick<SnapshotSchedule, 'update'>
   /** Absent on a client agent. */
   readonly joinTokens?: JoinTokenIssuer
   /** Absent on a client agent. */

@@ -60,7 +60,9 @@ export class SnapshotSchedule {
     void this.#run()
   }
 
-  update(settings: Settings['snapshots']): void {
+  update(settings: Settings['snapshots'], needsRestart: readonly { readonly key: string }[] = []): void {
+    // `muster init` enables snapshots and ACLs in one file. A snapshot from before its restart would have no tokens.
+    if (!this.isEnabled && needsRestart.some(({ key }) => key === 'acl.enabled')) return
     this.#settings = settings
   }
 

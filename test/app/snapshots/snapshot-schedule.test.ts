@@ -232,3 +232,12 @@ t.test('a reload changes the interval, the retention and the directory', async t
   await server.pollAfter(2 * hour)
   t.strictSame([fs.readdirSync(directory).length, server.problems(), server.schedule.ageSeconds], [1, [], Number.NaN])
 })
+
+t.test('a schedule that is enabled together with ACLs starts only after the restart', async t => {
+  const server = openServer(t, temporaryDirectory(t))
+  server.schedule.update({ ...server.settings, directory: '' })
+  server.schedule.update(server.settings, [{ key: 'acl.enabled' }])
+  t.strictSame(await server.pollAfter(0), [])
+  server.restart()
+  t.strictSame(await server.pollAfter(0), [1])
+})
