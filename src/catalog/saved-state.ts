@@ -48,10 +48,11 @@ export interface SavedAt {
   readonly time: number
 }
 
-/** The datacenter of a server that has ACLs enabled. */
+/** What a restore needs to know on a server that has ACLs enabled. */
 export interface AclScope {
   readonly datacenter: string
   readonly isSecondary: boolean
+  readonly isFromConsul?: boolean
 }
 
 export const isSaved = (key: string): boolean => savedTables.has(tableOf(key))

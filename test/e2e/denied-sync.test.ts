@@ -40,7 +40,24 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   t.equal(await dns('added-later.service.consul'), 'NOERROR', 'a file that is added later is registered')
   t.equal(await dns('absent.service.consul'), 'NXDOMAIN')
 
-  t.match(await run('snapshot', 'restore', snapshot), { code: 0, err: /3 tokens .* "muster acl agent-tokens / })
+  await api('/v1/acl/token', root, { Description: 'newer' })
+  const { AccessorID: revoked } = JSON.parse(await api('/v1/acl/token/self', monitor)) as { AccessorID: string }
+  await run('acl', 'token', 'delete', `-id=${revoked}`)
+  t.match(await run('snapshot', 'restore', snapshot), {
+    code: 0,
+    err: new RegExp(`valid again: ${revoked}.*\\n.*newer`),
+  })
+  t.equal(await dns('web.service.consul'), 'NOERROR', "a restore retains the agent's tokens")
+  const problems = await api('/v1/agent/problems', monitor)
+  t.strictSame(
+    [problems.includes('acl-tokens-revived'), problems.includes(revoked)],
+    [true, false],
+    'IDs need acl:read',
+  )
+
+  const tokens = JSON.parse(await api('/v1/acl/tokens')) as readonly { AccessorID: string; Description: string }[]
+  for (const { AccessorID, Description } of tokens)
+    if (Description.startsWith('DNS of')) await run('acl', 'token', 'delete', `-id=${AccessorID}`)
   for (const name of ['web.service', 'absent.service', 'absent.node', 'absent.query'])
     t.equal(await dns(`${name}.consul`), 'SERVFAIL', `${name} with a deleted DNS token`)
   await run('acl', 'agent-tokens')

@@ -1,6 +1,7 @@
 // A restore replaces data, but changes neither who belongs to the cluster nor the operator's access.
 
 import { hours } from '../../lib/time/duration.js'
+import { anonymousAccessor } from '../../model/acl/access.js'
 import {
   agentTokenDescription,
   agentTokenKinds,
@@ -37,6 +38,12 @@ interface Situation extends AclScope {
 }
 
 const revivedWarningMs = hours(24)
+
+/** Whether both states descend from one set-up of ACLs, which creates the anonymous token. */
+export function haveSameAcls(saved: Entries, live: Entries): boolean {
+  const [a, b] = [saved, live].map(entries => entries.row(aclTokenKey(anonymousAccessor), decodeToken)?.createTime)
+  return a !== undefined && a === b
+}
 
 /** Merges the credentials that a restore retains into `saved`. Returns notes for the operator. */
 export function retainCredentials(saved: Entries, live: Entries, situation: Situation): readonly string[] {

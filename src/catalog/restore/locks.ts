@@ -13,6 +13,7 @@ import type { Entries } from './entries.js'
 const holdersKey = (name: string): string => `${name.slice(0, name.lastIndexOf('/') + 1)}.lock`
 const nameOf = ({ key }: { readonly key: string }): string => key.slice(key.indexOf('/') + 1)
 const holderIn = (entries: Entries, name: string): string => entries.row(lockKey(name), decodeLock)?.session ?? ''
+const lockIndexIn = (entries: Entries, name: string): number => entries.row(lockKey(name), decodeLock)?.lockIndex ?? 0
 const isSemaphore = (entries: Entries, name: string): boolean =>
   entries.row(kvKey(name), entry => decodeKv(assertKv(entry)))?.flags === semaphoreFlags
 
@@ -30,8 +31,8 @@ export function retainLocks(saved: Entries, live: Entries): void {
     .filter(name => holderIn(live, name) !== '')
   for (const name of held) {
     // The value of a locked key usually describes its holder.
-    if (holderIn(saved, name) !== holderIn(live, name)) saved.copy(live, kvKey(name))
-    saved.copy(live, lockKey(name))
+    if (holderIn(saved, name) !== holderIn(live, name)) saved.copy(live, kvKey(name), lockKey(name))
+    else if (lockIndexIn(saved, name) < lockIndexIn(live, name)) saved.copy(live, lockKey(name))
   }
   for (const name of [...held, ...live.ofTable('lock-delay').map(nameOf)]) {
     if (isSemaphore(live, holdersKey(name))) saved.copy(live, kvKey(holdersKey(name)))

@@ -15,7 +15,7 @@ import {
 } from '../saved-state.js'
 import type { Node } from '../types.js'
 import { checksOf, type Session } from '../sessions/types.js'
-import { retainCredentials } from './credentials.js'
+import { haveSameAcls, retainCredentials } from './credentials.js'
 import { Entries } from './entries.js'
 import { retainLocks } from './locks.js'
 
@@ -77,7 +77,10 @@ export function planRestore(
   retainEntriesOfMembers(saved, present, node => memberId(node) !== undefined)
   const live = Entries.of(present)
   retainLocks(saved, live)
-  const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, isOwn, isRebuilt, now })
+  // A single server without a configured role has no cluster ID, and neither have the snapshots of early releases.
+  const isOwnWithoutId = savedId === undefined && acls?.isFromConsul !== true && haveSameAcls(saved, live)
+  const origin = isOwnWithoutId ? { isOwn: true, isRebuilt: false } : { isOwn, isRebuilt }
+  const notes = acls === undefined ? [] : retainCredentials(saved, live, { ...acls, ...origin, now })
 
   const entries = [...awaited, ...[...saved.values()].filter(entry => !isAwaitedEntry(entry) && !isOfDeadNode(entry))]
   const isOtherStore = savedAt !== undefined && (savedAt.revision > state.revision || (savedId !== undefined && !isOwn))

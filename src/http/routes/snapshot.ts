@@ -138,7 +138,7 @@ class Restores {
     changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
     const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
     const { datacenter, acl } = settings()
-    const scope = { datacenter, isSecondary: isSecondary(settings()) }
+    const scope = { datacenter, isSecondary: isSecondary(settings()), isFromConsul: saved.writer !== 'muster' }
     const renames = await catalog.restore(entries, savedAt, acl.enabled ? scope : undefined).catch((error: unknown) => {
       changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
       throw error
