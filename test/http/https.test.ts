@@ -5,6 +5,7 @@ import { connect, type PeerCertificate } from 'node:tls'
 import t from 'tap'
 import { seconds } from '../../src/lib/time/duration.js'
 import { testCa, writePem } from '../support/test-ca.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
 import { leader, serveSecurely } from './support/serve-securely.js'
@@ -115,7 +116,7 @@ void t.test('a connection with a stalled TLS handshake is closed', async t => {
 })
 
 void t.test('the per-client connection limit includes connections in their TLS handshake', async t => {
-  const { secure, server, curl } = await serveSecurely(t, {}, { httpMaxConnsPerClient: 2 })
+  const { secure, server, curl } = await serveSecurely(t, {}, { httpMaxConnsPerClient: 2 }, { clock: new FakeClock() })
   const silent = [1, 2].map(() => net.connect(secure, '127.0.0.1'))
   const ends = silent.map(socket => new Promise(resolve => socket.once('close', resolve)))
   await Promise.all(silent.map(socket => new Promise(resolve => socket.once('connect', resolve))))

@@ -2,6 +2,7 @@ import http from 'node:http'
 import net from 'node:net'
 import t from 'tap'
 import { milliseconds } from '../../src/lib/time/duration.js'
+import { FakeClock } from '../support/fake-clock.js'
 import { until } from '../support/until.js'
 import { sendRequest } from './support/send-request.js'
 import { serve } from './support/serve.js'
@@ -302,7 +303,11 @@ void t.test('request bodies that are oversized, malformed or have unknown JSON f
 })
 
 void t.test('connections over the per-client limit get 429, and invalid HTTP is rejected', async t => {
-  const { port, metrics, logs } = await serve(t, { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } })
+  const { port, metrics, logs } = await serve(
+    t,
+    { limits: { ...settingsWith().limits, httpMaxConnsPerClient: 3 } },
+    { clock: new FakeClock() },
+  )
   const open = (): Promise<net.Socket> =>
     new Promise(resolve => {
       const socket = net.connect(port, '127.0.0.1', () => {

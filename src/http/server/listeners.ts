@@ -38,6 +38,8 @@ export interface ListenerHandlers {
   readonly admit: (socket: Socket) => boolean
   /** Responds to a plaintext connection that was not admitted. */
   readonly reject: (socket: Socket) => void
+  /** Called with the TLS socket of an admitted connection. */
+  readonly secured: (socket: Socket) => void
   readonly handshakeFailed: (reason: string, client: string) => void
   /** Called with an exception that a listener threw. */
   readonly failed: (error: string) => void
@@ -107,7 +109,7 @@ const admitPlaintext =
 function attachTlsAcceptor(
   server: Server,
   settings: Settings,
-  { admit, handshakeFailed, failed }: ListenerHandlers,
+  { admit, secured, handshakeFailed, failed }: ListenerHandlers,
   certificates: CertificateReloader,
 ): TlsAcceptor {
   // Give the server's own listener, which parses requests, the TLS sockets instead of the raw ones.
@@ -117,6 +119,7 @@ function attachTlsAcceptor(
     certificates,
     handshakeMs: settings.limits.httpsHandshakeTimeout,
     onConnection: socket => {
+      secured(socket)
       for (const listener of serve) listener.call(server, socket)
     },
     onPlaintext: rejectPlaintext,

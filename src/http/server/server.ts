@@ -61,7 +61,7 @@ class AgentHttpServer implements HttpServer {
   readonly #cache = new ResponseCache()
   readonly #closing = closingController()
   readonly #portsClosed = deferred()
-  readonly #connections = new ClientConnections(() => this.#prepared.settings.limits.httpMaxConnsPerClient)
+  readonly #connections: ClientConnections
   readonly #fastPath: FastPath
   readonly #endpoints: Endpoints
   readonly #callers: Callers
@@ -75,6 +75,7 @@ class AgentHttpServer implements HttpServer {
   constructor(options: HttpServerOptions) {
     const { settings, agent, catalog, membership, logs, metrics, clock } = options
     this.#options = options
+    this.#connections = new ClientConnections(() => this.#prepared.settings.limits.httpMaxConnsPerClient, clock)
     this.#callers = new Callers(options.access)
     const log = logs.root.child('http')
     const lastContact = (): number => Math.round(options.lastContact?.() ?? 0)
@@ -158,8 +159,15 @@ class AgentHttpServer implements HttpServer {
     )
     const failed = metrics.counter('http.failed_handshakes', 'HTTPS connections that failed before the first request')
     const rejectionLog = new DeduplicatingLog(log, this.#options.clock)
+    const handle = withSettledReads(this.#fastPath.handle, this.#deps)
     const handlers: ListenerHandlers = {
-      request: withSettledReads(this.#fastPath.handle, this.#deps),
+      request: (request, response) => {
+        this.#connections.track(request.socket, response)
+        handle(request, response)
+      },
+      secured: socket => {
+        this.#connections.attach(socket)
+      },
       admit: socket => {
         if (this.#connections.admit(socket)) return true
         rejectedConnections.add()

@@ -19,21 +19,30 @@ interface Secured extends Served {
 }
 
 /** Starts the API with an HTTPS port. */
-export async function serveSecurely(t: Test, more: Partial<ListenerTls> = {}, limits = {}): Promise<Secured> {
+export async function serveSecurely(
+  t: Test,
+  more: Partial<ListenerTls> = {},
+  limits = {},
+  options: Parameters<typeof serve>[2] = {},
+): Promise<Secured> {
   const folder = temporaryDirectory(t)
   const authority = testCa()
   const { cert, key } = authority.sign('api.test')
   const files = writePem(folder, { ca: authority.ca, cert, key })
   const usual = settingsWith()
-  const served = await serve(t, {
-    addresses: { ...usual.addresses, https: ['127.0.0.1'] },
-    ports: { ...usual.ports, https: 0 },
-    limits: { ...usual.limits, ...limits },
-    tls: {
-      ...usual.tls,
-      https: { ...usual.tls.https, caFile: files.ca, certFile: files.cert, keyFile: files.key, ...more },
+  const served = await serve(
+    t,
+    {
+      addresses: { ...usual.addresses, https: ['127.0.0.1'] },
+      ports: { ...usual.ports, https: 0 },
+      limits: { ...usual.limits, ...limits },
+      tls: {
+        ...usual.tls,
+        https: { ...usual.tls.https, caFile: files.ca, certFile: files.cert, keyFile: files.key, ...more },
+      },
     },
-  })
+    options,
+  )
   const secure = served.server.addresses.find(({ scheme }) => scheme === 'https')?.port ?? 0
   const curl: Secured['curl'] = async (...args) => {
     const { code, out } = await run('curl', [
