@@ -1,7 +1,9 @@
+import { ServerResponse } from 'node:http'
 import { callerKeyOf } from './caller-key.js'
 import { isEssential } from './essential-requests.js'
 import { FloodDetector, type Flood, type FloodDetectorDeps } from './flood-detector.js'
 import { Throttle } from './throttle.js'
+import { WaitingWatches } from './waiting-watches.js'
 import { peerAddress } from '../../lib/net/listen.js'
 import type { ServedRequest, ServedResponse } from '../../lib/http/messages.js'
 import { isBlockingQuery } from '../../cluster/rpc/index.js'
@@ -13,12 +15,14 @@ const saturation = 0.5
 export class FloodGuard {
   readonly #detector: FloodDetector
   readonly #throttle: Throttle
+  readonly #watches: WaitingWatches
   #utilization = performance.eventLoopUtilization()
   /** Requests that were throttled since startup. */
   throttled = 0
 
   constructor(deps: Omit<FloodDetectorDeps, 'isSaturated'>) {
     this.#throttle = new Throttle(deps.clock)
+    this.#watches = new WaitingWatches(deps.clock)
     this.#detector = new FloodDetector({ ...deps, isSaturated: this.#isSaturated })
   }
 
@@ -32,7 +36,10 @@ export class FloodGuard {
     response: ServedResponse,
     serve: () => void,
   ): void {
-    if (!this.#detector.count(callerKeyOf(peerAddress(socket), url, rawHeaders))) {
+    const isForwardedWatch = !(response instanceof ServerResponse) && isBlockingQuery(method, url)
+    const isExempt = isForwardedWatch && this.#watches.areMostWaiting(socket)
+    if (isExempt || !this.#detector.count(callerKeyOf(peerAddress(socket), url, rawHeaders))) {
+      if (isForwardedWatch) this.#watches.add(socket, response)
       serve()
       return
     }
@@ -42,7 +49,9 @@ export class FloodGuard {
     this.#throttle.add(done => {
       if (response.destroyed || isBlocking) done()
       else response.once('close', done)
-      if (!response.destroyed) serve()
+      if (response.destroyed) return
+      if (isForwardedWatch) this.#watches.add(socket, response)
+      serve()
     }, kind)
   }
 
