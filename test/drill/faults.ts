@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { until } from '../support/until.js'
 import type { Deployment } from './deployment.js'
 import type { Fault, Targets, TargetSelector } from './fault.js'
-import { flappingService, flood, shortOfCpu } from './load-faults.js'
+import { flappingService, flood, shortOfCpu, thinLink } from './load-faults.js'
 import { clonedMachine, readdressedMachine, rebootedMachine } from './machine-faults.js'
 import { clients, remote, servers } from './expectations.js'
 
@@ -185,6 +185,7 @@ export const faults: readonly Fault[] = [
   flood('an application floods a client agent', client),
   flood('an application floods the leader', leader),
   flappingService,
+  thinLink,
   rollingUpgrade,
 ]
 

@@ -71,4 +71,21 @@ export const flappingService: Fault = {
   },
 }
 
+export const thinLink: Fault = {
+  name: 'a client agent reads a large key on 40 connections over a link of 10 Mbit/s',
+  impact: () => ({}),
+  prepare: async (deployment, { leader }) => {
+    await deployment.request(leader, 'PUT', '/v1/kv/large', { text: 'x'.repeat(500_000) })
+  },
+  inject: async (deployment, { client }) => {
+    const restore = await deployment.network.throttle(deployment.host(client), '10mbit')
+    const target = `/v1/kv/large?token=${tokens.root}`
+    const clients = await WatchingClients.open([deployment.agent(client).address], 40, () => target, ignore)
+    return () => {
+      clients.close()
+      return restore()
+    }
+  },
+}
+
 const ignore = (): void => undefined

@@ -112,6 +112,14 @@ export class Network {
       )
   }
 
+  /** Limits what a host receives to a rate such as `10mbit`. Returns a function that undoes it. */
+  async throttle(host: Host, rate: string): Promise<() => Promise<unknown>> {
+    const device = `dev h${this.#hosts.indexOf(host) + 1}`
+    const tc = (line: string) => ip(['netns', 'exec', this.#lan, 'tc', ...line.split(' ')])
+    await tc(`qdisc add ${device} root tbf rate ${rate} burst 64kb latency 50ms`)
+    return () => tc(`qdisc del ${device} root`)
+  }
+
   /** Replaces a host's address with a new one. */
   async readdress(host: Host): Promise<Host> {
     const moved = this.#host(host.name)

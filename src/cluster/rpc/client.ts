@@ -4,7 +4,7 @@ import type { Clock } from '../../lib/async/clock.js'
 import { mayBeFilteredHeader } from '../../model/acl/filter-headers.js'
 import { MusterError } from '../../lib/errors.js'
 import type { Timings } from '../timings.js'
-import { findHeader, kindOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
+import { findHeader, isIdempotent, kindOf, type OutgoingRequest, type ResponseListener } from './outgoing-request.js'
 import type { PeerHealth } from './peer-health.js'
 import { Peers, type PeersDeps } from './peers.js'
 import { checkProtocol, decodeError, headers, methodPath, protocolRange } from './protocol.js'
@@ -120,7 +120,7 @@ class PeerRpcClient implements RpcClient {
       body: body ?? null,
       headers: [...protocolHeader, headers.hops, '1', ...extraHeaders],
       kind: kindOf(method, target),
-      isRepeatable: method === 'GET',
+      isRepeatable: isIdempotent(method, target),
       deferMs: mayDefer === true ? this.timings.deferMs : 0,
       hasFewWatches,
       reserve,

@@ -1,6 +1,5 @@
 import http, { type IncomingMessage } from 'node:http'
 import type { AddressInfo, Socket } from 'node:net'
-import type { Clock } from '../../lib/async/clock.js'
 import type { MusterError } from '../../lib/errors.js'
 import { headersTooLarge, isRejected, rejectConnection, uploadLingerMs } from '../../lib/http/reject-connection.js'
 import { containExceptions } from '../../lib/net/contain-exceptions.js'
@@ -32,7 +31,6 @@ export interface ClusterPortDeps extends IncomingConnectionDeps, Pick<PeerAccept
   readonly connectionsPerClient: () => number
   readonly onAccepted: () => void
   readonly onRejected: (reason: MusterError, caller: string) => void
-  readonly clock: Clock
 }
 
 /** In ms: how often Node.js checks the timeouts, and how long the requests in flight can delay closing. */

@@ -16,6 +16,10 @@ export const byKind = <Value>(create: () => Value): Record<RequestKind, Value> =
 export const isBlockingQuery = (method: string, target: string): boolean =>
   method === 'GET' && /[?&]index=(?!0*(?:&|$))/.test(target)
 
+/** Whether a request of the HTTP API does no harm if it runs twice. */
+export const isIdempotent = (method: string, target: string): boolean =>
+  method === 'GET' || (method === 'PUT' && target.startsWith('/v1/session/renew/'))
+
 export const kindOf = (method: string, target: string): RequestKind =>
   isBlockingQuery(method, target) ? 'blocking' : 'long'
 

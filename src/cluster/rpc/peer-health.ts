@@ -18,6 +18,7 @@ export class PeerHealth {
   #failure: Error | undefined
   #disconnectedAt = -Infinity
   #redirectedAt = -Infinity
+  #largeFrameAt = -Infinity
   #busyUntil: number | undefined
 
   constructor(clock: Clock, timings: () => Timings) {
@@ -39,6 +40,11 @@ export class PeerHealth {
   /** Milliseconds for which the peer has owed a response without sending anything. */
   get silentMs(): number {
     return this.#expectedSince === Infinity ? 0 : this.#clock.monotonic() - this.#expectedSince
+  }
+
+  /** Whether large bodies are arriving. Other data may then be late because the link is slow. */
+  get isDelivering(): boolean {
+    return this.#clock.monotonic() - this.#largeFrameAt < this.#timings().failoverMs
   }
 
   /** Why the peer is unreachable. */
@@ -81,6 +87,10 @@ export class PeerHealth {
   /** Records what a response reports about the load of the peer; 0 if it is not busy. */
   recordLoad(retryAfterMs: number): void {
     this.#busyUntil = retryAfterMs > 0 ? this.#clock.monotonic() + retryAfterMs : undefined
+  }
+
+  recordLargeFrame(): void {
+    this.#largeFrameAt = this.#clock.monotonic()
   }
 
   recordRedirect(): void {

@@ -40,7 +40,7 @@ export class Peer {
   /** The pending requests that only lack a connection. */
   readonly #waiting = byKind(() => new Set<PeerRequest>())
   readonly #attempts = new Set<{ cancel(): void }>()
-  readonly #multiplexed: Transport
+  readonly #multiplexed: MultiplexedTransport
   /** Set once the peer has turned out to run an earlier release. */
   #http1: Transport | undefined
   #usedAt: number
@@ -100,8 +100,13 @@ export class Peer {
     this.#fail(error, request => all || request.mayMove)
   }
 
-  /** Lets the requests in flight finish, and sends later ones over new connections. */
-  retire(): void {
+  /** Sends waiting blocking queries and later requests over new connections. The other requests in flight finish. */
+  reconnect(): void {
+    this.#retire()
+    this.#multiplexed.moveBlockingQueries()
+  }
+
+  #retire(): void {
     for (const attempt of this.#attempts) attempt.cancel()
     this.#attempts.clear()
     this.#multiplexed.retire()
@@ -116,7 +121,7 @@ export class Peer {
 
   close(error: Error): void {
     this.#fail(error, request => !request.hasConnection)
-    this.retire()
+    this.#retire()
     this.closeRetired(error)
   }
 

@@ -26,7 +26,7 @@ export class Peers {
     const { clock, secured } = deps
     this.#deps = { ...deps, timings: () => this.timings, random: Math.random }
     secured?.identity.keyring?.onChange(change => {
-      if (change !== 'install') for (const peer of this.#peers.values()) peer.retire()
+      if (change !== 'install') for (const peer of this.#peers.values()) peer.reconnect()
       if (change === 'remove')
         clock.after(removedKeyGraceMs, () => {
           const reason = new MusterError('CLUSTER_KEY_GONE', 'the key of the connection was removed')

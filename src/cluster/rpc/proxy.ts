@@ -1,7 +1,7 @@
 import { assertWholeBody, declaredContentLength } from '../../lib/http/content-length.js'
 import { endInOneWrite, maxSingleWriteBytes } from '../../lib/http/end-in-one-write.js'
 import { endToEndHeaders, forwardedHeaders } from './forwarded-headers.js'
-import { findHeader, kindOf, type FlowControl, type ResponseListener } from './outgoing-request.js'
+import { findHeader, isIdempotent, kindOf, type FlowControl, type ResponseListener } from './outgoing-request.js'
 import { unpinned } from './pinned-address.js'
 import type { Peers } from './peers.js'
 import { headers as names } from './protocol.js'
@@ -12,7 +12,7 @@ import { exceedsLimit } from './unreachable.js'
 
 /**
  * Forwards an HTTP API request to another agent and streams the response back. Resolves to false if it is safe to try
- * another agent: nothing was written, and the request was not sent, has no effect (a GET without a body), or was
+ * another agent: nothing was written, and the request was not sent, can be repeated (a read or a renewal), or was
  * rejected by an agent that is stopping or has lost its etcd. Resolves to true if a response was written or the client
  * connection was closed.
  * @throws MusterError if the request exceeds a limit
@@ -49,7 +49,7 @@ export function proxy(
         return
       }
       const hadNoEffect = failure?.sent === false && body?.isTooLargeToReplay !== true
-      const isSafeToRetry = hadNoEffect || (body === undefined ? request.method === 'GET' : !body.wasRead)
+      const isSafeToRetry = hadNoEffect || (body === undefined ? isRepeatable : !body.wasRead)
       if (!response.headersSent && isSafeToRetry) {
         settle(false)
         return
@@ -60,7 +60,7 @@ export function proxy(
     })
     const path = options.target ?? request.url ?? '/'
     const { method = 'GET' } = request
-    const isRepeatable = method === 'GET' && body === undefined
+    const isRepeatable = isIdempotent(method, path) && body === undefined
     const inFlight = peers.send(
       address,
       {
@@ -71,7 +71,7 @@ export function proxy(
         body: body?.read() ?? options.body ?? null,
         isRepeatable,
         hasFewWatches: options.hasFewWatches === true,
-        deferMs: isRepeatable && options.mayDefer === true ? peers.timings.deferMs : 0,
+        deferMs: isRepeatable && method === 'GET' && options.mayDefer === true ? peers.timings.deferMs : 0,
       },
       relay,
     )

@@ -24,8 +24,8 @@ export interface WatchedStream {
 }
 
 /**
- * Detects an overdue view stream. The stream is closed only if its server responds to other requests, which shows that
- * the stream's connection is broken.
+ * Detects an overdue view stream. The stream is closed only if its server responds to other requests and no large
+ * bodies are arriving, which shows that the stream's connection is broken.
  */
 export class StreamWatchdog {
   readonly #deps: Pick<ViewsOptions, 'rpc' | 'servers' | 'clock'>
@@ -55,9 +55,9 @@ export class StreamWatchdog {
     if (statusCount > 3) this.#silenceLimit = silenceLimit.min
     const silentMs = clock.monotonic() - lastLineAt
     const [lateMs, overdueMs] = [status.next * lateAfter, status.next * this.#silenceLimit]
-    const { isInContact, isBusy } = rpc.health(address)
+    const { isInContact, isBusy, isDelivering } = rpc.health(address)
     stream.isOverdue = silentMs >= overdueMs
-    const isSuspect = stream.isOverdue && isInContact
+    const isSuspect = stream.isOverdue && isInContact && !isDelivering
     // In a large cluster, a new stream may be waiting for its connection.
     const mayBeQueued = isBusy || (statusCount === 0 && rpc.timings.isLargeCluster)
     if (wasSuspect && isSuspect && (!mayBeQueued || silentMs >= overdueMs + rpc.timings.patienceMs)) {

@@ -20,12 +20,16 @@ export const frameTypes = {
   /** Requests a `pong`. Both have the stream ID 0. */
   ping: 6,
   pong: 7,
+  /** The bytes that its sender has received on the connection (6 bytes). Its stream ID is 0. New in 0.6.0. */
+  ack: 8,
 } as const
 
 /** The largest payload of a `data` frame. Larger bodies take turns with those of the other streams. */
 export const maxDataBytes = 64 * 1024
 /** The bytes of a body that may be sent before its receiver grants credit for more. */
 export const windowBytes = 8 * maxDataBytes
+/** A receiver acknowledges this many bytes at a time. */
+export const ackAfterBytes = 16 * 1024
 
 export const frameHeaderBytes = 11
 /** Fits the longest headers that agents forward, after escaping. */

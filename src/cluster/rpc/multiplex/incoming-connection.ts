@@ -1,4 +1,5 @@
 import type { Socket } from 'node:net'
+import type { Clock } from '../../../lib/async/clock.js'
 import type { FairQuota } from '../../../lib/async/fair-quota.js'
 import { TurnQueue } from '../../../lib/async/turn-queue.js'
 import { isStringArray } from '../../../lib/data/type-checks.js'
@@ -7,7 +8,7 @@ import type { ServedRequest, ServedResponse } from '../../../lib/http/messages.j
 import { peerAddress } from '../../../lib/net/listen.js'
 import { invalidMessage } from '../message-reader.js'
 import { isBlockingQuery } from '../outgoing-request.js'
-import { headers, oversizeError, protocolRange, serverTimeoutMs } from '../protocol.js'
+import { headers, methodPath, oversizeError, protocolRange, serverTimeoutMs } from '../protocol.js'
 import { respondFailure, respondUnprocessed } from '../respond.js'
 import { FrameSocket, type FrameSocketEvents } from './frame-socket.js'
 import { frameTypes, maxDataBytes, parseHead, type Frame } from './frames.js'
@@ -24,6 +25,7 @@ export interface IncomingConnectionDeps {
   readonly serve: (request: ServedRequest, response: ServedResponse) => void
   /** The bytes that open requests may hold. */
   readonly memory: FairQuota
+  readonly clock: Clock
   readonly onException: (error: string) => void
 }
 
@@ -43,7 +45,7 @@ export class IncomingConnection implements FrameSocketEvents {
     this.#socket = socket
     this.#deps = deps
     this.#callers = { blocking: `blocking queries from ${address}`, other: `requests from ${address}` }
-    this.#frames = new FrameSocket(socket, 'server', this)
+    this.#frames = new FrameSocket(socket, 'server', this, deps.clock)
     socket.setTimeout(serverTimeoutMs.idle).on('timeout', () => {
       if (this.#streams.size === 0) socket.destroy()
     })
@@ -71,7 +73,8 @@ export class IncomingConnection implements FrameSocketEvents {
     if (this.#streams.get(id) !== undefined) throw invalidMessage('two requests have the same stream ID')
     const head = readHead(payload)
     const isBlocking = isBlockingQuery(head[0], head[1])
-    const stream = new IncomingStream(new Stream(this.#frames, id), head, {
+    const content = isBlocking ? 'blocking' : head[1].startsWith(methodPath) ? 'rpc' : 'api'
+    const stream = new IncomingStream(new Stream(this.#frames, id, content), head, {
       socket: this.#socket,
       memory: this.#deps.memory,
       caller: isBlocking ? this.#callers.blocking : this.#callers.other,

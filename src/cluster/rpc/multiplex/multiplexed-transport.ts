@@ -68,6 +68,11 @@ export class MultiplexedTransport implements Transport {
     this.#current.clear()
   }
 
+  /** Call it after `retire`. */
+  moveBlockingQueries(): void {
+    for (const connection of this.#retired) connection.moveBlockingQueries()
+  }
+
   closeRetired(error: Error): void {
     for (const connection of this.#retired) connection.close(error)
   }

@@ -4,7 +4,7 @@ import { MusterError } from '../../../lib/errors.js'
 import { fixedTimings } from '../../timings.js'
 import { invalidMessage } from '../message-reader.js'
 import { findHeader, type OutgoingRequest } from '../outgoing-request.js'
-import { clientIdleMs } from '../protocol.js'
+import { clientIdleMs, methodPath } from '../protocol.js'
 import { unusedError, type TransportDeps, type TransportRequest } from '../transport.js'
 import { goneError } from '../unreachable.js'
 import { FrameSocket, type FrameSocketEvents } from './frame-socket.js'
@@ -17,6 +17,8 @@ import { TurnQueue } from '../../../lib/async/turn-queue.js'
 const perTurn = { blockingResponses: 64, continuousFrames: 32 }
 /** Larger frames are read slowly even if they are only queued, so that the queue stays small. */
 const largeBytes = 2048
+/** The writes on a replaced connection get one to two seconds, in case its packets were only delayed. */
+const maxBrokenChecks = 2
 
 interface OutgoingStream {
   readonly stream: Stream
@@ -42,6 +44,8 @@ export class OutgoingConnection implements FrameSocketEvents {
   /** Whether a request has been sent since the last input. */
   #isInputOwed = false
   #isRetired = false
+  /** The checks that have found it retired and silent, although the peer responds on another connection. */
+  #brokenChecks = 0
   #isClosedLocally = false
   /** The following times are in monotonic ms. */
   #usedAt: number
@@ -52,18 +56,18 @@ export class OutgoingConnection implements FrameSocketEvents {
     this.#deps = deps
     this.#onClosed = onClosed
     this.#usedAt = deps.clock.monotonic()
-    this.#frames = new FrameSocket(socket, 'client', this)
+    this.#frames = new FrameSocket(socket, 'client', this, deps.clock)
   }
 
   /** Returns false if the request must wait. It can then still time out, or be overtaken by a more urgent one. */
   send(request: TransportRequest): boolean {
     if (this.isSilent) return false
-    if (this.#frames.isFull) {
-      this.#frames.waiting.add(this)
+    const { kind, method, path, body } = request.outgoing
+    if (kind === 'blocking' ? this.#frames.room === 0 : this.#frames.isFull) {
+      this.#frames.waiting.add(this, kind === 'blocking' ? 'blocking' : 'urgent')
       return false
     }
-    const { kind, method, path, body } = request.outgoing
-    const stream = new Stream(this.#frames, ++this.#lastId)
+    const stream = new Stream(this.#frames, ++this.#lastId, path.startsWith(methodPath) ? 'rpc' : 'api')
     const content = typeof body === 'string' ? Buffer.from(body) : body
     this.#streams.add(
       { stream, request, remainingBytes: undefined, queued: kind === 'blocking' ? [] : undefined },
@@ -97,7 +101,9 @@ export class OutgoingConnection implements FrameSocketEvents {
     if (now - this.#usedAt >= clientIdleMs) this.close(unusedError)
     else if (this.#pingedAt !== undefined) {
       this.isSilent = now - this.#pingedAt >= timings().slowMs
-      if (now - this.#pingedAt >= timings().silenceMs) this.close(goneError(address))
+      if (this.#isRetired && this.isSilent && health.isInContact) this.#brokenChecks++
+      if (this.#brokenChecks >= maxBrokenChecks || now - this.#pingedAt >= timings().silenceMs)
+        this.close(goneError(address))
     } else if (now >= this.#pingDueAt && (this.#streams.size > 0 || this.#isInputOwed)) {
       this.#pingedAt = now
       health.recordExpectation()
@@ -114,15 +120,17 @@ export class OutgoingConnection implements FrameSocketEvents {
   /** Moves the requests that can be repeated to the connection that has replaced this one. */
   vacate(): void {
     const error = goneError(this.#deps.address)
-    for (const { stream, request, remainingBytes } of this.#streams) {
-      if (!request.outgoing.isRepeatable) continue
-      if (remainingBytes !== undefined) this.#abort(stream, error)
-      else {
-        stream.reset()
-        this.#remove(stream)
-        request.resend()
-      }
+    for (const open of this.#streams) {
+      if (!open.request.outgoing.isRepeatable) continue
+      if (open.remainingBytes === undefined) this.#resend(open)
+      else this.#abort(open.stream, error)
     }
+  }
+
+  /** Moves the blocking queries that are still waiting, which could outlast the key of a retired connection. */
+  moveBlockingQueries(): void {
+    for (const open of this.#streams)
+      if (open.request.outgoing.isRepeatable && open.queued?.length === 0) this.#resend(open)
   }
 
   close(error: Error): void {
@@ -136,6 +144,7 @@ export class OutgoingConnection implements FrameSocketEvents {
     this.#hasInput = true
     this.isSilent = this.#isInputOwed = false
     this.#pingedAt = undefined
+    this.#brokenChecks = 0
     this.#pingDueAt = clock.monotonic() + fixedTimings.pingAfterMs.input
     health.recordContact()
     if (wasWaiting) queueMicrotask(dispatch)
@@ -145,6 +154,8 @@ export class OutgoingConnection implements FrameSocketEvents {
     const open = this.#streams.get(frame.id)
     if (open === undefined) return false
     const { queued } = open
+    const isLarge = frame.payload.length > largeBytes
+    if (isLarge) this.#deps.health.recordLargeFrame()
     if (open.request.outgoing.kind === 'continuous')
       void this.#continuousFrames.wait().then(() => {
         this.#handle(open, frame)
@@ -155,7 +166,7 @@ export class OutgoingConnection implements FrameSocketEvents {
         open.queued = undefined
         for (const one of queued) this.#handle(open, one)
       })
-    return frame.payload.length > largeBytes || (queued === undefined && frame.type === frameTypes.head)
+    return isLarge || (queued === undefined && frame.type === frameTypes.head)
   }
 
   onClosed(error: Error): void {
@@ -216,6 +227,12 @@ export class OutgoingConnection implements FrameSocketEvents {
       upload(stream, body).catch((error: unknown) => {
         this.#abort(stream, error as Error)
       })
+  }
+
+  #resend({ stream, request }: OutgoingStream): void {
+    stream.reset()
+    this.#remove(stream)
+    request.resend()
   }
 
   #abort(stream: Stream, error: Error): void {

@@ -197,6 +197,11 @@ void t.test('a stream stays open while no server responds, and is replaced only 
   await pass(clock, 10_000)
   t.strictSame([opened, views.age()], [1, 0])
   isMuted = true
+  const { health } = rpc
+  rpc.health = address => ({ state: 'responsive', isInContact: true, isDelivering: true, address }) as never
+  await pass(clock, 40_000)
+  t.equal(opened, 1, 'it may be waiting behind large responses')
+  rpc.health = health
   await pass(clock, 6000)
   t.strictSame([opened, views.age()], [2, 0])
 })

@@ -4,7 +4,7 @@ import { multiplexProtocol } from '../../../../src/cluster/rpc/protocol.js'
 
 void t.test('the wire format stays the same, since other releases read it', async t => {
   t.equal(multiplexProtocol, 'muster-multiplex')
-  t.strictSame(frameTypes, { head: 1, data: 2, end: 3, reset: 4, credit: 5, ping: 6, pong: 7 })
+  t.strictSame(frameTypes, { head: 1, data: 2, end: 3, reset: 4, credit: 5, ping: 6, pong: 7, ack: 8 })
   t.equal(
     encodeFrames([{ type: 2, id: 2 ** 40 + 1, payload: Buffer.from('hi') }]).toString('hex'),
     '02010000000001000000026869',

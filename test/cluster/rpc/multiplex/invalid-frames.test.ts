@@ -12,6 +12,7 @@ const head = frame(frameTypes.head, '["PUT","/v1/held",["muster-protocol","1-1"]
 for (const [name, frames] of Object.entries({
   'a head that is not JSON': [frame(frameTypes.head, '[')],
   'a head with a number as a header': [frame(frameTypes.head, '["GET","/v1/a",["a",1]]')],
+  'a short acknowledgment': [frame(frameTypes.ack, 'x')],
   'a stream ID that is in use': [head, head],
   'more data than the window allows': [
     head,

@@ -60,6 +60,7 @@ export async function linkedAgents(
     server,
     client,
     clock,
+    identity,
     address,
     links,
     network,

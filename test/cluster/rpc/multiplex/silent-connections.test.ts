@@ -1,6 +1,10 @@
 import t from 'tap'
 import { isTimeout, wasNotSent } from '../../../../src/cluster/rpc/index.js'
+import { removedKeyGraceMs } from '../../../../src/cluster/rpc/peer-acceptor.js'
+import { readEncryptionKey } from '../../../../src/lib/tls/index.js'
+import { sendRequest } from '../../../http/support/send-request.js'
 import type { FakeClock } from '../../../support/fake-clock.js'
+import { testKeys } from '../../../support/identity.js'
 import { until } from '../../../support/until.js'
 import { failure } from '../failure.js'
 import { linkedAgents } from './linked-agents.js'
@@ -24,6 +28,39 @@ void t.test('a connection that drops its packets is replaced; its queries move, 
   repeated.end('changed')
   held[0]?.end('written')
   t.strictSame([(await query).body, (await write).body, held.length, links.length], ['changed', 'written', 3, 3])
+})
+
+void t.test(
+  'a renewal on a replaced connection is repeated, and another write fails with an unknown outcome',
+  async t => {
+    const { clock, links, held, beat, frontPort } = await linkedAgents(t)
+    const [renewal, write] = ['session/renew', 'kv'].map(path =>
+      sendRequest(frontPort, `/v1/${path}/held`, { method: 'PUT' }),
+    )
+    await until('both have arrived', () => held.length === 2)
+    await beat()
+    links[0]?.pause()
+    await eachSecond(clock, 4, beat)
+    const repeated = await until('the renewal is sent again', () => held[2])
+    repeated.end('renewed')
+    t.equal((await renewal)?.body, 'renewed')
+    await eachSecond(clock, 2, beat)
+    t.match(await write, { status: 500, body: 'may or may not have been applied' })
+    t.equal(held.length, 3)
+  },
+)
+
+void t.test('a blocking query outlasts the key of its connection', async t => {
+  const { clock, identity, held, frontPort } = await linkedAgents(t, { isSecured: true })
+  const query = sendRequest(frontPort, '/v1/held?index=1')
+  await until('it has arrived', () => held[0])
+  identity.keyring.install(testKeys.other)
+  identity.keyring.use(readEncryptionKey(testKeys.other).id)
+  identity.keyring.remove(readEncryptionKey(testKeys.one).id)
+  const moved = await until('it has moved', () => held[1])
+  await clock.advance(removedKeyGraceMs)
+  moved.end('changed')
+  t.match(await query, { status: 200, body: 'changed' })
 })
 
 void t.test('the connection of the heartbeats is replaced too, while the other one works', async t => {
