@@ -251,7 +251,7 @@ async function start(options: DaemonOptions, closers: Closers): Promise<Daemon> 
   const remoteExec = settings.cluster.disableRemoteExec
     ? undefined
     : new RemoteExec({ api: withAgentToken(http, tokens), node: settings.nodeName, clock, log: log.child('exec') })
-  problems.add(...agentProblems({ ...options, ...deps, dns, http, templates, agent, certificates, runners }))
+  problems.add(...agentProblems({ ...options, ...deps, role, dns, http, templates, agent, certificates, runners }))
   const store = persistence.revisions
   const deployment = new DeploymentTracker({ ...deps, agent, role, templates, store, log: log.child('config') })
   problems.deploymentReport = () => deployment.report()

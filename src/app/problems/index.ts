@@ -8,7 +8,7 @@ import type { AgentCertificates } from '../cluster/certificates.js'
 import type { DeclaredTemplates } from '../declared-templates.js'
 import type { StartConfig } from '../lifecycle/read-config.js'
 import type { MoveFailures } from '../roles/move-failures.js'
-import type { RoleDeps } from '../roles/role.js'
+import type { AgentRole, RoleDeps } from '../roles/role.js'
 import { addressFamilyProblems } from './address-problems.js'
 import { certificateProblems } from './certificate-problems.js'
 import { lateCheckProblems, retainedCheckProblems } from './check-problems.js'
@@ -27,6 +27,7 @@ interface AgentProblemsDeps extends Pick<
   'settings' | 'identities' | 'rpc' | 'views' | 'previousStore' | 'clock' | 'log'
 > {
   readonly agent: Agent
+  readonly role: Pick<AgentRole, 'membership'>
   /** Grows when the agent creates another runner. */
   readonly runners: readonly CheckRunner[]
   readonly config: StartConfig
@@ -58,7 +59,7 @@ export function agentProblems(deps: AgentProblemsDeps): readonly ProblemSource[]
     templateProblems(deps.templates),
     sourceProblems(agent),
     reapedServiceProblems(agent),
-    viewProblems(deps.views.all, settings.datacenter, clock),
+    viewProblems(deps.views.all, deps.role.membership, settings.datacenter, clock),
     dnsProblems(deps.dns),
     () => deps.http.problems(),
     () => deps.rpc.server.problems(),

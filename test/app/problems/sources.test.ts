@@ -41,7 +41,7 @@ void t.test('agent problems such as a stale cache or a full etcd are listed only
     reachable: [],
   }
   const server = (changed: object) => readinessProblems(() => ({ ...facts, ...changed }), 'dc1')
-  const views = (age: number) => viewProblems(new Map([['', { age: () => age }]]), 'dc1', clock)
+  const views = (age: number) => viewProblems(new Map([['', { age: () => age }]]), listing([]), 'dc1', clock)
   const lag = (syncLagMs: number) => syncLagProblems({ syncLagMs, settings: settingsWith({ nodeName: 'n1' }) })
   const table = [
     [server({}), []],
@@ -122,6 +122,18 @@ void t.test('a deregistered service is listed only for a caller who may read it'
 
 t.test('a datacenter that was never reached has no age', async t => {
   const views = new Map([['dc2', { age: () => Number.MAX_SAFE_INTEGER }]])
-  const [problem] = viewProblems(views, 'dc1', new FakeClock())(caller)
+  const [problem] = viewProblems(views, listing(['dc2']), 'dc1', new FakeClock())(caller)
   t.match(problem, { subject: 'dc2', cause: /never/, since: undefined })
 })
+
+t.test('the views of a datacenter that has left are no problem', async t => {
+  const views = new Map([['dc2', { age: () => 60_000 }]])
+  const counts = [listing(['dc1']), listing(['dc1', 'DC2']), listing([], '')].map(
+    membership => viewProblems(views, membership, 'dc1', new FakeClock())(caller).length,
+  )
+  t.strictSame(counts, [0, 1, 1])
+})
+
+function listing(datacenters: string[], leader = 's1') {
+  return { datacenters: () => datacenters, leader: () => leader }
+}
