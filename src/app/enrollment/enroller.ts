@@ -88,9 +88,10 @@ export class Enroller {
       await assertAddresses(addresses)
       if (this.#hasEnrolled) return true
       const isEnrolled = settings.enrollment === 'done' && settings.server === token.server && this.#hasKeyOf(token)
-      // An enrolled server without a catalog may have been removed, so it enrolls again. It reuses its secrets, because
-      // it may also still be joining with them.
-      const isCutOffServer = isEnrolled && settings.server && !this.#role.catalog.loaded
+      // An enrolled server without a current catalog may have been removed, so it enrolls again. It reuses its secrets,
+      // because it may also still be joining with them.
+      const isCurrent = this.#role.catalog.loaded && this.#role.membership.leader() !== ''
+      const isCutOffServer = isEnrolled && settings.server && !isCurrent
       const isRenamed = newName(settings) !== undefined
       // The machine may have been removed a moment ago, while its token is still cached.
       if (isEnrolled) await this.#role.callers?.refresh?.(this.#deps.tokens.agent)

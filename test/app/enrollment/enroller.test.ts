@@ -35,6 +35,7 @@ interface Machine {
   readonly settings?: Partial<Settings>
   readonly ownKey?: string
   readonly leader?: string
+  readonly loaded?: boolean
   /** The code with which the agent's token fails to resolve. */
   readonly tokenError?: string
   /** The code with which the server rejects the first request. */
@@ -45,7 +46,7 @@ interface Machine {
 /** An enrolled client agent without a leader, and a server that records the requests to enroll. */
 async function open(
   t: Test,
-  { settings, ownKey = testKeys.one, leader = '', tokenError, rejection, granted }: Machine,
+  { settings, ownKey = testKeys.one, leader = '', loaded = false, tokenError, rejection, granted }: Machine,
 ) {
   const requests: EnrollmentRequest[] = []
   const rpc = testRpcServer({ secured: { identity: testIdentity(), handshakeMs: 60_000 } })
@@ -81,7 +82,7 @@ async function open(
   const of = async (): Promise<void> => {
     if (tokenError !== undefined && !isCached) throw new MusterError(tokenError, '')
   }
-  const role = { catalog: { loaded: false }, membership: { leader: () => leader }, callers: { of, refresh } }
+  const role = { catalog: { loaded }, membership: { leader: () => leader }, callers: { of, refresh } }
   const enroller = new Enroller(deps as unknown as EnrollerDeps, role as never)
   return {
     enroller,
@@ -102,6 +103,22 @@ void t.test('an enrolled agent spends no join token unless the servers report it
 void t.test('an agent that has not noticed its removal yet enrolls when the operator requests it', async t => {
   const { join, requests } = await open(t, { tokenError: 'ACL_NOT_FOUND', leader: 's1' })
   t.strictSame([await join(), requests.length], [true, 1])
+})
+
+void t.test('a removed server enrolls again although its outdated catalog still has its tokens', async t => {
+  for (const [leader, count] of [
+    ['', 1],
+    ['s1', 0],
+  ] as const) {
+    const { join, requests } = await open(t, {
+      settings: { server: true },
+      loaded: true,
+      leader,
+      rejection: 'REJECTED',
+    })
+    await join(true).catch(() => undefined)
+    t.equal(requests.length, count)
+  }
 })
 
 void t.test('a removed agent enrolls once, and persists its new secrets', async t => {

@@ -23,7 +23,9 @@ export function raftRejection(state: CatalogReads, candidate: RaftCandidate): Er
   if (reason === undefined) return info && memberRejection(state, info)
   return new MusterError('ACL_DENIED', `server '${info?.name ?? id}' ${reason}`, {
     status: 403,
-    hint: 'to add it again, run "muster join" on it with a token from "muster join-token create -server"; if another machine has its name, set another node_name first',
+    hint:
+      'to add it again, run "muster join" on it with a token from "muster join-token create -server". '
+      + 'If another machine has its name, or if it ran "muster init", follow the steps for a rename in docs/operations.md',
   })
 }
 
