@@ -102,7 +102,8 @@ void t.test('the decision waits for committed removals, except while the cluster
   const { catalog } = await openCatalog(t)
   const machine = await enrollServer(catalog, newMachine('s1'))
   const options = { catalog, enrollmentBarrier: () => remove(catalog, 's1') }
-  const ask = (data: object) => currentRejection(options, { expect: 3, record: { data } } as never, candidate(machine))
-  t.equal(await ask({ minVoters: 2 }), undefined)
-  t.match(await ask({}), { code: 'ACL_DENIED' })
+  const request = (data: object) =>
+    currentRejection(options, { expect: 3, record: { data } } as never, candidate(machine))
+  t.equal(await request({ minVoters: 2 }), undefined)
+  t.match(await request({}), { code: 'ACL_DENIED' })
 })

@@ -103,7 +103,7 @@ function sendRandomRequests({ send }: ReturnType<typeof connect>) {
   })
 }
 
-void t.test('every response arrives whole, however the bytes are split and whoever pauses or cancels', async t => {
+void t.test('every response arrives whole, despite split frames, paused readers and canceled requests', async t => {
   let completed = 0
   for (let round = 0; round < 40; round++) {
     const link = connect(round % 4 === 0 ? withoutAcks : encodeFrames)
