@@ -7,7 +7,7 @@ import { acceptSecondServer } from '../../../src/app/roles/move-to-etcd.js'
 import { errorMessage } from '../../../src/lib/errors.js'
 import { unrestrictedCaller } from '../../../src/policy/index.js'
 import { maxRequestBytes } from '../../../src/store/etcd/supervisor/index.js'
-import { uuid } from '../../catalog/samples.js'
+import { openCatalog, uuid } from '../../catalog/samples.js'
 import { agentInfo } from '../../cluster/membership/samples.js'
 import { FakeClock } from '../../support/fake-clock.js'
 import { loopbackAddress } from '../../support/loopback-address.js'
@@ -25,6 +25,8 @@ async function join(t: Test, { bytesOverQuota = 0, valueBytes = 0 }) {
   const config = startConfig(t, written, { 'store/data.mdb': '' })
   const { settings } = config
   fs.truncateSync(path.join(settings.dataDir, 'store/data.mdb'), settings.etcd.quotaBytes + bytesOverQuota)
+  const { catalog } = await openCatalog(t)
+  t.capture(catalog.kv, 'below', () => [{ key: 'large', value: Buffer.alloc(valueBytes) }])
   const handlers: Handler[] = []
   const handle = (_method: unknown, _requirements: unknown, handler: Handler) => handlers.push(handler)
   acceptSecondServer({
@@ -32,10 +34,7 @@ async function join(t: Test, { bytesOverQuota = 0, valueBytes = 0 }) {
     config,
     nodeId: uuid('a'),
     rpc: { server: { ports: { lan: 8301, wan: 8302 }, handle } },
-    catalog: {
-      kv: { below: () => [{ key: 'large', value: Buffer.alloc(valueBytes) }] },
-      enrollments: { named: () => undefined },
-    },
+    catalog,
     moveFailures: {},
     clock: new FakeClock(),
     log: new RecordingLog(),
