@@ -14,6 +14,7 @@ import {
 } from './agent-components.js'
 import type {
   AgentApi,
+  DeregisterOptions,
   LocalCheck,
   LocalService,
   Override,
@@ -194,9 +195,9 @@ export class Agent implements AgentApi {
     await this.#change(cause, writes => writes.registerService(registration))
   }
 
-  async deregisterService(id: string, cause: Cause = {}): Promise<boolean> {
+  async deregisterService(id: string, cause: Cause = {}, options?: DeregisterOptions): Promise<boolean> {
     this.#assertRestored()
-    return this.#change(cause, writes => writes.removeService(id))
+    return this.#change(cause, writes => writes.removeService(id, options))
   }
 
   async registerCheck(definition: CheckDefinition, cause: Cause = {}): Promise<void> {

@@ -34,6 +34,11 @@ export interface TagStatus {
   readonly since: number
 }
 
+export interface DeregisterOptions {
+  /** Whether maintenance mode waits an hour for the Node.js client to register the service again. */
+  readonly retainsMaintenance?: boolean
+}
+
 /** A local check. Maintenance markers are checks of type `maintenance` without a definition. */
 export interface LocalCheck {
   readonly id: string
@@ -193,7 +198,7 @@ export interface AgentApi extends LocalReads {
    * Returns false if the service does not exist. A service from a file returns when that file changes or on the next
    * reload.
    */
-  deregisterService(id: string, cause?: Cause): Promise<boolean>
+  deregisterService(id: string, cause?: Cause, options?: DeregisterOptions): Promise<boolean>
   /** Rejects a check whose service does not exist. */
   registerCheck(definition: CheckDefinition, cause?: Cause): Promise<void>
   deregisterCheck(id: string, cause?: Cause): Promise<boolean>

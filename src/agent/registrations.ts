@@ -2,7 +2,8 @@ import type { CheckDefinition } from '../config/index.js'
 import type { Clock } from '../lib/async/clock.js'
 import { errorMessage } from '../lib/errors.js'
 import type { Logger } from '../lib/telemetry/index.js'
-import type { LocalCheck, LocalReads, ServiceRegistration } from './api.js'
+import { isFromClientLibrary } from '../model/catalog/client-library.js'
+import type { DeregisterOptions, LocalCheck, LocalReads, ServiceRegistration } from './api.js'
 import { maintenanceCheckId, maintenanceReason } from './checks/maintenance.js'
 import type { Persistence } from './persistence/persistence.js'
 import { substituteId, type RemovedService } from './reconcile/api-records.js'
@@ -90,7 +91,10 @@ export class Registrations {
   }
 
   /** Removes a service of any source with its checks. Resolves to false if it did not exist. */
-  async removeService(id: string, reaped?: RemovedService['reaped']): Promise<boolean> {
+  async removeService(
+    id: string,
+    { reaped, retainsMaintenance = false }: DeregisterOptions & Pick<RemovedService, 'reaped'> = {},
+  ): Promise<boolean> {
     const { local, reconciler } = this.#deps
     const { records, declared } = reconciler
     const existed = local.services().has(id)
@@ -102,7 +106,7 @@ export class Registrations {
       records.retagged.delete(id)
       for (const { definition } of declared.checksOf(id)) records.removedChecks.delete(definition.id)
       // The service will return, and nobody has asked to end its maintenance mode.
-      const retainsMarker = overrides !== undefined && reaped !== undefined
+      const retainsMarker = retainsMaintenance || (overrides !== undefined && reaped !== undefined)
       for (const check of records.checksOf(id))
         if (check.marker === undefined || !retainsMarker) records.deleteCheck(check.id)
     }
@@ -113,16 +117,20 @@ export class Registrations {
   /** Removes a service whose check has been critical for `deregister_critical_service_after`. */
   reap(service: string, check: string): void {
     const { local, reconciler, clock, log } = this.#deps
-    if (!local.services().has(service)) return
+    const definition = local.services().get(service)?.definition
+    if (definition === undefined) return
     const origin = reconciler.declared.service(service)?.origin
     log.warn('deregistered a service that was critical for too long', {
       service,
       check,
       ...(origin && { returns: `with the next reload, it is declared at ${originText(origin)}` }),
     })
-    this.removeService(service, { checkId: check, since: clock.now() }).catch((error: unknown) => {
-      log.error('failed to remove a deregistered service from disk', { service, error: errorMessage(error) })
-    })
+    const reaped = { checkId: check, since: clock.now() }
+    this.removeService(service, { reaped, retainsMaintenance: isFromClientLibrary(definition) }).catch(
+      (error: unknown) => {
+        log.error('failed to remove a deregistered service from disk', { service, error: errorMessage(error) })
+      },
+    )
   }
 
   /** Removes a check of any source, or a maintenance marker. Resolves to false if it did not exist. */

@@ -12,7 +12,7 @@ export type PersistedService = { readonly Source: 'remote'; readonly Service: Se
 export interface CheckOwner {
   /** The ID of the container that has the service. */
   readonly Container?: string | undefined
-  /** Set once the service has left the files: when the wait ends, in Unix milliseconds. */
+  /** Set while the service is absent: when the wait ends, in Unix milliseconds. */
   readonly Expires?: number | undefined
 }
 

@@ -1,6 +1,7 @@
 import type { CheckDefinition, ServiceDefinition } from '../../config/index.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { Logger } from '../../lib/telemetry/index.js'
+import { isFromClientLibrary } from '../../model/catalog/client-library.js'
 import { originText } from '../sources/source.js'
 import { originalIdOf, substituteId, type CheckRecord } from './api-records.js'
 import type { DesiredInputs } from './desired-state.js'
@@ -90,19 +91,26 @@ export const placeholderFor = (
   written: {},
 })
 
-/** A record waits for an absent service: for an hour after it has left the files, or while its container exists. */
+/** A record waits for an absent service: for an hour, or while its container exists. */
 function followService(record: CheckRecord, service: ServiceDefinition | undefined, context: RetentionContext): void {
   const { records, now } = context
   const { serviceId, container, waitsUntil } = record
   const isWaiting = waitsUntil !== undefined
-  if (isWaiting && now >= waitsUntil) drop(record, 'no file has declared its service for an hour', context)
+  if (isWaiting && now >= waitsUntil) drop(record, 'its service has been absent for an hour', context)
   else if (service === undefined) {
     if (!isWaiting) records.setCheck({ ...record, waitsUntil: container === undefined ? now + retentionMs : Infinity })
-  } else if (isWaiting && (container !== service.container || records.services.has(serviceId)))
+  } else if (
+    isWaiting
+    && (container !== service.container || (records.services.has(serviceId) && !resumes(record, service)))
+  )
     drop(record, container === undefined ? 'another source has taken over its service' : containerGone, context)
   else if (isWaiting || container !== service.container)
     records.setCheck({ ...record, container: service.container, waitsUntil: undefined })
 }
+
+/** An application that uses the Node.js client deregisters and registers its service at each restart. */
+const resumes = ({ marker }: CheckRecord, service: ServiceDefinition): boolean =>
+  marker !== undefined && isFromClientLibrary(service)
 
 function drop({ id, serviceId, marker }: CheckRecord, reason: string, { records, log }: RetentionContext): void {
   records.deleteCheck(id)

@@ -2,6 +2,7 @@ import JSON5 from 'json5'
 import { mapInSlices } from '../../lib/async/in-slices.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { SecretMask } from '../../lib/text/secret-values.js'
+import { isFromClientLibrary } from '../../model/catalog/client-library.js'
 import type { DefinitionLimits } from '../complete/problem.js'
 import { defineService } from '../foreign-service.js'
 import { requiresExpansionLine } from '../read/expand.js'
@@ -9,18 +10,14 @@ import type { ServiceDefinition } from '../types.js'
 import { SecretReferences } from './secret-references.js'
 import { writtenService } from './written-service.js'
 
-/**
- * The Node.js client marks its services with this metadata key. With the key in a file, the application would
- * deregister the file's service. Without the key, it would stop its heartbeats, and later override the file.
- */
-const clientOwnerKey = 'muster-registration'
-
 /** An export yields to the event loop only between services, so this bounds how long it blocks the agent. */
 const maxExportedServiceBytes = 32 * 1024
 
 /** The API accepts more than a file does. The reason quotes no value, since the value may be a secret. */
 export function whyNotExportable(service: ServiceDefinition, limits: DefinitionLimits): string | undefined {
-  if (clientOwnerKey in service.meta)
+  // With the client's metadata key in a file, the application would deregister the file's service. Without the key, it
+  // would stop its heartbeats, and later override the file.
+  if (isFromClientLibrary(service))
     return 'an application registers and deregisters it with the Node.js client; to use a file instead, remove the call of register() and write the definition yourself'
   if (service.mesh !== undefined) return 'a file would lose its Proxy and Connect fields; register it without them'
   const fields = writtenService(service)

@@ -13,6 +13,7 @@ import { startReconciler, type Definitions } from './reconciling.js'
 
 const minutes = (count: number): number => count * 60_000
 const web = service('web')
+const fromClient = { definition: { ...web, meta: { 'muster-registration': 'a' } }, replaceExistingChecks: true }
 const registration = { definition: web, replaceExistingChecks: false }
 
 function start(dataDir: string, files: Definitions, clock = new FakeClock()) {
@@ -32,6 +33,10 @@ async function notesAfter(t: Test, steps: readonly (string | number)[]) {
     else if (step === 'delete') agent.declare()
     else if (step === 'copy') agent.declare(web)
     else if (step === 'register') await agent.registrations.registerService(registration)
+    else if (step === 'start the app') await agent.registrations.registerService(fromClient)
+    else if (step === 'stop the app') await agent.registrations.removeService('web', { retainsMaintenance: true })
+    else if (step === 'deregister') await agent.registrations.removeService('web')
+    else if (step === 'reap') agent.registrations.reap('web', 'extra')
     else if (step === 'set the clock ahead') clock.jump(minutes(600))
     else {
       await agent.persistence.close()
@@ -59,6 +64,24 @@ t.test('maintenance mode and the checks of clients outlast the file of their ser
   ] as const
   for (const [steps, expected] of cases)
     t.strictSame(await notesAfter(t, steps), [expected, expected], steps.join(', '))
+})
+
+t.test('maintenance mode outlasts a registration of the client library by an hour', async t => {
+  const cases = [
+    [['stop the app', 59], 'repair'],
+    [['stop the app', 60], undefined],
+    [['stop the app', 30, 'restart', 29], 'repair'],
+    [['stop the app', 30, 'restart', 30], undefined],
+    [['stop the app', 'start the app', 600, 'restart'], 'repair'],
+    [['stop the app', 'register'], undefined],
+    [['deregister'], undefined],
+    [['reap', 59], 'repair'],
+    [['register', 'reap'], undefined],
+  ] as const
+  for (const [steps, expected] of cases) {
+    const notes = await notesAfter(t, ['start the app', 'delete', ...steps, 'start the app'])
+    t.strictSame(notes, [expected, undefined], steps.join(', '))
+  }
 })
 
 t.test('an overridden service retains the checks that go together with its declaration', async t => {

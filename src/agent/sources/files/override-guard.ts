@@ -1,6 +1,6 @@
 import type { CheckDefinition } from '../../../config/index.js'
 import { MusterError } from '../../../lib/errors.js'
-import type { LocalReads, ServiceRegistration } from '../../api.js'
+import type { DeregisterOptions, LocalReads, ServiceRegistration } from '../../api.js'
 import type { DeclaredIndex } from '../../reconcile/declared-index.js'
 import type { Registrations } from '../../registrations.js'
 import { originText, type Entry } from '../source.js'
@@ -47,11 +47,11 @@ export class OverrideGuard implements ClientWrites {
     if (files().check(definition.id) === undefined) await registrations.registerCheck(definition)
   }
 
-  removeService(id: string): Promise<boolean> {
+  removeService(id: string, options?: DeregisterOptions): Promise<boolean> {
     const { local, registrations, files } = this.#deps
     const declared = files().service(id)
     if (declared !== undefined && local.services().has(id)) reject('service', declared)
-    return registrations.removeService(id)
+    return registrations.removeService(id, options)
   }
 
   removeCheck(id: string): Promise<boolean> {

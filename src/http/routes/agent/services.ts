@@ -97,6 +97,10 @@ const serviceWriteRoutes = (deps: RouteDeps): readonly Route[] => [
     accepts: 'own-node',
     PUT: {
       summary: 'Deregister a service',
+      parameters: {
+        'retain-maintenance':
+          'Retain maintenance mode for an hour, in case the Node.js client registers the service again. The response then has `X-Muster-Retains-Maintenance: true`.',
+      },
       requires: serviceWriteRequirement,
       filtersBy: 'nothing',
       handler: request => deregister(deps, request),
@@ -312,24 +316,20 @@ function readRegistration(deps: RouteDeps, request: ApiRequest): ServiceRegistra
   return { definition, replaceExistingChecks }
 }
 
-async function deregister({ agent }: RouteDeps, { rest, caller, consul, cause }: ApiRequest): Promise<ApiResponse> {
+async function deregister({ agent }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
+  const { rest, query, caller, consul, cause } = request
   const id = entryId(rest, agent.services())
   if (id === '') throw new MusterError('HTTP_MISSING', 'ServiceID missing', { status: 500 })
   rejectUnknownEntry(consul, 'service', id, agent.services())
   const found = agent.services().get(id)
   requireServiceWriteById(caller, agent, id)
-  await agent.deregisterService(id, cause())
-  return empty(
-    200,
-    found?.origin.source.isDeclarative === true
-      ? [
-          'X-Muster-Warning',
-          headerText(
-            `service "${id}" is declared by ${originText(found.origin)} and comes back with the next reload unless you remove the declaration`,
-          ),
-        ]
-      : [],
-  )
+  const retainsMaintenance =
+    query.has('retain-maintenance') && query.flag('retain-maintenance', 'Invalid value for retain-maintenance')
+  await agent.deregisterService(id, cause(), { retainsMaintenance })
+  const headers = retainsMaintenance ? ['X-Muster-Retains-Maintenance', 'true'] : []
+  if (found?.origin.source.isDeclarative !== true) return empty(200, headers)
+  const warning = `service "${id}" is declared by ${originText(found.origin)} and comes back with the next reload unless you remove the declaration`
+  return empty(200, [...headers, ...warningHeader([warning])])
 }
 
 async function registerCheck({ agent, catalog, settings }: RouteDeps, request: ApiRequest): Promise<ApiResponse> {
