@@ -1,6 +1,9 @@
+import { validateHeaderValue, type IncomingHttpHeaders } from 'node:http'
 import { parseAddress, type AgentAddress } from './address.js'
 import { AgentError } from './agent-error.js'
-import { checkedBundle, fetchWith, type Transport } from './fetch-with.js'
+import { onAbort } from './on-abort.js'
+import { enqueue } from './request-queue.js'
+import { checkedBundle, send, type HttpResponse } from './transport.js'
 
 /** Timeout for non-blocking requests, in seconds. */
 const timeoutSeconds = 10
@@ -10,7 +13,14 @@ export interface AgentRequestOptions {
   readonly method?: 'GET' | 'PUT' | 'DELETE'
   /** Query parameters. Undefined values are omitted. */
   readonly query?: Readonly<Record<string, string | number | undefined>>
-  readonly body?: string | Uint8Array<ArrayBuffer>
+  readonly body?: string | Uint8Array
+  /** Whether the agent may receive the request twice. Defaults to true only for GET. */
+  readonly isRepeatable?: boolean
+  /**
+   * Limits the concurrency of the requests with this name. Requests that can stall for different reasons need different
+   * queues. Heartbeats, renewals and watches have none.
+   */
+  readonly queue?: string
   /** Maximum wait time of a blocking query, in seconds. */
   readonly wait?: number
   readonly signal?: AbortSignal | undefined
@@ -21,6 +31,7 @@ export interface AgentReply<Body> {
   readonly body: Body | undefined
   /** The `X-Consul-Index` header, or 0 if it is missing. */
   readonly index: number
+  readonly headers: IncomingHttpHeaders
   /** Set if the body is old data, which the agent serves while it cannot reach a leader. */
   readonly staleReason: AgentError | undefined
 }
@@ -28,19 +39,17 @@ export interface AgentReply<Body> {
 /** The HTTP API of one agent. */
 export class Agent {
   readonly #address: AgentAddress
-  readonly #headers: Headers
-  readonly #transport: Transport | undefined
+  readonly #headers: Record<string, string>
+  readonly #ca: string | undefined
 
   /** @throws TypeError if the address is invalid or the token is not a valid header value */
   constructor(address: string, token: string | undefined, ca?: string) {
     this.#address = parseAddress(address)
-    const { url, socketPath } = this.#address
+    const { url } = this.#address
     if (ca !== undefined && url.protocol !== 'https:') throw new TypeError('"ca" requires an https:// address')
-    // The global `fetch` rejects such a URL, and quotes the password in its error.
     if (ca === undefined && url.username + url.password !== '')
       throw new TypeError('the agent address must not contain a user name or password')
-    if (ca !== undefined) this.#transport = { ca: checkedBundle(ca) }
-    else if (socketPath !== undefined) this.#transport = { socketPath }
+    this.#ca = ca === undefined ? undefined : checkedBundle(ca)
     this.#headers = headersWith(token)
   }
 
@@ -50,46 +59,59 @@ export class Agent {
    * signal's reason if it is aborted
    */
   async request<Body>(path: string, options: AgentRequestOptions = {}): Promise<AgentReply<Body>> {
-    const { method = 'GET', query = {}, body, wait, signal } = options
-    const url = new URL(`/v1/${path}`, this.#address.url)
-    for (const [name, value] of Object.entries(query))
-      if (value !== undefined) url.searchParams.set(name, String(value))
-    if (wait !== undefined) url.searchParams.set('wait', `${Math.round(wait * 1000)}ms`)
+    const { method = 'GET', queue, signal } = options
     const label = `${method} ${this.#address.label}/v1/${path}`
-    // Agents add up to 1/16 of the wait time as jitter.
-    const limit = new TimeLimit(wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1, signal)
+    if (signal?.aborted === true) signal.throwIfAborted()
     try {
-      // Following a redirect would leak the token. With 'error', Node.js 20 ignores the signal while it reads the body,
-      // once a garbage collection has run.
-      const init = { method, headers: this.#headers, signal: limit.signal, redirect: 'manual' } as const
-      const response = await (this.#transport === undefined
-        ? fetch(url, body === undefined ? init : { ...init, body })
-        : fetchWith(url, { ...init, body }, this.#transport))
-      const text = await response.text()
-      const index = Number(response.headers.get('X-Consul-Index') ?? 0)
-      // Any web server can return 404. Only one with an index means that the resource does not exist.
-      const isMissing = response.status === 404 && index > 0
-      if (!response.ok && !isMissing) throw rejection(label, response, text)
-      const hasNoBody = isMissing || (text === '' && method === 'PUT' && path.startsWith('agent/'))
-      const parsed = hasNoBody ? undefined : (JSON.parse(text) as Body)
-      // An empty list of keys has the status 404.
-      const isEmptyList = isMissing ? 'recurse' in query : Array.isArray(parsed) && parsed.length === 0
-      const hidden = isEmptyList ? whyHidden(response.headers) : undefined
-      if (hidden !== undefined) throw new AgentError(`${label}: ${hidden}`, { status: 403 })
-      return { body: parsed, index, staleReason: whyStale(label, response) }
+      const response = await (queue === undefined
+        ? this.#send(path, options, performance.now())
+        : enqueue(`${this.#address.label} ${queue}`, signal, since => this.#send(path, options, since)))
+      const mayBeEmpty = method === 'PUT' && path.startsWith('agent/')
+      return toReply(label, response, { mayBeEmpty, isKeyList: options.query?.recurse !== undefined })
     } catch (error) {
       signal?.throwIfAborted()
       if (error instanceof AgentError) throw error
       throw new AgentError(`${label}: ${reasonOf(error)}${portHint(this.#address)}`, { cause: error })
-    } finally {
-      limit.clear()
     }
+  }
+
+  /** @param since when the timeout began, from `performance.now()` */
+  async #send(path: string, options: AgentRequestOptions, since: number): Promise<HttpResponse> {
+    const { method = 'GET', query = {}, body, wait, isRepeatable = method === 'GET' } = options
+    const url = new URL(`/v1/${path}`, this.#address.url)
+    for (const [name, value] of Object.entries(query))
+      if (value !== undefined) url.searchParams.set(name, String(value))
+    if (wait !== undefined) url.searchParams.set('wait', `${Math.round(wait * 1000)}ms`)
+    // Agents add up to 1/16 of the wait time as jitter.
+    const seconds = wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1
+    const { socketPath } = this.#address
+    return withTimeout(seconds, since, options.signal, signal =>
+      send(url, { method, headers: this.#headers, body, signal, isRepeatable, ca: this.#ca, socketPath }),
+    )
   }
 }
 
-function rejection(label: string, { status, headers }: Response, text: string): AgentError {
-  const hint = headers.get('X-Muster-Hint')
-  return new AgentError(`${label}: ${status} ${text.slice(0, 200).trim()}${hint === null ? '' : ` (${hint})`}`, {
+function toReply<Body>(
+  label: string,
+  response: HttpResponse,
+  { mayBeEmpty, isKeyList }: { readonly mayBeEmpty: boolean; readonly isKeyList: boolean },
+): AgentReply<Body> {
+  const { status, headers, text } = response
+  const index = Number(headers['x-consul-index'] ?? 0)
+  // Any web server can return 404. Only one with an index means that the resource does not exist.
+  const isMissing = status === 404 && index > 0
+  if (status >= 300 && !isMissing) throw rejection(label, response)
+  const body = isMissing || (text === '' && mayBeEmpty) ? undefined : (JSON.parse(text) as Body)
+  // An empty list of keys has the status 404.
+  const isEmptyList = isMissing ? isKeyList : Array.isArray(body) && body.length === 0
+  const hidden = isEmptyList ? whyHidden(headers) : undefined
+  if (hidden !== undefined) throw new AgentError(`${label}: ${hidden}`, { status: 403 })
+  return { body, index, headers, staleReason: whyStale(label, response) }
+}
+
+function rejection(label: string, { status, headers, text }: HttpResponse): AgentError {
+  const hint = headers['x-muster-hint']?.toString()
+  return new AgentError(`${label}: ${status} ${text.slice(0, 200).trim()}${hint === undefined ? '' : ` (${hint})`}`, {
     status,
   })
 }
@@ -99,11 +121,13 @@ const portHint = ({ url, socketPath }: AgentAddress): string =>
     ? ' (the default port is 80, or 443 with https://; agents listen on 8500 by default)'
     : ''
 
-function headersWith(token: string | undefined): Headers {
+function headersWith(token: string | undefined): Record<string, string> {
   try {
-    return new Headers(token === undefined ? {} : { 'X-Consul-Token': token })
+    if (token === undefined) return {}
+    const value = token.trim()
+    validateHeaderValue('X-Consul-Token', value)
+    return { 'X-Consul-Token': value }
   } catch {
-    // The original error message contains the token.
     throw new TypeError('the token contains characters that are not valid in an HTTP header')
   }
 }
@@ -112,63 +136,59 @@ function headersWith(token: string | undefined): Headers {
  * Neither header is enough: a blocking health query never reports a known leader, and a healthy Consul follower reports
  * an age.
  */
-function whyStale(label: string, { headers, status }: Response): AgentError | undefined {
-  const isStale = headers.get('X-Consul-KnownLeader') === 'false' && Number(headers.get('X-Consul-LastContact')) > 0
+function whyStale(label: string, { headers, status }: HttpResponse): AgentError | undefined {
+  const isStale = headers['x-consul-knownleader'] === 'false' && Number(headers['x-consul-lastcontact']) > 0
   return isStale
     ? new AgentError(`${label}: the agent cannot reach a leader, and serves old data`, { status })
     : undefined
 }
 
 /** Returns the reason if ACLs filtered an empty list, or undefined if it is really empty. */
-const whyHidden = (headers: Headers): string | undefined =>
-  headers.get('X-Muster-Hint')
-  ?? (headers.get('X-Consul-Results-Filtered-By-ACLs') === 'true' ? 'the results were filtered by ACLs' : undefined)
+const whyHidden = (headers: IncomingHttpHeaders): string | undefined =>
+  headers['x-muster-hint']?.toString()
+  ?? (headers['x-consul-results-filtered-by-acls'] === 'true' ? 'the results were filtered by ACLs' : undefined)
 
 /**
  * Encodes a name as one path segment.
  * @throws TypeError if the name would resolve to a different path
  */
-export function pathPart(name: string): string {
-  if (['', '.', '..'].includes(name)) throw new TypeError(`"${name}" is not a valid name`)
-  return encodeURIComponent(name)
+export function pathPart(name: unknown): string {
+  const text = String(name)
+  const isLost = typeof name !== 'string' && /^(?:undefined|null|NaN|\[object \w+\])$/.test(text)
+  if (isLost || ['', '.', '..'].includes(text)) throw new TypeError(`"${text}" is not a valid name`)
+  return encodeURIComponent(text)
 }
 
-/**
- * Aborts a request on timeout or when the caller's signal aborts. That signal outlives many requests, so `clear`
- * removes the listener.
- */
-class TimeLimit {
-  readonly #controller = new AbortController()
-  readonly #timer: NodeJS.Timeout
-  readonly #outer: AbortSignal | undefined
-
-  constructor(seconds: number, outer: AbortSignal | undefined) {
-    this.#timer = setTimeout(() => {
-      this.#controller.abort(new Error(`no response within ${seconds.toFixed(1)} s`))
-    }, seconds * 1000)
-    this.#outer = outer
-    outer?.addEventListener('abort', this.#stop)
-    if (outer?.aborted === true) this.#stop()
+/** Aborts a request on timeout or when the caller's signal aborts. */
+async function withTimeout(
+  seconds: number,
+  since: number,
+  outer: AbortSignal | undefined,
+  request: (signal: AbortSignal) => Promise<HttpResponse>,
+): Promise<HttpResponse> {
+  const controller = new AbortController()
+  const abort = (): void => {
+    controller.abort(new Error(`no response within ${seconds.toFixed(1)} s`))
   }
-
-  get signal(): AbortSignal {
-    return this.#controller.signal
-  }
-
-  clear(): void {
-    clearTimeout(this.#timer)
-    this.#outer?.removeEventListener('abort', this.#stop)
-  }
-
-  readonly #stop = (): void => {
-    this.#controller.abort(this.#outer?.reason)
+  const remainingMs = since + seconds * 1000 - performance.now()
+  if (remainingMs <= 0 || outer?.aborted === true) abort()
+  controller.signal.throwIfAborted()
+  const stopListening = onAbort(outer, abort)
+  const timer = setTimeout(abort, Math.ceil(remainingMs))
+  try {
+    return await request(controller.signal)
+  } catch (error) {
+    controller.signal.throwIfAborted()
+    throw error
+  } finally {
+    clearTimeout(timer)
+    stopListening()
   }
 }
 
-/** Node.js reports only "fetch failed" and puts the reason in `cause`. */
+/** Avoids `instanceof`, because under Jest the errors of Node.js come from another realm. */
 function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return String(error)
+  const { errors, message } = error as Partial<AggregateError>
   // A host with several addresses, such as localhost, fails once for each.
-  if (error instanceof AggregateError) return error.errors.map(reasonOf).join(', ')
-  return error.cause instanceof Error ? reasonOf(error.cause) : error.message || error.name
+  return errors?.map(reasonOf).join(', ') ?? message ?? String(error)
 }

@@ -1,4 +1,6 @@
-// Checks the arguments that plain JavaScript can get wrong. Calls that release 0.4.0 had only warn about a problem.
+// Checks the arguments that plain JavaScript can get wrong. A call that an earlier release accepted
+// throws only if its result would be wrong, and otherwise warns.
+import { types } from 'node:util'
 import { AgentError } from './agent-error.js'
 import type { Warn } from './retries.js'
 
@@ -17,7 +19,7 @@ export function warningOnce(warn: Warn): WarnOnce {
 
 export function optionsProblem(call: string, options: unknown, known: readonly string[]): string | undefined {
   const expected = `{ ${known.join(', ')} }`
-  if (typeof options !== 'object' || options === null || options instanceof URL)
+  if (typeof options !== 'object' || options === null || options instanceof URL || options instanceof AbortSignal)
     return `${call} reads its options only from an object: ${expected}`
   const unknown = Object.keys(options).find(key => !known.includes(key))
   return unknown === undefined ? undefined : `${call} has no option "${unknown}"; it reads only ${expected}`
@@ -28,16 +30,48 @@ export function serviceProblem(call: string, name: unknown, options: { readonly 
   if (/\.(?:service|query)\.(?:[^.]+\.)?consul\.?$/i.test(name))
     return `${call} requires a service name such as "web", not a DNS name`
   if (Array.isArray(options.tag)) return `${call} accepts one tag, not a list`
+  if (typeof options.tag === 'object' && optionalString(options.tag)?.startsWith('[object ') === true)
+    return `${call} requires a string as its tag`
   return optionsProblem(call, options, ['tag', 'datacenter', 'signal'])
 }
 
-const isBody = (value: unknown): boolean =>
-  typeof value === 'string' || ArrayBuffer.isView(value) || value instanceof ArrayBuffer || value instanceof Blob
+/** @throws TypeError if the write would ignore a condition, or delete fewer keys than intended */
+export function writeProblem(call: string, options: unknown): string | undefined {
+  const problem = optionsProblem(call, options, ['cas'])
+  for (const [key, value] of Object.entries(options ?? {})) {
+    if (key === 'cas' && value === '') throw new TypeError('"cas" must be an index')
+    if (key !== 'cas' && /^(?:cas|acquire|release|recurse)$/i.test(key) && (Boolean(value) || value === 0))
+      throw new TypeError(`${call} has no option "${key}"; use { cas }, client.lock or kv.deletePrefix`)
+  }
+  return problem
+}
+
+export const flagProblem = (option: string, value: unknown): string | undefined =>
+  value === undefined || typeof value === 'boolean'
+    ? undefined
+    : `"${option}" must be true or false; this value counts as ${String(Boolean(value))}`
+
+const isBinary = (value: unknown): boolean =>
+  ArrayBuffer.isView(value) || types.isArrayBuffer(value) || value instanceof Blob
 
 /** @throws TypeError if the value would be stored as a string such as "[object Object]" */
-export function valueProblem(value: unknown): string | undefined {
-  if (isBody(value)) return undefined
-  const requirement = 'kv.put requires a string or a Uint8Array'
+export function valueProblem(call: string, value: unknown): string | undefined {
+  if (typeof value === 'string' || isBinary(value)) return undefined
+  const requirement = `${call} requires a string or a Uint8Array`
   if (/\[object \w+\]/.test(String(value))) throw new TypeError(`${requirement}; use JSON.stringify for an object`)
   return `${requirement}; it stores ${value === undefined || value === null ? 'an empty value' : 'String(value)'} instead`
+}
+
+/** Copies binary data at once, because the caller may reuse its buffer while the request is queued. */
+export async function toBody(value: unknown): Promise<string | Uint8Array> {
+  if (ArrayBuffer.isView(value)) return new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice()
+  if (types.isArrayBuffer(value)) return new Uint8Array(value).slice()
+  if (value instanceof Blob) return new Uint8Array(await value.arrayBuffer())
+  return optionalString(value) ?? ''
+}
+
+/** Treats null as unset, which would otherwise be sent as "null". */
+export function optionalString(value: unknown): string | undefined {
+  const text = String(value)
+  return value === undefined || value === null ? undefined : text
 }

@@ -1,6 +1,14 @@
 import { defaultAddress } from './address.js'
 import { Agent, pathPart } from './agent.js'
-import { optionsProblem, serviceProblem, warningOnce, type WarnOnce } from './arguments.js'
+import {
+  flagProblem,
+  optionalString,
+  optionsProblem,
+  serviceProblem,
+  valueProblem,
+  warningOnce,
+  type WarnOnce,
+} from './arguments.js'
 import { fromEnvironment } from './environment.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
@@ -8,13 +16,13 @@ import { LocalService } from './local-service.js'
 import { acquireLock, type Lock, type LockOptions } from './lock.js'
 import { register, type RegisterOptions, type Registration } from './registration.js'
 import type { Warn } from './retries.js'
-import type { ServiceDefinition } from './service-definition.js'
+import { definitionProblem, type ServiceDefinition } from './service-definition.js'
 import { healthQuery, ServiceWatch, type ServiceOptions } from './service-watch.js'
 
 /** If neither `address` nor `token` is set, they come from CONSUL_HTTP_ADDR and CONSUL_HTTP_TOKEN. */
 export interface ClientOptions {
   /** The agent's HTTP API: `host:port`, `http(s)://host:port` or `unix:///path`. Defaults to `127.0.0.1:8500`. */
-  readonly address?: string | undefined
+  readonly address?: string | URL | undefined
   /** ACL token, sent with every request. */
   readonly token?: string | undefined
   /** PEM certificates of the CAs to trust for an `https://` address, root or intermediate. Default: those of Node.js. */
@@ -27,7 +35,7 @@ const emitWarning: Warn = ({ message }) => {
   process.emitWarning(message, 'MusterWarning')
 }
 
-/** Client for a muster or Consul agent. It holds no connections of its own, so there is nothing to close. */
+/** Client for a muster or Consul agent. All clients of a process share their connections, and there is nothing to close. */
 export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
@@ -39,10 +47,12 @@ export class Client {
     // Both come from one source, so that a token never goes to an address that was meant for another token.
     const { address = defaultAddress, token } =
       options.address === undefined && options.token === undefined ? fromEnvironment(process.env) : options
-    this.#agent = new Agent(address, token, options.ca)
-    this.#warn = options.onWarning ?? emitWarning
+    this.#agent = new Agent(optionalString(address) ?? '', optionalString(token), optionalString(options.ca))
+    const warn = options.onWarning ?? emitWarning
+    this.#warn = typeof warn === 'function' ? warn : emitWarning
     this.#warnOnce = warningOnce(this.#warn)
     this.#warnOnce(optionsProblem('new Client', options, ['address', 'token', 'ca', 'onWarning']))
+    if (this.#warn !== warn) this.#warnOnce('"onWarning" must be a function')
     this.kv = new KeyValues(this.#agent, this.#warn)
   }
 
@@ -52,7 +62,10 @@ export class Client {
    * it is aborted first
    */
   async register(service: ServiceDefinition, options: RegisterOptions = {}): Promise<Registration> {
-    return register(new LocalService(this.#agent, service), options, this.#warn)
+    const local = new LocalService(this.#agent, service, this.#warn)
+    this.#warnOnce(optionsProblem('register', options, ['signal']))
+    this.#warnOnce(definitionProblem(service))
+    return register(local, options, this.#warn)
   }
 
   /**
@@ -64,7 +77,11 @@ export class Client {
   async lookup(name: string, options: ServiceOptions = {}): Promise<Instance[]> {
     const problem = serviceProblem('lookup', name, options)
     if (problem !== undefined) throw new TypeError(problem)
-    const request = { query: healthQuery(options), signal: options.signal }
+    const request = {
+      query: healthQuery(options),
+      signal: options.signal,
+      queue: `lookups ${options.datacenter ?? ''}`,
+    }
     const { body = [] } = await this.#agent.request<HealthEntry[]>(`health/service/${pathPart(name)}`, request)
     return usable(body)
   }
@@ -79,7 +96,10 @@ export class Client {
    * Waits until the key is unlocked, then acquires the lock.
    * @throws AgentError if the agent rejects a request; the signal's reason if it is aborted before the lock is acquired
    */
-  lock(key: string, options: LockOptions = {}): Promise<Lock> {
+  async lock(key: string, options: LockOptions = {}): Promise<Lock> {
+    this.#warnOnce(optionsProblem('lock', options, ['ttl', 'value', 'signal', 'deadline']))
+    this.#warnOnce(flagProblem('deadline', options.deadline))
+    this.#warnOnce(valueProblem('the value of a lock', options.value ?? ''))
     return acquireLock(this.#agent, key, options, this.#warn)
   }
 }

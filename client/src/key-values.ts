@@ -1,8 +1,23 @@
-import type { Agent } from './agent.js'
-import { valueProblem, warningOnce, type WarnOnce } from './arguments.js'
+import type { Agent, AgentRequestOptions } from './agent.js'
+import {
+  flagProblem,
+  optionsProblem,
+  toBody,
+  valueProblem,
+  warningOnce,
+  writeProblem,
+  type WarnOnce,
+} from './arguments.js'
 import { keyPath, prefixPath, toEntry, type KeyValueEntry, type StoredEntry } from './key-entry.js'
 import { KeyWatch, type KeyWatchOptions } from './key-watch.js'
 import type { Warn } from './retries.js'
+
+export interface ReadOptions {
+  /** Lets any server respond, even without a quorum. The result may then be old. */
+  readonly stale?: boolean
+  /** Cancels the read. */
+  readonly signal?: AbortSignal
+}
 
 export interface WriteOptions {
   /** Write only if the entry still has this index. With 0, write only if the key does not exist. */
@@ -22,19 +37,21 @@ export class KeyValues {
   }
 
   /** Returns the entry, or undefined if the key does not exist. */
-  async get(key: string): Promise<KeyValueEntry | undefined> {
-    const { body } = await this.#agent.request<[StoredEntry]>(keyPath(key))
+  async get(key: string, options?: ReadOptions): Promise<KeyValueEntry | undefined> {
+    const { body } = await this.#agent.request<[StoredEntry]>(keyPath(key), this.#readRequest('kv.get', options))
     return body === undefined ? undefined : toEntry(body[0])
   }
 
   /** Returns the entries whose keys start with the prefix, sorted by key. */
-  async list(prefix: string): Promise<KeyValueEntry[]> {
-    const { body = [] } = await this.#agent.request<StoredEntry[]>(prefixPath(prefix), { query: { recurse: '' } })
+  async list(prefix: string, options?: ReadOptions): Promise<KeyValueEntry[]> {
+    const request = this.#readRequest('kv.list', options, { recurse: '' })
+    const { body = [] } = await this.#agent.request<StoredEntry[]>(prefixPath(prefix), request)
     return body.map(toEntry)
   }
 
   /** Watches the entries whose keys start with the prefix. Iterate over the result with `for await`. */
   watch(prefix: string, options: KeyWatchOptions = {}): KeyWatch {
+    this.#checkRead('kv.watch', options)
     return new KeyWatch(this.#agent, prefix, options, this.#warn)
   }
 
@@ -42,14 +59,16 @@ export class KeyValues {
    * Writes a value. Returns false if the `cas` check failed.
    * @throws TypeError if the value is an object without a string form
    */
-  async put(key: string, value: string | Uint8Array<ArrayBuffer>, { cas }: WriteOptions = {}): Promise<boolean> {
-    this.#warnOnce(valueProblem(value))
-    return (await this.#agent.request(keyPath(key), { method: 'PUT', query: { cas }, body: value })).body === true
+  async put(key: string, value: string | Uint8Array, options: WriteOptions = {}): Promise<boolean> {
+    this.#warnOnce(valueProblem('kv.put', value))
+    this.#warnOnce(writeProblem('kv.put', options))
+    return this.#write(key, { method: 'PUT', query: { cas: options.cas }, body: await toBody(value) })
   }
 
   /** Deletes a key. Returns false if the `cas` check failed. */
-  async delete(key: string, { cas }: WriteOptions = {}): Promise<boolean> {
-    return (await this.#agent.request(keyPath(key), { method: 'DELETE', query: { cas } })).body === true
+  async delete(key: string, options: WriteOptions = {}): Promise<boolean> {
+    this.#warnOnce(writeProblem('kv.delete', options))
+    return this.#write(key, { method: 'DELETE', query: { cas: options.cas } })
   }
 
   /**
@@ -58,6 +77,25 @@ export class KeyValues {
    */
   async deletePrefix(prefix: string): Promise<void> {
     if (/^\/*$/.test(prefix)) throw new TypeError('an empty prefix would delete all keys')
-    await this.#agent.request(keyPath(prefix), { method: 'DELETE', query: { recurse: '' } })
+    await this.#write(prefix, { method: 'DELETE', query: { recurse: '' } })
+  }
+
+  async #write(key: string, request: AgentRequestOptions): Promise<boolean> {
+    return (await this.#agent.request(keyPath(key), { ...request, queue: 'writes' })).body === true
+  }
+
+  #readRequest(
+    call: string,
+    options: ReadOptions | undefined,
+    query: Record<string, string> = {},
+  ): AgentRequestOptions {
+    this.#checkRead(call, options ?? {})
+    const { stale = false, signal } = options ?? {}
+    return stale ? { query: { ...query, stale: '' }, signal, queue: 'stale reads' } : { query, signal, queue: 'reads' }
+  }
+
+  #checkRead(call: string, options: ReadOptions): void {
+    this.#warnOnce(optionsProblem(call, options, ['stale', 'signal']))
+    this.#warnOnce(flagProblem('stale', options.stale))
   }
 }

@@ -1,14 +1,15 @@
-import { setMaxListeners } from 'node:events'
 import { AgentError, withContext } from './agent-error.js'
 import type { Agent } from './agent.js'
+import { toBody } from './arguments.js'
 import { BlockingQuery } from './blocking-query.js'
+import { toSeconds, type Duration } from './duration.js'
 import { keyPath, type StoredEntry } from './key-entry.js'
 import { backOff, pause } from './pause.js'
 import { Retries, type Warn } from './retries.js'
 
 export interface LockOptions {
-  /** Session TTL in seconds: how long the lock outlives a dead holder. Defaults to 15. Agents require at least 10. */
-  readonly ttl?: number
+  /** Session TTL: how long the lock outlives a dead holder. Defaults to 15 seconds. Agents require at least 10. */
+  readonly ttl?: Duration
   /** Value to store in the key, such as the name of the holder. */
   readonly value?: string
   /** Cancels the wait for the lock. */
@@ -35,7 +36,7 @@ const renewalSeconds = 1
 interface LockSession {
   readonly agent: Agent
   readonly key: string
-  readonly value: string
+  readonly value: string | Uint8Array
   readonly session: string
   /** In seconds. */
   readonly ttl: number
@@ -58,8 +59,6 @@ export class Lock implements AsyncDisposable {
   constructor(lockSession: LockSession) {
     this.#lockSession = lockSession
     this.#expireFrom(lockSession.since)
-    // Each pending request listens to it.
-    setMaxListeners(0, this.#stopped.signal)
     // Attempts overlap, so that one that hangs on a failed server does not use up the deadline.
     this.#renewals = setInterval(this.#attempt, Math.min(renewalSeconds, lockSession.ttl / 3) * 1000)
     void this.#watch()
@@ -91,7 +90,11 @@ export class Lock implements AsyncDisposable {
   async #renew(sentAt: number): Promise<void> {
     const { agent, session } = this.#lockSession
     try {
-      await agent.request(`session/renew/${session}`, { method: 'PUT', signal: this.#stopped.signal })
+      await agent.request(`session/renew/${session}`, {
+        method: 'PUT',
+        signal: this.#stopped.signal,
+        isRepeatable: true,
+      })
       this.#expireFrom(sentAt)
     } catch (error) {
       if (error instanceof AgentError && error.status === 404) this.#lose('its session has ended')
@@ -152,13 +155,14 @@ export class Lock implements AsyncDisposable {
 /** Waits until the key is unlocked and acquires it. Retries on failure, but not when the agent rejects the request. */
 export async function acquireLock(agent: Agent, key: string, options: LockOptions, warn: Warn): Promise<Lock> {
   const { signal } = options
+  const ttl = toSeconds('ttl', options.ttl ?? 15)
   const retries = new Retries(error => {
     warn(withContext(`the lock on ${key} is waiting for the agent`, error))
   })
   for (let failures = 0; ; failures++) {
     try {
       if (await untilFree(agent, key, signal)) failures = 0
-      const lock = await tryAcquire(agent, key, options)
+      const lock = await tryAcquire(agent, key, ttl, options)
       if (lock !== undefined) return lock
       retries.succeeded()
     } catch (error) {
@@ -181,8 +185,9 @@ async function untilFree(agent: Agent, key: string, signal: AbortSignal | undefi
 }
 
 /** Makes one attempt with a new session. */
-async function tryAcquire(agent: Agent, key: string, options: LockOptions): Promise<Lock | undefined> {
-  const { ttl = 15, value = '', deadline = true, signal } = options
+async function tryAcquire(agent: Agent, key: string, ttl: number, options: LockOptions): Promise<Lock | undefined> {
+  const { deadline = true, signal } = options
+  const value = await toBody(options.value)
   const since = performance.now()
   const body = JSON.stringify({ Name: `lock on ${key}`, TTL: `${ttl}s`, LockDelay: `${lockDelay}s` })
   const created = await agent.request<{ ID: string }>('session/create', { method: 'PUT', body, signal })

@@ -8,7 +8,7 @@ export interface RegisterOptions {
   readonly signal?: AbortSignal
 }
 
-/** The longest interval between renewals, and so the longest time until a lost service is noticed, in seconds. */
+/** The longest interval between renewals, in seconds. */
 const renewalSeconds = 5
 
 /** A service that stays registered, and keeps the process running, until it is deregistered. */
@@ -60,7 +60,7 @@ async function renewUntil(stopped: AbortSignal, service: LocalService, warn: War
     warn(withContext(`cannot renew the registration of ${service.id}; retrying`, error))
   })
   for (;;) {
-    await pause(intervalMs, stopped)
+    await service.untilChanged(intervalMs, stopped)
     try {
       stopped.throwIfAborted()
       await service.renew(stopped)

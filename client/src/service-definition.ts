@@ -1,3 +1,5 @@
+import { toSeconds, type Duration } from './duration.js'
+
 export interface ServiceDefinition {
   readonly name: string
   /** Unique on the agent. Defaults to the name. */
@@ -12,25 +14,44 @@ export interface ServiceDefinition {
   readonly check?: CheckDefinition
 }
 
-/** Set one of `ttl`, `http` and `tcp`. Durations are in seconds. */
+/** Set one of `ttl`, `http` and `tcp`. */
 export interface CheckDefinition {
-  /** The client sends heartbeats, and the check turns critical after this long without a heartbeat. At least 1. */
-  readonly ttl?: number
+  /** The client sends heartbeats, and the check turns critical after this long without a heartbeat. At least 1 s. */
+  readonly ttl?: Duration
   /** A URL that the agent requests. */
   readonly http?: string
   /** A `host:port` that the agent connects to. */
   readonly tcp?: string
   /** Required with `http` and `tcp`. */
-  readonly interval?: number
+  readonly interval?: Duration
+  /** How long the agent waits for an `http` or `tcp` check. Defaults to 10 seconds. */
+  readonly timeout?: Duration
   /** The agent deregisters the service once the check has been critical for this long, for example after a crash. */
-  readonly deregisterAfter?: number
+  readonly deregisterAfter?: Duration
+}
+
+export interface ServiceJson {
+  readonly Name: string
+  readonly Address: string | undefined
+  readonly Port: number | undefined
+  readonly Meta: Readonly<Record<string, string>>
+  readonly Check: object | undefined
+  readonly [field: string]: unknown
+}
+
+/** Describes a part of a valid definition that does not have the intended effect. */
+export function definitionProblem({ meta, check }: ServiceDefinition): string | undefined {
+  if (meta && Object.prototype.toString.call(meta) !== '[object Object]') return '"meta" must be a plain object'
+  if (!check || check.http !== undefined || check.tcp !== undefined) return undefined
+  if (check.ttl === undefined) return '"check" has no effect without "ttl", "http" or "tcp"'
+  return check.timeout === undefined ? undefined : '"timeout" has no effect on a "ttl" check'
 }
 
 /**
  * Returns the body of `PUT /v1/agent/service/register`.
- * @throws TypeError for an unknown key, or an invalid port, weight or TTL
+ * @throws TypeError for an unknown key, or an invalid port, weight or check
  */
-export function serviceBody({
+export function serviceJson({
   name,
   id,
   address,
@@ -40,21 +61,21 @@ export function serviceBody({
   weights,
   check,
   ...unknown
-}: ServiceDefinition): string {
+}: ServiceDefinition): ServiceJson {
   rejectKeys('service', unknown)
   // JSON has null for NaN, and the agent reads that as no port.
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535))
     throw new TypeError('"port" must be an integer from 0 to 65535')
-  return JSON.stringify({
+  return {
     Name: name,
     ID: id,
     Address: address,
     Port: port,
     Tags: tags,
-    Meta: meta,
+    Meta: { ...meta },
     Weights: weights && weightsJson(weights),
     Check: check && checkJson(check),
-  })
+  }
 }
 
 /** Applies the defaults of a config file. To the API, an omitted weight is 0. */
@@ -66,21 +87,24 @@ function weightsJson(weights: NonNullable<ServiceDefinition['weights']>): object
   return { Passing: passing, Warning: warning }
 }
 
-function checkJson({ ttl, http, tcp, interval, deregisterAfter, ...unknown }: CheckDefinition): object {
+function checkJson(check: CheckDefinition): object {
+  if (typeof check !== 'object') throw new TypeError('"check" must be an object with "ttl", "http" or "tcp"')
+  const { ttl, http, tcp, interval, timeout, deregisterAfter, ...unknown } = check
   rejectKeys('check', unknown)
-  if (ttl !== undefined && !(Number.isFinite(ttl) && ttl >= 1))
-    throw new TypeError('"ttl" must be a number of seconds, at least 1')
+  const ttlSeconds = toSeconds('ttl', ttl ?? 1)
+  if (!Number.isFinite(ttlSeconds) || ttlSeconds < 1) throw new TypeError('"ttl" must be at least 1 second')
   return {
-    TTL: duration(ttl),
+    TTL: duration('ttl', ttl),
     HTTP: http,
     TCP: tcp,
-    Interval: duration(interval),
-    DeregisterCriticalServiceAfter: duration(deregisterAfter),
+    Interval: duration('interval', interval),
+    Timeout: duration('timeout', timeout),
+    DeregisterCriticalServiceAfter: duration('deregisterAfter', deregisterAfter),
   }
 }
 
-const duration = (seconds: number | undefined): string | undefined =>
-  seconds === undefined ? undefined : `${seconds}s`
+const duration = (option: string, value: Duration | undefined): string | undefined =>
+  value === undefined ? undefined : `${toSeconds(option, value)}s`
 
 /** In plain JavaScript, a typo such as `checks` would otherwise register a service that is always healthy. */
 function rejectKeys(kind: string, unknown: object): void {

@@ -1,5 +1,6 @@
 import { EventEmitter } from 'node:events'
 import { pathPart, type Agent } from './agent.js'
+import { optionalString } from './arguments.js'
 import { BlockingQuery } from './blocking-query.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import type { Warn } from './retries.js'
@@ -19,8 +20,8 @@ export interface ServiceOptions {
  * caches a service only for reads that may use the cache.
  */
 export const healthQuery = ({ tag, datacenter }: ServiceOptions): Record<string, string | undefined> => ({
-  tag,
-  dc: datacenter,
+  tag: optionalString(tag),
+  dc: optionalString(datacenter),
   stale: '',
 })
 

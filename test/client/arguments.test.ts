@@ -42,6 +42,46 @@ t.test('an invalid name or option is an error in a client library lookup, and a 
   t.strictSame(warnings, [], 'a service name may have dots')
 })
 
+t.test('the client library reads a duration as seconds, or as in a config file', async t => {
+  const stub = await startApiStub(t, { 'PUT /v1/agent/service/register': {} })
+  const { client } = recordingClient(stub.port)
+  const check = { tcp: 'a:1', interval: '10', timeout: '500ms', deregisterAfter: '1h10m' }
+  await (await client.register({ name: 'web', check })).deregister()
+  t.match(stub.requests[0], '"Interval":"10s","Timeout":"0.5s","DeregisterCriticalServiceAfter":"4200s"')
+  for (const ttl of ['', '1d', '10 s', 'x10s', true])
+    await t.rejects(client.lock('a', { ttl: untyped(ttl) }), /"ttl" must/)
+})
+
+t.test('a client library call throws if its result would be wrong, and otherwise warns', async t => {
+  const stub = await startApiStub(t, { 'PUT /v1/kv/1': { body: true } })
+  const { client, warnings } = recordingClient(stub.port)
+  for (const call of [
+    () => client.kv.put('a', '', untyped({ CAS: 0 })),
+    () => client.kv.delete('a', untyped({ recurse: true })),
+    () => client.kv.get(untyped(undefined)),
+    () => client.lock('a', { value: untyped({}) }),
+    () => client.register({ name: 'web', check: untyped(() => true) }),
+  ])
+    await t.rejects(call, { name: 'TypeError' })
+  t.strictSame(stub.requests, [])
+  t.equal(await client.kv.put(untyped(1), '', untyped({ flags: 1 })), true)
+  client.kv.watch('a', { stale: untyped('false') })
+  t.match(warnings, [/no option "flags"/, /"stale" .* counts as true/])
+})
+
+t.test('the client library accepts a URL, treats null as unset, and can read stale keys', async t => {
+  const missing = { status: 404, headers: { 'X-Consul-Index': '1' } }
+  const stub = await startApiStub(t, { 'GET /v1/kv/a': missing, 'GET /v1/health/service/web': { body: [] } })
+  const client = new Client({ address: new URL(`http://127.0.0.1:${stub.port}`), token: untyped(null) })
+  await client.lookup('web', untyped({ tag: null, datacenter: null }))
+  await client.kv.get('a', { stale: true })
+  await client.kv.list('a', { stale: true })
+  await client.kv.watch('a', { stale: true })[Symbol.asyncIterator]().next()
+  await client.kv.get('a')
+  t.match(stub.requests, [/web\?stale=$/, /stale/, /stale/, /stale/, /kv\/a$/])
+  t.equal(stub.headers[0]?.['x-consul-token'], undefined)
+})
+
 t.test('the client library does not register a service with an invalid port', async t => {
   const { client } = recordingClient((await startApiStub(t, {})).port)
   for (const port of [Number.NaN, -1, 65_536]) await t.rejects(client.register({ name: 'web', port }), /"port" must/)

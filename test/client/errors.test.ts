@@ -1,3 +1,4 @@
+import http from 'node:http'
 import t from 'tap'
 import { Client } from '../../client/src/index.js'
 import { startAgent } from '../support/agent-process.js'
@@ -23,7 +24,9 @@ t.test("a client library error includes the agent's hint", async t => {
 })
 
 t.test('a client library error explains the default port if the address has no port', async t => {
-  t.intercept(globalThis, 'fetch', { value: () => Promise.reject(new Error('no connection')) })
+  t.capture(http, 'request', () => {
+    throw new Error('no connection')
+  })
   await t.rejects(new Client({ address: '127.0.0.1' }).kv.get('a'), { message: /default port is 80.*8500/ })
   await t.rejects(new Client({ address: '127.0.0.1:1' }).kv.get('a'), { message: /no connection$/ })
 })

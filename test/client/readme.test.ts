@@ -14,6 +14,9 @@ import { startWebServer } from '../support/web-server.js'
 const readme = fs.readFileSync('client/README.md', 'utf8')
 const [setup = '', ...examples] = fencedBlocks(readme, 'ts').map(({ text }) => text)
 
+const commonJs = `import { Client, type KeyValueEntry } from 'muster-sd-client'
+export const copy = (entry: KeyValueEntry) => new Client().kv.put('copy', entry.value)`
+
 /** Runs a program, and throws unless it exits with 0. */
 async function succeed(directory: string, command: string, ...args: string[]): Promise<void> {
   const { code, out, err } = await run(...withoutNodeOptions(command, args), { cwd: directory, timeout: 300_000 })
@@ -32,9 +35,13 @@ async function install(t: Test): Promise<string> {
   t.strictSame(fs.readdirSync(installed).sort(), ['LICENSE', 'README.md', 'dist', 'package.json'])
   for (const [i, example] of examples.entries())
     for (const extension of ['ts', 'js'])
-      fs.writeFileSync(path.join(directory, `${i}.${extension}`), `${setup}\n${example}`)
+      fs.writeFileSync(
+        path.join(directory, `${i}.${extension}`),
+        example.includes('new Client') ? example : `${setup}\n${example}`,
+      )
+  fs.writeFileSync(path.join(directory, 'common.cts'), commonJs)
   const types = ['--types', 'node', '--typeRoots', path.resolve('node_modules/@types')]
-  const options = ['--noEmit', '--strict', '--target', 'es2023', '--module', 'nodenext', ...types]
+  const options = ['--noEmit', '--strict', '--target', 'es2023', '--module', 'node16', ...types, 'common.cts']
   const compiler = path.resolve('node_modules/typescript-7/bin/tsc')
   await succeed(directory, process.execPath, compiler, ...options, ...examples.map((_, i) => `${i}.ts`))
   return directory
@@ -47,7 +54,7 @@ function start(
   example: number,
   agent: AgentProcess,
 ): { child: ChildProcess; out: () => string; ended: Promise<number | null> } {
-  const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}` }
+  const env = { CONSUL_HTTP_ADDR: `127.0.0.1:${agent.http}`, PORT: '0' }
   const child = spawn(...withoutNodeOptions(process.execPath, [`${example}.js`]), { cwd: directory, env })
   let out = ''
   for (const stream of [child.stdout, child.stderr])
@@ -65,7 +72,7 @@ function start(
 }
 
 t.test("the examples in the client library's README compile and run against a real agent", async t => {
-  t.equal(examples.length, 7)
+  t.equal(examples.length, 8)
   const web = await startWebServer(t)
   const service = { id: 'web1', name: 'web', port: web.port }
   let agent = await startAgent(t, { conf: { 'web.json': { service } } })
@@ -104,6 +111,23 @@ t.test("the examples in the client library's README compile and run against a re
     const { out, ended } = start(t, directory, 2, agent)
     t.equal(await ended, 0, out())
     t.equal(out(), 'ok\n')
+  })
+
+  await t.test("the README's application serves a request, and deregisters on SIGTERM", async t => {
+    const { child, out, ended } = start(t, directory, 7, agent)
+    await until('the application is ready', () => out().includes('ready\n'))
+    const { Port } = (await (await agent.api('/v1/agent/service/shop')).json()) as { Port: number }
+    t.equal(await (await fetch(`http://127.0.0.1:${Port}/`)).text(), 'hello: ok')
+    child.kill('SIGTERM')
+    t.equal(await ended, 0, out())
+    t.equal((await agent.api('/v1/agent/service/shop')).status, 404)
+  })
+
+  await t.test('require returns the same classes as import, or CommonJS for a loader such as Jest', async t => {
+    const load = "const { AgentError } = require('muster-sd-client')"
+    const compare = `${load}; import('muster-sd-client').then(all => assert.equal(all.AgentError, AgentError))`
+    await t.resolves(succeed(directory, process.execPath, '-e', compare))
+    await t.resolves(succeed(directory, process.execPath, '--no-experimental-require-module', '-e', load))
   })
 
   await t.test("the README's retry example tries another instance after a failure", async t => {

@@ -29,6 +29,16 @@ t.test('a client library registration passes at once, and ends with a scope that
   t.strictSame(await ports(agent), [])
   await registration.deregister()
   t.strictSame(warnings, [])
+
+  await t.test('maintenance mode outlasts a restart of the application', async t => {
+    const first = await client.register(web)
+    await agent.api('/v1/agent/service/maintenance/web?enable=true&reason=drained', { method: 'PUT' })
+    await first.deregister()
+    const second = await client.register(web)
+    t.match(await (await agent.api('/v1/agent/checks')).text(), 'drained')
+    await second.deregister()
+    t.notMatch(warnings.join(), 'maintenance')
+  })
 })
 
 t.test('a client library registration sends heartbeats, and restores a lost TTL check', async t => {
@@ -73,7 +83,7 @@ t.test('a client library registration yields to a successor with the same ID', a
   const third = await client.register(web)
   t.teardown(() => third.deregister())
   await first.deregister()
-  t.strictSame(await ports(agent), [80], 'a successor with an equal definition stays')
+  await until('a successor with an equal definition stays', async () => (await ports(agent))[0] === 80)
 })
 
 t.test('the client library undoes a registration that is aborted during its request', async t => {
@@ -105,7 +115,7 @@ t.test('a client library registration reports a denial once, and retries', async
   })
   const { client, warnings } = recordingClient(stub.port)
   const registration = await client.register(web)
-  await until('three renewals are denied', () => stub.requests.length >= 5)
+  await until('three renewals are denied', () => stub.requests.length >= 6)
   await registration.deregister()
   t.match(warnings, [/cannot renew .*403 ACL not found/, /cannot deregister .*403 ACL not found/])
 })

@@ -1,0 +1,82 @@
+import { getEventListeners, once } from 'node:events'
+import http from 'node:http'
+import type { AddressInfo } from 'node:net'
+import t, { type Test } from 'tap'
+import { startApiStub, type StubResponse } from '../support/api-stub.js'
+import { until } from '../support/until.js'
+import { recordingClient } from './recording-client.js'
+
+async function serve(t: Test, handler: http.RequestListener): Promise<number> {
+  const server = http.createServer(handler)
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.teardown(() => {
+    server.close().closeAllConnections()
+  })
+  return (server.address() as AddressInfo).port
+}
+
+/** Stops the clock that the client reads. */
+function stoppedClock(t: Test): { now: number } {
+  const clock = { now: performance.now() }
+  t.capture(performance, 'now', () => clock.now)
+  return clock
+}
+
+t.test('a burst of client library lookups shares eight connections, and may take longer than a timeout', async t => {
+  const [clock, sockets] = [stoppedClock(t), new Set()]
+  const port = await serve(t, (request, response) => {
+    sockets.add(request.socket)
+    clock.now += 100
+    response.end('[]')
+  })
+  await Promise.all(Array.from({ length: 300 }, () => recordingClient(port).client.lookup('web')))
+  t.equal(sockets.size, 8)
+})
+
+t.test('stalled client library reads delay nothing else, can be aborted, and time out together', async t => {
+  const held: http.ServerResponse[] = []
+  const port = await serve(t, ({ url }, response) => {
+    if (url?.startsWith('/v1/kv/slow') === true) held.push(response)
+    else response.end('[]')
+  })
+  const { client } = recordingClient(port)
+  const stop = new AbortController()
+  const burst = (options = {}) =>
+    Promise.all(Array.from({ length: 20 }, () => client.kv.list('slow', options).catch(String)))
+  const [stalled, aborted] = [burst(), burst({ signal: stop.signal })]
+  await client.lookup('web')
+  await client.kv.watch('a')[Symbol.asyncIterator]().next()
+  await (await client.register({ name: 'web', check: { ttl: 10 } })).deregister()
+  t.equal(getEventListeners(stop.signal, 'abort').length, 1)
+  stop.abort('enough')
+  t.strictSame(new Set(await aborted), new Set(['enough']))
+  await until('eight reads have arrived', () => held.length >= 8)
+  stoppedClock(t).now += 10_000
+  for (const response of held) response.writeHead(500).end()
+  t.match((await stalled).at(-1), 'no response within 10.0 s')
+  t.equal(held.length, 8)
+})
+
+t.test('the client library copes with a closed idle connection, and never repeats a write', async t => {
+  const [clock, used] = [stoppedClock(t), new Set()]
+  const port = await serve(t, ({ socket, method }, response) => {
+    if (used.has(socket)) socket.destroy()
+    else response.end(method === 'GET' ? '[]' : 'true')
+    used.add(socket)
+  })
+  const { client } = recordingClient(port)
+  await client.lookup('web')
+  t.strictSame(await client.lookup('web'), [])
+  clock.now += 900
+  t.equal(await client.kv.put('a', '', { cas: 0 }), true)
+  await t.rejects(client.kv.put('a', '', { cas: 0 }), { name: 'AgentError' })
+})
+
+t.test('the client library retries at the connection limit, but not at another limit', async t => {
+  const responses: StubResponse[] = [{ status: 429, body: 'too many concurrent connections' }, { body: true }]
+  const stub = await startApiStub(t, { 'PUT /v1/kv/a': () => responses.shift() ?? { status: 429 } })
+  const { kv } = recordingClient(stub.port).client
+  t.equal(await kv.put('a', ''), true)
+  await t.rejects(kv.put('a', ''), { status: 429 })
+  t.equal(stub.requests.length, 3)
+})

@@ -1,0 +1,35 @@
+// @requires git git-history posix
+import { execFileSync } from 'node:child_process'
+import fs from 'node:fs'
+import path from 'node:path'
+import t from 'tap'
+import { releases } from '../compat/releases.js'
+import { run } from '../support/run.js'
+
+const git = (...args: string[]): string => execFileSync('git', args, { encoding: 'utf8' })
+
+/** The client no longer calls the global `fetch`, so a test that replaces it would connect to a real address. */
+const withoutFetchMocks = (source: string): string =>
+  source
+    .split(/^(?=t\.test\()/m)
+    .filter(test => !test.includes("globalThis, 'fetch'"))
+    .join('')
+
+const bundleFlags = ['--bundle', '--loader=ts', '--platform=node', '--format=esm', '--packages=external']
+
+for (const { version, commit } of releases) {
+  // The tests of a README depend on its text.
+  const files = git('ls-tree', '-r', '--name-only', commit, 'test/client')
+    .split('\n')
+    .filter(file => file.endsWith('.test.ts') && !file.includes('readme'))
+  for (const file of files)
+    t.test(`the client library passes ${file} of ${version}`, async t => {
+      const input = withoutFetchMocks(git('show', `${commit}:${file}`))
+      const bundled = await run(path.resolve('node_modules/.bin/esbuild'), bundleFlags, { input, cwd: 'test/client' })
+      if (bundled.code !== 0) throw new Error(bundled.err)
+      const program = 'build/test/client/released.mjs'
+      fs.writeFileSync(program, bundled.out)
+      const { code, out, err } = await run(process.execPath, [program])
+      t.equal(code, 0, 'exit code', { out, err })
+    })
+}
