@@ -62,7 +62,7 @@ t.test('a client library call throws if its result would be wrong, and otherwise
     () => client.lock('a', { value: untyped({}) }),
     () => client.register({ name: 'web', check: untyped(() => true) }),
   ])
-    await t.rejects(call, { name: 'TypeError' })
+    await t.rejects(async (): Promise<unknown> => call(), { name: 'TypeError' })
   t.strictSame(stub.requests, [])
   t.equal(await client.kv.put(untyped(1), '', untyped({ flags: 1 })), true)
   client.kv.watch('a', { stale: untyped('false') })

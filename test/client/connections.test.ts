@@ -77,6 +77,6 @@ t.test('the client library retries at the connection limit, but not at another l
   const stub = await startApiStub(t, { 'PUT /v1/kv/a': () => responses.shift() ?? { status: 429 } })
   const { kv } = recordingClient(stub.port).client
   t.equal(await kv.put('a', ''), true)
-  await t.rejects(kv.put('a', ''), { status: 429 })
+  await t.rejects(kv.put('a', ''), { name: 'AgentError', status: 429 })
   t.equal(stub.requests.length, 3)
 })

@@ -17,14 +17,17 @@ const withoutFetchMocks = (source: string): string =>
 
 const bundleFlags = ['--bundle', '--loader=ts', '--platform=node', '--format=esm', '--packages=external']
 
-for (const { version, commit } of releases) {
+const seen = new Set<string>()
+for (const { version, commit } of releases.toReversed()) {
   // The tests of a README depend on its text.
   const files = git('ls-tree', '-r', '--name-only', commit, 'test/client')
     .split('\n')
     .filter(file => file.endsWith('.test.ts') && !file.includes('readme'))
-  for (const file of files)
+  for (const file of files) {
+    const input = withoutFetchMocks(git('show', `${commit}:${file}`))
+    if (seen.has(input)) continue
+    seen.add(input)
     t.test(`the client library passes ${file} of ${version}`, async t => {
-      const input = withoutFetchMocks(git('show', `${commit}:${file}`))
       const bundled = await run(path.resolve('node_modules/.bin/esbuild'), bundleFlags, { input, cwd: 'test/client' })
       if (bundled.code !== 0) throw new Error(bundled.err)
       const program = 'build/test/client/released.mjs'
@@ -32,4 +35,5 @@ for (const { version, commit } of releases) {
       const { code, out, err } = await run(process.execPath, [program])
       t.equal(code, 0, 'exit code', { out, err })
     })
+  }
 }
