@@ -15,6 +15,13 @@ const withoutFetchMocks = (source: string): string =>
     .filter(test => !test.includes("globalThis, 'fetch'"))
     .join('')
 
+/** Applies a renaming in the test support, and the error messages that 0.2.0 reworded. */
+const withCurrentWords = (source: string): string =>
+  source
+    .replaceAll('stub.asked', 'stub.requests')
+    .replace('the token may not see what is there', 'the results were filtered by ACLs')
+    .replace('the agent has not answered for 5 s', 'the agent has not responded for 5 s')
+
 const bundleFlags = ['--bundle', '--loader=ts', '--platform=node', '--format=esm', '--packages=external']
 
 const seen = new Set<string>()
@@ -24,7 +31,7 @@ for (const { version, commit } of releases.toReversed()) {
     .split('\n')
     .filter(file => file.endsWith('.test.ts') && !file.includes('readme'))
   for (const file of files) {
-    const input = withoutFetchMocks(git('show', `${commit}:${file}`))
+    const input = withCurrentWords(withoutFetchMocks(git('show', `${commit}:${file}`)))
     if (seen.has(input)) continue
     seen.add(input)
     t.test(`the client library passes ${file} of ${version}`, async t => {
