@@ -123,7 +123,8 @@ export class ClusterAgent {
     await until(`${this.name} listens`, async () => exited() || (await isListening(this.address, 8500)))
     await until(`${this.name} responds`, async () => {
       if (exited()) return true
-      return await fetch(`${this.url}/v1/agent/self`, { signal: AbortSignal.timeout(2000) }).then(
+      // With ACLs, a server that has no catalog waits several seconds for a leader before it responds.
+      return await fetch(`${this.url}/v1/agent/self`, { signal: AbortSignal.timeout(15_000) }).then(
         () => true,
         () => false,
       )
