@@ -35,10 +35,15 @@ async function shortened(failure: Outcome): Promise<Outcome> {
   return shortest
 }
 
-/** Runs steps as a test. A failure prints the commands, where the logs are, and how to repeat and shorten it. */
-export async function checkSteps(t: Test, lines: readonly string[], ms?: number): Promise<void> {
-  let outcome = await search(lines, ms)
-  t.comment(`${outcome.lines.length} of ${lines.length} steps have run`)
+/**
+ * Runs steps as a test, and resolves with those that have run. A failure prints the commands, where the logs are, and
+ * how to repeat and shorten it.
+ */
+export async function checkSteps(t: Test, lines: readonly string[]): Promise<readonly string[]> {
+  let outcome = await search(lines)
+  const started = outcome.lines
+  // The runner shows comments only for a test that fails.
+  process.stderr.write(`${started.length} of ${lines.length} steps have run: ${t.name}\n`)
   const { OPERATIONS_SHORTEN, MUSTER_PROGRAM } = process.env
   if (outcome.violations.length > 0 && OPERATIONS_SHORTEN) outcome = await shortened(outcome)
   if (outcome.violations.length > 0) {
@@ -55,4 +60,5 @@ export async function checkSteps(t: Test, lines: readonly string[], ms?: number)
     [],
     'no rule is violated',
   )
+  return started
 }

@@ -7,8 +7,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../support/cluster.js'
 import { Network } from '../support/net.js'
 import { Machine, type CommandOptions } from './machine.js'
-import { emptyModel, hosts } from './model.js'
+import { emptyModel, hosts as primaryHosts, remoteHosts } from './model.js'
 import { Transcript } from './transcript.js'
+
+const hosts = [...primaryHosts, ...remoteHosts]
 
 /** Errors after which an operator waits and repeats the command, as during an election. */
 const transientError = /No cluster leader|response code: 50[34]|timed out|leader changed/i
@@ -21,13 +23,14 @@ export class Fleet {
   /** Every secret that has existed, with its description. */
   readonly secrets = new Map<string, string>()
   readonly applicationTokens = new Map(hosts.map(host => [host, this.addSecret(randomUUID(), `the token of ${host}`)]))
+  readonly replicationToken = this.addSecret(randomUUID(), 'the replication token')
   readonly checkPassword = this.addSecret(randomUUID().replaceAll('-', ''), 'the password of a check')
   /** The host of every address that has existed. */
   readonly addresses = new Map<string, string>()
   managementToken = ''
   encryptionKey = ''
   /** What the operator stores outside the fleet. */
-  readonly backup = { initFile: '', snapshot: '', managementToken: '' }
+  readonly backup = { initFile: '', snapshot: '', firstSnapshot: '', managementToken: '' }
   /** The server on which the operator runs commands. */
   operatorHost = 'm1'
   /** Decides the results of the health checks. */
@@ -51,6 +54,7 @@ export class Fleet {
 
   async close(): Promise<void> {
     await Promise.all(this.history.flatMap(({ observer }) => observer?.stop() ?? []))
+    await Promise.all(this.history.map(({ lock }) => lock.cutPower()))
     await this.#cluster.close()
     this.#checkTarget.close().closeAllConnections()
     await this.#network.close()
@@ -103,9 +107,9 @@ export class Fleet {
   }
 
   /** Reads from a server, with the management token. */
-  async get<Body>(target: string): Promise<Body> {
+  async get<Body>(target: string, host = this.operatorHost): Promise<Body> {
     const init = { headers: { 'x-consul-token': this.managementToken }, signal: AbortSignal.timeout(15_000) }
-    const response = await this.machine(this.operatorHost).agent.api(target, init)
+    const response = await this.machine(host).agent.api(target, init)
     if (!response.ok) throw new Error(`GET ${target}: ${response.status} ${await response.text()}`)
     return (await response.json()) as Body
   }
@@ -114,7 +118,9 @@ export class Fleet {
   saveLogs(directory: string): void {
     fs.writeFileSync(path.join(directory, 'transcript'), `${this.transcript.details.join('\n')}\n`)
     for (const machine of this.history) {
-      for (const file of ['log', 'conf', 'data/etcd/etcd.log'].filter(name => fs.existsSync(machine.path(name)))) {
+      for (const file of ['log', 'lock.log', 'conf', 'deploy', 'data/changes', 'data/etcd/etcd.log'].filter(name =>
+        fs.existsSync(machine.path(name)),
+      )) {
         const copy = path.join(directory, path.basename(machine.directory), path.basename(file))
         fs.cpSync(machine.path(file), copy, { recursive: true })
       }

@@ -7,7 +7,8 @@ import type { ClusterAgent } from '../support/cluster-agent.js'
 import type { Host } from '../support/net.js'
 import { run } from '../support/run.js'
 import { until } from '../support/until.js'
-import { Observer } from './observer.js'
+import { LockCandidate } from './lock-candidate.js'
+import { Observer, type Lookup } from './observer.js'
 import type { Transcript } from './transcript.js'
 
 const enterMachine = `cd "$0" && cat hostname > /proc/sys/kernel/hostname \\
@@ -42,6 +43,9 @@ export class Machine {
   readonly secrets = new Set<string>()
   /** The application, which runs from the boot until the machine is shut down. */
   observer: Observer | undefined
+  /** The application's lookups that have not been checked yet, including those from before a reboot. */
+  readonly lookups: Lookup[] = []
+  readonly lock: LockCandidate
   #host: Host
   #lastCommandAt = 0
   readonly #transcript: Transcript
@@ -51,6 +55,7 @@ export class Machine {
     this.directory = path.dirname(agent.conf)
     this.token = token
     this.secrets.add(token)
+    this.lock = new LockCandidate(agent, token)
     this.#transcript = transcript
     this.host = this.#host = host
     for (const name of ['bin', 'home']) fs.mkdirSync(this.path(name))
@@ -149,14 +154,15 @@ export class Machine {
     fs.writeFileSync(this.path('boot-id'), `${randomUUID()}\n`)
     await run(...this.host.command('ip', ['link', 'set', 'eth0', 'up']))
     await this.start()
-    this.observer = new Observer(this.agent, this.token)
+    this.observer = new Observer(this.agent, this.token, this.lookups)
+    this.lock.boot()
   }
 
   /** The link goes down first, so that the other machines see silence instead of closed connections. */
   async cutPower(): Promise<void> {
     this.#note('# power off')
     await run(...this.host.command('ip', ['link', 'set', 'eth0', 'down']))
-    await Promise.all([this.agent.crash(), this.observer?.stop()])
+    await Promise.all([this.agent.crash(), this.lock.cutPower(), this.observer?.stop()])
     this.observer = undefined
   }
 

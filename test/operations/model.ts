@@ -2,6 +2,11 @@
 
 export const hosts = ['m1', 'm2', 'm3', 'm4', 'm5', 'm6', 'm7']
 
+/** The server and the client agent of the secondary datacenter. */
+export const remoteHosts = ['r1', 'r2'] as const
+
+export const isRemote = (host: string): boolean => remoteHosts.some(one => one === host)
+
 /** The pools are small and have other spellings, so that names collide. */
 export const pools = {
   clients: ['web-1', 'Web-1', 'web-2', 'db-1', 'db-2', 'DB-2'],
@@ -35,6 +40,10 @@ export interface MachineState {
   runsLastRelease: boolean
   /** Whether it was off while the encryption key was rotated. */
   hasOldKey: boolean
+  /** Whether it runs `muster lock` whenever it is on. */
+  wantsLock: boolean
+  /** What was deployed last. From the first deployment on, its service files are in a directory of their own. */
+  revision: string | undefined
   /** The service names to which its join token limits its files. */
   allowed: readonly string[] | undefined
   /** By ID, what the last valid version of each file declares. */
@@ -55,6 +64,8 @@ export interface Model {
   readonly declaredKeys: Map<string, { readonly value: number; readonly form: string }>
   writtenKeys: Map<string, number>
   snapshot: Model | undefined
+  /** The secondary datacenter: a number that changes with its server's tokens, and whether its instance is healthy. */
+  secondary: { tokens: number; isServing: boolean } | undefined
   /** A number that changes when the management token is rotated. */
   managementToken: number
   /** Grows with each step, and provides its ports, values and enrollment numbers. */
@@ -70,6 +81,7 @@ export const emptyModel = (): Model => ({
   declaredKeys: new Map(),
   writtenKeys: new Map(),
   snapshot: undefined,
+  secondary: undefined,
   managementToken: 0,
   serial: 1000,
   interrupted: new Set(),
@@ -87,6 +99,8 @@ export function addMachine(model: Model, host: string, node: string, role: Machi
     hasTokenFile: false,
     runsLastRelease: false,
     hasOldKey: false,
+    wantsLock: false,
+    revision: undefined,
     allowed: undefined,
     declared: new Map(),
     registered: new Map(),
@@ -97,6 +111,13 @@ export function addMachine(model: Model, host: string, node: string, role: Machi
   model.machines.set(host, machine)
   model.interrupted.add(host)
   return machine
+}
+
+/** Adds a machine that has the service files of another, and none of its other state. */
+export function addCopy(model: Model, original: MachineState, host: string, node: string): MachineState {
+  const copy = addMachine(model, host, node, original.role)
+  copy.declared = new Map(original.declared)
+  return copy
 }
 
 export function stateOf(model: Model, host: string): MachineState {
@@ -117,6 +138,11 @@ export const upgraded = (model: Model, role?: string): MachineState[] =>
 
 export const areServersCurrent = (model: Model): boolean =>
   upgraded(model, 'server').length === members(model, 'server').length
+
+export const areRunningServersCurrent = (model: Model): boolean =>
+  upgraded(model, 'server').length === running(model, 'server').length
+
+export const hasValidFiles = ({ invalid }: MachineState): boolean => invalid.size === 0
 
 export const isSameName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase()
 
@@ -143,14 +169,18 @@ export const localServices = ({ declared, registered }: MachineState): Map<strin
 export const isDenied = ({ allowed, declared, registered }: MachineState, id: string): boolean =>
   !registered.has(id) && allowed?.includes(declared.get(id)?.name ?? 'base') === false
 
+/** What excludes an instance of a running machine from DNS. With `definition`, the catalog lacks the instance. */
+export type Obstacle = 'definition' | 'node-maintenance' | 'maintenance' | 'check'
+
 export interface Instance {
+  readonly id: string
   readonly host: string
   readonly node: string
   /** In lower case, since lookups ignore case. */
   readonly name: string
   /** `NAME@HOST:PORT` */
   readonly label: string
-  readonly isHealthy: boolean
+  readonly obstacles: readonly Obstacle[]
 }
 
 export const instances = (model: Model): Instance[] =>
@@ -158,12 +188,39 @@ export const instances = (model: Model): Instance[] =>
     [...localServices(machine).set('base', { name: 'base', port: 80 })].map(([id, service]) => {
       const { host, node, maintenance, failing } = machine
       const name = service.name.toLowerCase()
-      const isHealthy = !maintenance.has('node') && !maintenance.has(id) && !failing.has(id) && !isDenied(machine, id)
-      return { host, node, name, label: `${name}@${host}:${service.port}`, isHealthy }
+      const obstacles: Obstacle[] = []
+      if (isDenied(machine, id)) obstacles.push('definition')
+      if (maintenance.has('node')) obstacles.push('node-maintenance')
+      if (maintenance.has(id)) obstacles.push('maintenance')
+      if (failing.has(id)) obstacles.push('check')
+      return { id, host, node, name, label: `${name}@${host}:${service.port}`, obstacles }
     }),
   )
 
-export const healthyInstances = (model: Model): Instance[] => instances(model).filter(({ isHealthy }) => isHealthy)
+export const healthyInstances = (model: Model): Instance[] =>
+  instances(model).filter(({ obstacles }) => obstacles.length === 0)
+
+export const remoteInstance: Instance = {
+  id: 'web',
+  host: 'r2',
+  node: 'remote-r2',
+  name: 'web',
+  label: 'web@r2:80',
+  obstacles: [],
+}
+
+/** What the lookups on a host find. In the secondary datacenter, they are queries that fail over to the primary. */
+export const visibleInstances = (model: Model, host: string): Instance[] =>
+  isRemote(host) && model.secondary?.isServing === true
+    ? [remoteInstance, ...healthyInstances(model).filter(({ name }) => name !== remoteInstance.name)]
+    : healthyInstances(model)
+
+/** By host, a number that changes when the machine gets new credentials. Removed machines are omitted. */
+export const enrollments = (model: Model): Map<string, number> =>
+  new Map([
+    ...members(model).map(({ host, enrollment }) => [host, enrollment] as const),
+    ...remoteHosts.flatMap(host => (model.secondary === undefined ? [] : [[host, model.secondary.tokens] as const])),
+  ])
 
 /** Each as `KEY=VALUE`. The two constant keys prevent an empty section and an empty directory. */
 export const expectedKeys = ({ declaredKeys, writtenKeys }: Model): string[] => [

@@ -1,6 +1,6 @@
 import { Application } from '../drill/application.js'
 import type { ClusterAgent } from '../support/cluster-agent.js'
-import { serviceNames } from './model.js'
+import { isRemote, serviceNames } from './model.js'
 
 export const keyPrefix = 'app/'
 
@@ -37,18 +37,23 @@ const readers = [
   },
 ]
 
-/** The application on one machine. It looks up and watches every service, and watches the keys. */
+/**
+ * The application on one machine. It looks up and watches every service, and watches the keys. In the secondary
+ * datacenter, it looks up prepared queries, and watches the primary.
+ */
 export class Observer {
-  readonly lookups: Lookup[] = []
+  readonly #lookups: Lookup[]
   readonly #agent: ClusterAgent
   readonly #application: Application
   readonly #watched = new Map<string, readonly string[]>()
 
-  constructor(agent: ClusterAgent, token: string) {
+  /** @param lookups receives the result of each lookup */
+  constructor(agent: ClusterAgent, token: string, lookups: Lookup[]) {
+    this.#lookups = lookups
     this.#agent = agent
     this.#application = new Application(token)
     for (const { target, read } of readers) {
-      this.#application.watch(agent, target, body => {
+      this.#application.watch(agent, isRemote(agent.name) ? `${target}&dc=dc1` : target, body => {
         this.#watched.set(target, read(body))
         return true
       })
@@ -77,17 +82,17 @@ export class Observer {
     return (await Promise.all(readers.map(async ({ target, read }) => read(await this.get(target))))).flat()
   }
 
-  async readDns(): Promise<readonly string[]> {
-    return (await Promise.all(serviceNames.map(name => this.#lookUp(name)))).flat()
+  async readDns(suffix?: string): Promise<readonly string[]> {
+    return (await Promise.all(serviceNames.map(name => this.#lookUp(name, suffix)))).flat()
   }
 
   async #record(name: string): Promise<void> {
     const time = Date.now()
-    this.lookups.push({ name, time, result: await this.#lookUp(name).catch((error: unknown) => error as Error) })
+    this.#lookups.push({ name, time, result: await this.#lookUp(name).catch((error: unknown) => error as Error) })
   }
 
-  async #lookUp(name: string): Promise<readonly string[]> {
-    const { answers = [], additionals = [] } = (await this.#application.dns(this.#agent, `${name}.service`, 'SRV'))
+  async #lookUp(name: string, suffix = isRemote(this.#agent.name) ? 'query' : 'service'): Promise<readonly string[]> {
+    const { answers = [], additionals = [] } = (await this.#application.dns(this.#agent, `${name}.${suffix}`, 'SRV'))
       .packet
     const addresses = new Map(additionals.flatMap(record => (record.type === 'A' ? [[record.name, record.data]] : [])))
     return answers.flatMap(record =>

@@ -10,6 +10,8 @@ import type { Context } from './operation.js'
 
 export const initFile = 'conf/10-init.json5'
 
+export const serviceDirectory = ({ revision }: MachineState): string => (revision === undefined ? 'conf' : 'deploy')
+
 export const filesOf = ({ declared }: MachineState): Set<string> => new Set([...declared.values()].map(one => one.file))
 
 export function serviceFile(fleet: Fleet, { declared }: MachineState, file: string): string {
@@ -23,8 +25,8 @@ export function serviceFile(fleet: Fleet, { declared }: MachineState, file: stri
 /** Writes a file as the model has it, or deletes it if it has no service. */
 export function deployFile({ fleet, after }: Context, host: string, file: string): Promise<string> {
   const [machine, state] = [fleet.machine(host), stateOf(after, host)]
-  if (!filesOf(state).has(file)) return machine.sh(`rm conf/${file}`)
-  return machine.write(`conf/${file}`, serviceFile(fleet, state, file))
+  if (!filesOf(state).has(file)) return machine.sh(`rm ${serviceDirectory(state)}/${file}`)
+  return machine.write(`${serviceDirectory(state)}/${file}`, serviceFile(fleet, state, file))
 }
 
 export function deployKeys(server: Machine, { declaredKeys }: Model): Promise<string> {
@@ -73,6 +75,17 @@ export async function join({ fleet, after }: Context, host: string, ...flags: re
   const state = stateOf(after, host)
   await fleet.machine(host).sh(`muster join ${await createJoinToken(fleet, ...scopeOf(state), ...flags)}`)
   if (state.role === 'server') await waitForServers(fleet, after)
+}
+
+/** Installs and joins servers in place of lost ones. The cluster is complete only after the last of them. */
+export async function replaceServers(context: Context, hosts: readonly string[]): Promise<void> {
+  const { fleet, after } = context
+  for (const host of hosts) {
+    await (await install(context, host, { withKeys: false })).boot()
+    await fleet.machine(host).sh(`muster join ${await createJoinToken(fleet, '-server')}`)
+    await deployKeys(fleet.machine(host), after)
+  }
+  await waitForServers(fleet, after)
 }
 
 /** Gives a machine a new token, with which its agent enrolls by itself. */

@@ -17,6 +17,8 @@ const cases = {
   'a key rotation leaves no problem': 'rotate-key',
   'a removed server stays out while the others restart':
     'remove m3; restart-all servers power-cut; restart-all servers power-cut',
+  'a removed server stays out when its replacement has its name': 'remove m1; add-server m7 server1 files-first',
+  'a restore gives no lock to two holders': 'start-lock m4 m5; restore',
 }
 
 for (const [title, steps] of Object.entries(cases)) void t.test(title, t => checkSteps(t, parseSteps(steps)))

@@ -5,13 +5,16 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { musterProcess } from '../support/muster.js'
 import { Fleet } from './fleet.js'
-import { running, upgraded } from './model.js'
+import { enrollments, running, upgraded } from './model.js'
 import { withHosts } from './observer.js'
 import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
+import { datacenterDifferences } from './rules/datacenters.js'
 import { leftovers, measure } from './rules/leftovers.js'
+import { holderDifferences, lockHandoverMs, lockOverlaps } from './rules/locks.js'
 import { lookupViolations } from './rules/lookups.js'
 import { leakedSecrets } from './rules/secrets.js'
-import { agentDifferences, nodeDifferences, observerOf, problemDifferences } from './rules/state.js'
+import { agentDifferences, problemDifferences, voterDifferences } from './rules/state.js'
+import { statusDifferences } from './rules/status.js'
 import { cleanupSteps, planSteps, setup, type Step } from './steps.js'
 
 /** Shorter than the interval of full syncs, which would hide a lost change. */
@@ -33,8 +36,14 @@ async function remaining(check: () => Promise<readonly string[]>, ms = settleMs)
     const waited = performance.now() - start
     const found = await check().catch((error: unknown) => [String(error)])
     if (found.length === 0 || waited > ms) return found
-    await sleep(Math.min(100 + waited / 8, 2000))
+    await sleep(Math.min(100 + waited / 8, 1000))
   }
+}
+
+/** Like `remaining`, but rejects if anything remains. */
+async function reach(check: () => Promise<readonly string[]>, ms = settleMs): Promise<void> {
+  const found = await remaining(check, ms)
+  if (found.length > 0) throw new Error(`after ${ms / 1000} s, ${found.join('; ')}`)
 }
 
 class Run {
@@ -42,6 +51,8 @@ class Run {
   readonly started: string[] = []
   readonly #fleet: Fleet
   readonly #hasStatus: boolean
+  /** By host. Until a machine has enrolled, its answers are not those of the cluster. */
+  readonly #enrolledAt = new Map<string, number>()
   #unsettled: Step[] = []
   #settledAt = Date.now()
 
@@ -51,11 +62,10 @@ class Run {
   }
 
   /** Rejects if a command fails or the fleet does not reach the model, because later steps would then mean nothing. */
-  async steps(lines: readonly string[], deadline = Infinity): Promise<void> {
+  async steps(lines: readonly string[]): Promise<void> {
     const fleet = this.#fleet
     for (const step of planSteps(lines, fleet.model)) {
       const { line, operation, args, before, after } = step
-      if (performance.now() > deadline) break
       if (operation.waits) await this.#settle()
       fleet.transcript.add(`# ${line}`)
       this.started.push(line)
@@ -64,6 +74,8 @@ class Run {
       const servers = [...upgraded(after, 'server'), ...running(after, 'server')]
       fleet.operatorHost = (servers.find(({ host }) => !after.interrupted.has(host)) ?? servers[0])?.host ?? ''
       await operation.run({ fleet, before, after }, ...args)
+      for (const [host, number] of enrollments(after))
+        if (enrollments(before).get(host) !== number) this.#enrolledAt.set(host, Date.now())
       if (!line.endsWith('&')) await this.#settle()
     }
     await this.#settle()
@@ -78,20 +90,18 @@ class Run {
   }
 
   async #settle(): Promise<void> {
-    const [fleet, { model }, [first]] = [this.#fleet, this.#fleet, this.#unsettled]
-    if (first === undefined) return
-    const agents = async () =>
-      (await Promise.all(running(model).map(one => agentDifferences(fleet, model, one)))).flat()
-    const found = await remaining(async () => {
-      const nodes = await nodeDifferences(fleet, model)
-      return nodes.length > 0 ? nodes : agents()
-    })
-    if (found.length > 0) throw new Error(`after ${settleMs / 1000} s, ${found.join('; ')}`)
-    const problems = await remaining(() => problemDifferences(fleet, model, this.#hasStatus))
-    if (problems.length > 0) throw new Error(problems.join('; '))
-    this.report(await remaining(async () => unloggedChanges(first.before, model, await this.#newChanges()), 15_000))
+    const [fleet, { model }, steps] = [this.#fleet, this.#fleet, this.#unsettled]
+    if (steps.length === 0) return
+    await reach(() => agentDifferences(fleet, model))
+    await reach(() => voterDifferences(fleet, model))
+    await reach(() => datacenterDifferences(fleet, model))
+    await reach(() => problemDifferences(fleet, model, this.#hasStatus))
+    await reach(() => holderDifferences(fleet, model), lockHandoverMs + settleMs)
+    this.report(lockOverlaps(fleet))
     this.report(await leakedSecrets(fleet, model))
-    for (const { host } of running(model)) this.report(lookupViolations(this.#unsettled, host, this.#newLookups(host)))
+    if (this.#hasStatus) await reach(() => statusDifferences(fleet, model))
+    this.report(await remaining(async () => unloggedChanges(steps, await this.#newChanges()), 15_000))
+    for (const host of enrollments(model).keys()) this.report(lookupViolations(steps, host, this.#newLookups(host)))
     this.#unsettled = []
     this.#settledAt = Date.now()
   }
@@ -104,9 +114,10 @@ class Run {
   }
 
   #newLookups(host: string) {
-    return observerOf(this.#fleet, host)
+    return this.#fleet
+      .machine(host)
       .lookups.splice(0)
-      .filter(({ time }) => time >= this.#settledAt)
+      .filter(({ time }) => time >= Math.max(this.#settledAt, this.#enrolledAt.get(host) ?? 0))
       .map(({ result, ...rest }) => ({
         ...rest,
         result: result instanceof Error ? result : withHosts(result, this.#fleet.addresses),
@@ -114,12 +125,8 @@ class Run {
   }
 }
 
-/**
- * Builds a fleet, runs the steps, and returns the fleet to its first state.
- * @param ms after this time, the remaining steps are left out
- */
-export async function search(lines: readonly string[], ms = Infinity): Promise<Outcome> {
-  const deadline = performance.now() + ms
+/** Builds a fleet, runs the steps, and returns the fleet to its first state. */
+export async function search(lines: readonly string[]): Promise<Outcome> {
   const { code, err } = await musterProcess(['version'])
   if (code !== 0) throw new Error(`muster does not run; MUSTER_PROGRAM must be the path of a dist/muster.js: ${err}`)
   const hasStatus = (await musterProcess(['status', '-h'])).code === 0
@@ -130,7 +137,7 @@ export async function search(lines: readonly string[], ms = Infinity): Promise<O
     try {
       await run.steps(setup)
       const first = await measure(fleet, fleet.model)
-      await run.steps(lines, deadline)
+      await run.steps(lines)
       count = run.started.length
       await run.steps(cleanupSteps(fleet.model))
       run.report(await remaining(() => leftovers(fleet, fleet.model, first)))
@@ -141,6 +148,7 @@ export async function search(lines: readonly string[], ms = Infinity): Promise<O
     const commands = [...fleet.transcript.commands]
     const logs = violations.length > 0 ? fs.mkdtempSync(path.join(os.tmpdir(), 'muster-operations-')) : undefined
     if (logs !== undefined) {
+      await Promise.all(fleet.history.flatMap(({ observer }) => observer?.stop() ?? []))
       for (const machine of fleet.history) if (machine.agent.running) await machine.attempt('muster doctor')
       fleet.saveLogs(logs)
     }

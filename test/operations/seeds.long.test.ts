@@ -2,9 +2,13 @@
 import t from 'tap'
 import { testSeed } from '../support/seeded.js'
 import { checkSteps } from './check-steps.js'
-import { drawSteps } from './steps.js'
+import { drawSteps, missingOperations } from './steps.js'
 
-for (const seed of [testSeed + 1, testSeed + 2])
-  void t.test(`the fleet matches its model after random operations (TEST_SEED=${seed})`, t =>
-    checkSteps(t, drawSteps(seed, 80), 9 * 60_000),
+void t.test(`the fleet matches its model after every operation, in random order (TEST_SEED=${testSeed})`, async t => {
+  const started = await checkSteps(t, drawSteps(testSeed, 'all'))
+  t.strictSame(
+    missingOperations(started).map(({ name }) => name),
+    [],
+    'every operation has run',
   )
+})

@@ -1,21 +1,17 @@
 import t from 'tap'
 import { parseSteps } from './check-steps.js'
 import { expectedKeys, instances, members, running } from './model.js'
-import { operations } from './operations/index.js'
-import { unloggedChanges } from './rules/changes.js'
+import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
 import { lookupViolations } from './rules/lookups.js'
-import { cleanupSteps, drawSteps, modelAfter, planSteps, setup, shorten } from './steps.js'
+import { cleanupSteps, drawSteps, missingOperations, modelAfter, planSteps, setup, shorten } from './steps.js'
 
 const first = modelAfter(setup)
 const sequences = Array.from({ length: 60 }, (_, seed) => drawSteps(seed, 80))
 
 void t.test('a seed decides the steps, and every operation is drawn', async t => {
   t.strictSame(drawSteps(3, 20), sequences[3]?.slice(0, 20))
-  const drawn = new Set(sequences.flat().map(line => line.split(' ')[0]))
-  t.strictSame(
-    operations.flatMap(({ name, weight }) => (weight > 0 && !drawn.has(name) ? name : [])),
-    [],
-  )
+  t.strictSame(missingOperations(sequences.flat()), [])
+  t.strictSame(missingOperations(parseSteps(drawSteps(3, 'all').join(';'))), [])
 })
 
 void t.test('the cleanup leads back to the first state from any sequence', async t => {
@@ -48,11 +44,30 @@ void t.test('a lookup may lack only the instances of an interrupted machine', as
   t.match(violations('reboot m4 clean', new Error('SERVFAIL')), 'failed with "SERVFAIL"')
 })
 
-void t.test('a change of DNS needs an entry for its node or service, or a gap', async t => {
-  const after = modelAfter(['maint m4 node enable'], first)
-  const entries = [{ Kind: 'maintenance', Node: 'web-1' }, { Kind: 'gap' }, { Kind: 'maintenance', Node: 'db-1' }]
+void t.test('an interrupted machine may fail to answer, but may not give a wrong answer', async t => {
+  const violations = (result: string[] | Error) =>
+    lookupViolations(planSteps(['reboot m5 clean'], first), 'm5', [{ name: 'base', time: 0, result }]).join()
+  t.equal(violations(new Error('SERVFAIL')), '')
+  t.match(violations([]), 'lost the healthy base@m4:80')
+  t.match(violations(['base@m6:80']), 'removed base@m6:80')
+})
+
+void t.test('a change of DNS needs an entry for its own cause', async t => {
+  const start = modelAfter(['add-service m4 web db a.json'], first)
+  const isLogged = (line: string, entry: ChangeEntry) => unloggedChanges(planSteps([line], start), [entry]).length === 0
+  const own = { Kind: 'check', Action: 'critical', Node: 'web-1', Service: 'db', ServiceID: 'web' }
+  const others = [
+    { ...own, Node: 'db-1' },
+    { ...own, ServiceID: 'Web' },
+    { ...own, Action: 'passing' },
+    { ...own, Kind: 'service', Action: 'updated' },
+    { Kind: 'node', Action: 'failed', Node: 'web-1' },
+    { Kind: 'snapshot', Action: 'restored' },
+    { Kind: 'gap' },
+  ]
   t.strictSame(
-    entries.map(entry => unloggedChanges(first, after, [entry]).length),
-    [0, 0, 1],
+    [own, ...others].filter(entry => isLogged('set-health m4 web fail', entry)),
+    [own],
   )
+  t.ok(isLogged('power-off m2 power-cut', { Kind: 'gap' }))
 })

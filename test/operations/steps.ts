@@ -50,16 +50,24 @@ export function planSteps(lines: readonly string[], start = emptyModel()): Step[
 export const modelAfter = (lines: readonly string[], start = emptyModel()): Model =>
   planSteps(lines, start).at(-1)?.after ?? start
 
-/** Draws the steps that follow the setup. A longer sequence of the same seed starts with the shorter one. */
-export function drawSteps(seed: number, count: number): string[] {
+/** The operations that can be drawn, and are in none of these steps. */
+export const missingOperations = (lines: readonly string[]): Operation[] =>
+  operations.filter(({ name, weight }) => weight > 0 && !lines.some(line => wordsOf(line)[0] === name))
+
+/**
+ * Draws the steps that follow the setup. A longer sequence of the same seed starts with the shorter one.
+ * @param count `all` prefers the operations that are still missing, and ends when there are none
+ */
+export function drawSteps(seed: number, count: number | 'all'): string[] {
   const random = seeded(seed)
   const pick = <T>(list: readonly T[]): T | undefined => list[Math.floor(random() * list.length)]
   // Each seed favors some operations, so that rare ones also meet each other.
   const weighted = operations.flatMap(one => Array<Operation>(one.weight * (random() < 0.25 ? 3 : 1)).fill(one))
   const lines: string[] = []
   let [model, host] = [modelAfter(setup), '']
-  while (lines.length < count) {
-    const operation = pick(weighted)
+  while (count === 'all' ? missingOperations(lines).length > 0 : lines.length < count) {
+    const missing = count === 'all' ? missingOperations(lines) : []
+    const operation = pick(missing.filter(one => one.choices(model).length > 0)) ?? pick(weighted)
     const choices = operation?.choices(model) ?? []
     // Operations meet more often if they stay on one machine.
     const args = (random() < 0.6 ? pick(choices.filter(([first]) => first === host)) : undefined) ?? pick(choices)
@@ -82,7 +90,7 @@ export function cleanupSteps(model: Model): string[] {
       .map(args => [name, ...args].join(' '))
   const unwanted = members(model).filter(({ status, role }) => status === 'off' || surplus(role) > 0)
   const [next] = [
-    ...['discard', 'upgrade'].flatMap(linesOf),
+    ...['stop-lock', 'remove-datacenter', 'discard', 'upgrade'].flatMap(linesOf),
     ...unwanted.map(({ host }) => `remove ${host}`).filter(line => linesOf('remove').includes(line)),
     ...(surplus('server') < 0 ? linesOf('add-server') : []),
     ...(surplus('client') < 0 ? linesOf('enroll') : []),

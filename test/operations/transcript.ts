@@ -1,3 +1,5 @@
+import fs from 'node:fs'
+
 /** The commands of a run, and what they have printed. */
 export class Transcript {
   readonly commands: string[] = []
@@ -8,12 +10,17 @@ export class Transcript {
 
   add(line: string): void {
     this.commands.push(line)
-    this.details.push(`${new Date().toISOString()} ${line}`)
+    this.#addDetail(`${new Date().toISOString()} ${line}`)
   }
 
   addOutput(command: string, text: string): void {
     if (text === '') return
     this.outputs.push({ command, text })
-    this.details.push(text.trimEnd().replaceAll(/^/gm, '    '))
+    this.#addDetail(text.trimEnd().replaceAll(/^/gm, '    '))
+  }
+
+  #addDetail(text: string): void {
+    this.details.push(text)
+    if (process.env.OPERATIONS_LOG) fs.appendFileSync(process.env.OPERATIONS_LOG, `${text}\n`)
   }
 }

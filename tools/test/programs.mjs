@@ -53,6 +53,7 @@ export const packages = {
   'python3-consul': 'python3-consul',
   'qemu-aarch64-static': 'qemu-user-static',
   'qemu-system-x86_64': 'qemu-system-x86',
+  'rsync': 'rsync',
   'script': 'bsdutils',
   'sed': 'sed',
   'strace': 'strace',

@@ -56,12 +56,19 @@ function taskOf(names) {
     env: downloads ? {} : { NODE_EXTRA_CA_CERTS: '' },
     timeout:
       (isLong(names[0]) ? 1800 : 1200)
-      // Shortening a failure of test/operations repeats it many times, and a model test may be given any length.
-      + (process.env.OPERATIONS_SHORTEN || process.env.MODEL_STEPS ? 6 * 3600 : 0)
+      + (hasChosenLength(names[0]) ? 6 * 3600 : 0)
       + Math.max(...['HISTORY_SECONDS', 'LEAK_SECONDS'].map(name => Number(process.env[name] ?? 0))),
     unit: names.every(name => requirementsOf(name).unit),
     ownNetwork: needsOwnNetwork(names[0]),
   }
+}
+
+/** A model test and the search of operations may be given any number of steps, and always run all of them. */
+function hasChosenLength(file) {
+  const { MODEL_STEPS, OPERATIONS, OPERATIONS_SHORTEN, TEST_SEED } = process.env
+  return Boolean(
+    file.startsWith('test/operations/') ? isLong(file) || OPERATIONS || OPERATIONS_SHORTEN || TEST_SEED : MODEL_STEPS,
+  )
 }
 
 /** Chromium aborts its requests when any interface changes, and tests that run as root add interfaces. */

@@ -1,3 +1,4 @@
+// Saving a snapshot, and rebuilding the cluster from it.
 import fs from 'node:fs'
 import {
   addMachine,
@@ -5,6 +6,7 @@ import {
   isSameName,
   members,
   readFiles,
+  remoteHosts,
   running,
   stateOf,
   upgraded,
@@ -12,9 +14,10 @@ import {
   type Model,
 } from '../model.js'
 import { hostsOf, possibleIf, type Context, type Operation } from '../operation.js'
-import { createJoinToken, deployKeys, editInitFile, initFile, install, join, waitForServers } from '../procedures.js'
-import { canChangeSecrets, storeManagementToken, withInitFile } from './cluster.js'
-import { restart } from './machines.js'
+import { editInitFile, initFile, install, join, replaceServers } from '../procedures.js'
+import { canChangeSecrets } from './cluster.js'
+import { repairSecondary } from './datacenters.js'
+import { restoreKeys } from './restores.js'
 
 const savedMembers = ({ snapshot }: Model): MachineState[] => (snapshot === undefined ? [] : members(snapshot))
 const savedAs = (model: Model, { host, enrollment }: MachineState): MachineState | undefined =>
@@ -24,34 +27,24 @@ const savedAs = (model: Model, { host, enrollment }: MachineState): MachineState
 const enrolledSince = (model: Model, role?: string): MachineState[] =>
   members(model, role).filter(machine => savedAs(model, machine) === undefined)
 
-const canRestore = (model: Model): boolean =>
+const canRebuild = (model: Model): boolean =>
   model.snapshot !== undefined
   && areServersCurrent(model)
   && canChangeSecrets(model)
-  // A restore would bring back the tokens of a removed machine that still runs.
+  // New servers know no removals, so the restore would bring back the tokens of a removed machine that still runs.
   && members(model).length === model.machines.size
   // It would also revoke a permission, which shows only at the next write.
   && members(model).every(one => (savedAs(model, one) ?? one).allowed?.length === one.allowed?.length)
   && upgraded(model).length === running(model).length
   && enrolledSince(model).every(({ status, invalid }) => status === 'running' && invalid.size === 0)
 
-function restore(model: Model): void {
-  model.writtenKeys = new Map([...(model.snapshot?.writtenKeys ?? [])].filter(([key]) => !model.declaredKeys.has(key)))
-  for (const machine of enrolledSince(model)) {
-    machine.enrollment = model.serial
-    readFiles(machine)
-    model.interrupted.add(machine.host)
-  }
-}
-
-/** The manual's steps for the machines that were added or removed after the snapshot. */
-async function repeatEnrollments(context: Context, role?: string): Promise<void> {
+/** The manual's steps for the client machines that were added or removed after the snapshot. */
+async function repeatEnrollments(context: Context): Promise<void> {
   const { fleet, before } = context
-  for (const saved of savedMembers(before).filter(one => one.role === (role ?? one.role)))
+  for (const saved of savedMembers(before).filter(({ role }) => role === 'client'))
     if (!members(before).some(({ node }) => isSameName(node, saved.node)))
       await fleet.operate(`muster remove ${saved.node}`)
-  for (const { host, node, hasInitFile } of enrolledSince(before, role))
-    await (hasInitFile ? storeManagementToken(context) : join(context, host, `-node=${node}`))
+  for (const { host, node } of enrolledSince(before, 'client')) await join(context, host, `-node=${node}`)
 }
 
 export const backupOperations: readonly Operation[] = [
@@ -70,33 +63,21 @@ export const backupOperations: readonly Operation[] = [
     },
   },
   {
-    name: 'restore',
-    weight: 7,
-    waits: true,
-    choices: model => possibleIf(canRestore(model)),
-    apply: model => {
-      restore(model)
-      if (model.managementToken === model.snapshot?.managementToken) return
-      model.managementToken = model.snapshot?.managementToken ?? 0
-      for (const { host } of withInitFile(model)) restart(model, host)
-    },
-    run: async context => {
-      const { fleet, before, after } = context
-      await fleet.operate(`muster snapshot restore ${fleet.backup.snapshot}`)
-      fleet.managementToken = fleet.backup.managementToken
-      await repeatEnrollments(context)
-      if (before.managementToken !== after.managementToken) await storeManagementToken(context)
-    },
-  },
-  {
     name: 'lose-all-servers',
     weight: 4,
     waits: true,
     servesSnapshot: true,
     choices: model =>
-      canRestore(model) && running(model).length === model.machines.size ? [['same-address'], ['new-address']] : [],
+      canRebuild(model) && running(model).length === model.machines.size ? [['same-address'], ['new-address']] : [],
     apply: model => {
-      restore(model)
+      restoreKeys(model)
+      if (model.secondary !== undefined && model.secondary.tokens !== model.snapshot?.secondary?.tokens)
+        model.secondary.tokens = model.serial
+      for (const machine of enrolledSince(model)) {
+        machine.enrollment = model.serial
+        readFiles(machine)
+        model.interrupted.add(machine.host)
+      }
       model.managementToken = model.snapshot?.managementToken ?? 0
       for (const [at, host] of hostsOf(members(model, 'server')).entries())
         addMachine(model, host, `server${at + 1}`, 'server').hasInitFile = at === 0
@@ -125,13 +106,11 @@ export const backupOperations: readonly Operation[] = [
       for (const { node, role } of savedMembers(before))
         if (role === 'server' && node !== 'server1') await server.sh(`muster remove ${node}`)
       await server.sh('muster init', { printsSecret: true })
-      for (const host of others) {
-        await (await install(context, host, { withKeys: false })).boot()
-        await fleet.machine(host).sh(`muster join ${await createJoinToken(fleet, '-server')}`)
-        await deployKeys(fleet.machine(host), after)
-      }
-      await waitForServers(fleet, after)
-      await repeatEnrollments(context, 'client')
+      await replaceServers(context, others)
+      await repeatEnrollments(context)
+      if (after.secondary !== undefined && address === 'new-address')
+        await fleet.machine(remoteHosts[0]).sh(`muster join -wan ${server.host.address}`)
+      await repairSecondary(context)
     },
   },
 ]

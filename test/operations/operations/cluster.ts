@@ -1,4 +1,6 @@
 // Operations on the servers and on the secrets of the cluster.
+import { until } from '../../support/until.js'
+import type { Fleet } from '../fleet.js'
 import {
   addMachine,
   freeHosts,
@@ -13,12 +15,12 @@ import {
 } from '../model.js'
 import { keyPrefix } from '../observer.js'
 import { combinations, possibleIf, type Context, type Operation } from '../operation.js'
-import { deployKeys, editInitFile, initFile, install, join, waitForServers } from '../procedures.js'
+import { deployKeys, editInitFile, initFile, install, join, serviceDirectory, waitForServers } from '../procedures.js'
 import { restart, restartAgent } from './machines.js'
 
 const applicationRules = [
   ...['node', 'agent'].map(kind => `${kind}_prefix "" { policy = "read" }`),
-  ...['service', 'key'].map(kind => `${kind}_prefix "" { policy = "write" }`),
+  ...['service', 'key', 'session'].map(kind => `${kind}_prefix "" { policy = "write" }`),
 ].join(' ')
 
 const areServersUp = (model: Model): boolean => running(model, 'server').length === members(model, 'server').length
@@ -31,8 +33,26 @@ export const canChangeSecrets = (model: Model): boolean =>
     ({ hasInitFile, status, invalid }) => invalid.size === 0 || (status !== 'off' && !hasInitFile),
   )
 
+/** Creates the tokens of the applications and of the replication. Each always gets the same accessor ID. */
+export async function createTokens(fleet: Fleet): Promise<void> {
+  const put = (kind: string, body: object) =>
+    fleet.machine(fleet.operatorHost).put(`/v1/acl/${kind}`, body, { token: fleet.managementToken, printsSecret: true })
+  await put('policy', { Name: 'app', Rules: applicationRules })
+  await put('policy', { Name: 'replication', Rules: 'acl = "write"' })
+  for (const [at, SecretID] of [fleet.replicationToken, ...fleet.applicationTokens.values()].entries()) {
+    const AccessorID = `${String(at).padStart(8, 'a')}-0000-4000-8000-000000000000`
+    await put('token', { AccessorID, SecretID, Policies: [{ Name: at === 0 ? 'replication' : 'app' }] })
+  }
+}
+
+export async function createManagementToken(fleet: Fleet): Promise<void> {
+  const create = 'muster acl token create -policy-name global-management -token-sink-file new.token > /dev/null'
+  const token = await fleet.operate(`${create}; cat new.token; rm new.token`, { printsSecret: true })
+  fleet.managementToken = fleet.addSecret(token, 'the management token')
+}
+
 /** Writes the current management token into the file of `muster init`. */
-export async function storeManagementToken(context: Context): Promise<void> {
+async function storeManagementToken(context: Context): Promise<void> {
   for (const { host } of withInitFile(context.after)) {
     await editInitFile(context.fleet.machine(host), 'initial_management', context.fleet.managementToken)
     await restartAgent(context, host)
@@ -57,13 +77,10 @@ export const clusterOperations: readonly Operation[] = [
       const setting = (key: string): string => new RegExp(`${key}: "(.*)"`).exec(fleet.backup.initFile)?.[1] ?? ''
       fleet.managementToken = fleet.addSecret(setting('initial_management'), 'the management token')
       fleet.encryptionKey = fleet.addSecret(setting('encrypt'), 'the encryption key')
-      await fleet.operate(`muster acl policy create -name app -rules '${applicationRules}'`)
-      for (const secret of fleet.applicationTokens.values())
-        await server.put(
-          '/v1/acl/token',
-          { SecretID: secret, Policies: [{ Name: 'app' }] },
-          { token: fleet.managementToken, printsSecret: true },
-        )
+      fleet.backup.firstSnapshot = server.path(
+        await until('a snapshot is saved', () => server.sh('ls backups/*.snap | tail -1')),
+      )
+      await createTokens(fleet)
     },
   },
   {
@@ -142,9 +159,7 @@ export const clusterOperations: readonly Operation[] = [
     run: async context => {
       const { fleet } = context
       const previous = await fleet.operate(`muster acl token read -self > self; sed -n 's/^AccessorID: *//p' self`)
-      const create = 'muster acl token create -policy-name global-management -token-sink-file new.token > /dev/null'
-      const token = await fleet.operate(`${create}; cat new.token; rm new.token`, { printsSecret: true })
-      fleet.managementToken = fleet.addSecret(token, 'the management token')
+      await createManagementToken(fleet)
       await fleet.operate(`muster acl token delete -id ${previous}`)
       await storeManagementToken(context)
     },
@@ -169,7 +184,7 @@ export const clusterOperations: readonly Operation[] = [
         for (const id of localServices(state).keys())
           if (state.registered.has(id)) await machine.put(`/v1/agent/service/deregister/${id}`)
         if (state.role === 'server') await deployKeys(machine, after)
-        await machine.sh(`cd conf; rm -f ${pools.files.join(' ')}`)
+        await machine.sh(`cd ${serviceDirectory(state)}; rm -f ${pools.files.join(' ')}`)
         if (state.maintenance.has('node')) await machine.sh('muster maint -disable')
       }
     },

@@ -1,10 +1,12 @@
 // The ways in which a machine gets its identity, and loses it.
 import { until } from '../../support/until.js'
 import {
+  addCopy,
   addMachine,
   areServersCurrent,
   freeHosts,
   freeNames,
+  hasValidFiles,
   isDenied,
   isDispensable,
   isSameName,
@@ -23,21 +25,35 @@ import {
   deployKeys,
   deployTokenFile,
   expectRejection,
+  initFile,
   install,
   join,
   printedFix,
   waitForServers,
 } from '../procedures.js'
 
-const hasValidFiles = ({ invalid }: MachineState): boolean => invalid.size === 0
 const removed = ({ machines }: Model): MachineState[] => [...machines.values()].filter(one => one.status === 'removed')
-const spellingsOf = ({ role, node }: MachineState): string[] => namesFor(role).filter(name => isSameName(name, node))
+export const spellingsOf = ({ role, node }: MachineState): string[] =>
+  namesFor(role).filter(name => isSameName(name, node))
 
-/** Adds a machine that has the service files of another, and none of its other state. */
-function addCopy(model: Model, original: MachineState, host: string, node: string): MachineState {
-  const copy = addMachine(model, host, node, original.role)
-  copy.declared = new Map(original.declared)
-  return copy
+/** The machine retains its files, and none of its other state. */
+export function rename(model: Model, host: string, node: string): void {
+  const previous = stateOf(model, host)
+  Object.assign(addCopy(model, previous, host, node), {
+    revision: previous.revision,
+    hasTokenFile: previous.hasTokenFile,
+  })
+}
+
+export async function renameMachine(context: Context, host: string, node: string): Promise<void> {
+  const machine = context.fleet.machine(host)
+  // Until it has joined again, the agent is a single server, with locks of its own.
+  await machine.lock.disable()
+  await context.fleet.operate(`muster remove ${stateOf(context.before, host).node}`)
+  await machine.stop()
+  await machine.sh(`rm -rf data/* conf/key.json ${initFile}; echo ${node} > hostname`)
+  await machine.start()
+  await join(context, host)
 }
 
 async function joinWithDeclaredToken({ fleet, after }: Context, host: string): Promise<void> {
@@ -192,15 +208,8 @@ export const enrollmentOperations: readonly Operation[] = [
       upgraded(model, 'client')
         .filter(one => hasValidFiles(one) && !one.hasTokenFile)
         .flatMap(one => combinations([one.host], [...freeNames(model, 'client'), ...spellingsOf(one)])),
-    apply: (model, host, node) => addCopy(model, stateOf(model, host), host, node),
-    run: async (context, host, node) => {
-      const machine = context.fleet.machine(host)
-      await context.fleet.operate(`muster remove ${stateOf(context.before, host).node}`)
-      await machine.stop()
-      await machine.sh(`rm -rf data/* conf/key.json; echo ${node} > hostname`)
-      await machine.start()
-      await join(context, host)
-    },
+    apply: rename,
+    run: renameMachine,
   },
   {
     // A machine with a token file enrolls under its new host name.
@@ -212,12 +221,11 @@ export const enrollmentOperations: readonly Operation[] = [
         hostsOf(upgraded(model, 'client').filter(one => one.hasTokenFile && hasValidFiles(one))),
         freeNames(model, 'client'),
       ),
-    apply: (model, host, node) => {
-      addCopy(model, stateOf(model, host), host, node).hasTokenFile = true
-    },
+    apply: rename,
     run: async (context, host, node) => {
       const machine = context.fleet.machine(host)
       await deployTokenFile(context, host)
+      await machine.lock.disable()
       await machine.shutDown()
       await machine.write('hostname', node)
       await machine.boot()
@@ -264,7 +272,11 @@ export const enrollmentOperations: readonly Operation[] = [
       combinations(
         hostsOf(
           removed(model).filter(
-            one => !one.runsLastRelease && hasValidFiles(one) && freeNames(model, 'client').includes(one.node),
+            one =>
+              !one.runsLastRelease
+              && hasValidFiles(one)
+              && freeNames(model, one.role).includes(one.node)
+              && (one.role === 'client' || (areServersCurrent(model) && !one.hasInitFile)),
           ),
         ),
       ),
@@ -273,6 +285,9 @@ export const enrollmentOperations: readonly Operation[] = [
       readFiles(machine)
       model.interrupted.add(host)
     },
-    run: (context, host) => join(context, host),
+    run: async (context, host) => {
+      if (stateOf(context.after, host).role === 'server') await deployKeys(context.fleet.machine(host), context.after)
+      await join(context, host)
+    },
   },
 ]

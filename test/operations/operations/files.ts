@@ -1,7 +1,7 @@
 // Changes of the files that declare services.
 import { pools, readFiles, running, stateOf, upgraded, type MachineState, type Model } from '../model.js'
 import { combinations, hostsOf, type Operation } from '../operation.js'
-import { deployFile, filesOf, serviceFile } from '../procedures.js'
+import { deployFile, filesOf, serviceDirectory, serviceFile } from '../procedures.js'
 
 const validFiles = ({ invalid }: MachineState): string[] => pools.files.filter(file => !invalid.has(file))
 const fileOf = (model: Model, host: string, id: string): string => stateOf(model, host).declared.get(id)?.file ?? ''
@@ -20,7 +20,7 @@ function move(machine: MachineState, id: string, file: string): void {
   if (service !== undefined) machine.declared.set(id, { ...service, file })
 }
 
-function undeclare(machine: MachineState, id: string): void {
+export function undeclare(machine: MachineState, id: string): void {
   machine.declared.delete(id)
   if (machine.registered.get(id) === null) machine.registered.delete(id)
 }
@@ -99,7 +99,7 @@ export const fileOperations: readonly Operation[] = [
       readFiles(machine, to)
     },
     run: ({ fleet, after }, host, from, to) => {
-      const rename = () => fleet.machine(host).sh(`mv conf/${from} conf/${to}`)
+      const rename = () => fleet.machine(host).sh(`cd ${serviceDirectory(stateOf(after, host))}; mv ${from} ${to}`)
       return stateOf(after, host).invalid.has(to) ? fleet.machine(host).separately(rename) : rename()
     },
   },
@@ -133,7 +133,8 @@ export const fileOperations: readonly Operation[] = [
     },
     run: ({ fleet, after }, host, file, damage) => {
       const content = damages[damage]?.(serviceFile(fleet, stateOf(after, host), file))
-      return fleet.machine(host).separately(() => fleet.machine(host).write(`conf/${file}`, content))
+      const target = `${serviceDirectory(stateOf(after, host))}/${file}`
+      return fleet.machine(host).separately(() => fleet.machine(host).write(target, content))
     },
   },
   {

@@ -2,11 +2,16 @@ import type { Operation } from '../operation.js'
 import { apiOperations } from './api.js'
 import { backupOperations } from './backups.js'
 import { clusterOperations } from './cluster.js'
+import { datacenterOperations } from './datacenters.js'
+import { deploymentOperations } from './deployments.js'
 import { enrollmentOperations } from './enrollment.js'
 import { fileOperations } from './files.js'
 import { keyOperations } from './keys.js'
+import { lockOperations } from './locks.js'
 import { machineOperations } from './machines.js'
 import { rejectedOperations } from './rejected.js'
+import { restoreOperations } from './restores.js'
+import { serverOperations } from './servers.js'
 
 export const operations: readonly Operation[] = [
   ...fileOperations,
@@ -15,6 +20,11 @@ export const operations: readonly Operation[] = [
   ...enrollmentOperations,
   ...machineOperations,
   ...clusterOperations,
+  ...serverOperations,
   ...backupOperations,
+  ...restoreOperations,
+  ...datacenterOperations,
+  ...deploymentOperations,
+  ...lockOperations,
   ...rejectedOperations,
 ]

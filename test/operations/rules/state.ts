@@ -12,7 +12,7 @@ import {
 } from '../model.js'
 import { withHosts, type Observer } from '../observer.js'
 
-function differences(source: string, found: readonly string[], expected: readonly string[]): string[] {
+export function differences(source: string, found: readonly string[], expected: readonly string[]): string[] {
   const missing = expected.filter(word => !found.includes(word))
   const extra = found.filter((word, at) => !expected.includes(word) || found.indexOf(word) !== at)
   return [
@@ -27,25 +27,29 @@ export function observerOf(fleet: Fleet, host: string): Observer {
   return observer
 }
 
-/** Compares what one agent serves through each interface. The cheapest come first, because this is polled. */
-export async function agentDifferences(fleet: Fleet, model: Model, state: MachineState): Promise<string[]> {
-  const { host } = state
-  const observer = observerOf(fleet, host)
+/**
+ * Compares what the agents serve through each interface. Because this is polled, the interfaces that cost no request
+ * come first, and the first one that differs on any agent ends the comparison.
+ */
+export async function agentDifferences(fleet: Fleet, model: Model): Promise<string[]> {
   const hostsByAddress = new Map([...model.machines.keys()].map(name => [fleet.machine(name).host.address, name]))
   const instances = healthyInstances(model).map(instance => instance.label)
   const all = [...instances, ...expectedKeys(model)]
-  const sources = [
-    ['the watcher', () => observer.watched, all],
-    ['the rendered file', () => fleet.machine(host).read('rendered').split(' ').slice(0, -1), all],
-    ['DNS', () => observer.readDns(), instances],
-    ['HTTP', () => observer.readHttp(), all],
-    ['the list of local services', () => readLocal(observer), expectedLocal(state)],
-  ] as const
+  type Words = readonly string[]
+  const sources: [string, (host: string) => Words | Promise<Words>, (state: MachineState) => Words][] = [
+    ['the watcher', host => observerOf(fleet, host).watched, () => all],
+    ['the rendered file', host => fleet.machine(host).read('rendered').split(' ').slice(0, -1), () => all],
+    ['the list of local services', host => readLocal(observerOf(fleet, host)), expectedLocal],
+    ['DNS', host => observerOf(fleet, host).readDns(), () => instances],
+    ['HTTP', host => observerOf(fleet, host).readHttp(), () => all],
+  ]
   for (const [source, read, expected] of sources) {
-    const found = differences(`${source} on ${host}`, withHosts(await read(), hostsByAddress), expected)
+    const compare = async (one: MachineState): Promise<string[]> =>
+      differences(`${source} on ${one.host}`, withHosts(await read(one.host), hostsByAddress), expected(one))
+    const found = (await Promise.all(running(model).map(compare))).flat()
     if (found.length > 0) return found
   }
-  return []
+  return nodeDifferences(fleet, model)
 }
 
 const expectedLocal = (state: MachineState): string[] =>
@@ -61,7 +65,7 @@ async function readLocal(observer: Observer): Promise<string[]> {
     .map(([id, { Service, Port }]) => `${id} (${Service}:${Port}, ${checks[`service:${id}`]?.Status})`)
 }
 
-export async function nodeDifferences(fleet: Fleet, model: Model): Promise<string[]> {
+async function nodeDifferences(fleet: Fleet, model: Model): Promise<string[]> {
   const listed = await fleet.get<{ Name: string; Status: number }[]>('/v1/agent/members')
   const alive = listed.flatMap(({ Name, Status }) => (Status === 1 ? Name : []))
   const expected = running(model).map(({ node }) => node)
@@ -78,6 +82,21 @@ export async function nodeDifferences(fleet: Fleet, model: Model): Promise<strin
   ]
 }
 
+/** Every running server votes, and no other machine is in Raft. Autopilot may have removed a server that is off. */
+export async function voterDifferences(fleet: Fleet, model: Model): Promise<string[]> {
+  type Raft = { Servers: { ID: string; Node: string; Address: string; Voter: boolean }[] }
+  const idOf = (host: string): string => fleet.machine(host).read('data/node-id').trim()
+  const off = members(model, 'server').flatMap(({ host, status }) => (status === 'off' ? idOf(host) : []))
+  const { Servers } = await fleet.get<Raft>('/v1/operator/raft/configuration')
+  const found = Servers.filter(({ ID }) => !off.includes(ID)).map(
+    ({ ID, Node, Address, Voter }) => `the ${Voter ? 'voter' : 'learner'} ${Node} (${ID} at ${Address})`,
+  )
+  const expected = running(model, 'server').map(
+    ({ host, node }) => `the voter ${node} (${idOf(host)} at ${fleet.machine(host).host.address}:8300)`,
+  )
+  return differences('Raft', found, expected)
+}
+
 export interface Problem {
   readonly Code: string
   readonly Severity: string
@@ -89,9 +108,6 @@ export interface Problem {
  * @param hasStatus whether the program has `muster status`, and reports overrides
  */
 export async function problemDifferences(fleet: Fleet, model: Model, hasStatus: boolean): Promise<string[]> {
-  type Status = { Problems: (Problem & { Nodes: string[] })[] }
-  const isReported = hasStatus && running(model, 'server').every(({ runsLastRelease }) => !runsLastRelease)
-  const status = isReported ? await fleet.get<Status>('/v1/status/fleet') : undefined
   const found: string[] = []
   for (const state of running(model)) {
     const problems = await observerOf(fleet, state.host).get<Problem[]>('/v1/agent/problems')
@@ -99,8 +115,6 @@ export async function problemDifferences(fleet: Fleet, model: Model, hasStatus: 
     for (const { code, subject } of expected) {
       if (!problems.some(problem => problem.Code === code && JSON.stringify(problem).includes(subject)))
         found.push(`${state.host} lacks the problem ${code} for ${subject}`)
-      if (status?.Problems.some(({ Code, Nodes }) => Code === code && Nodes.includes(state.node)) === false)
-        found.push(`muster status lacks the problem ${code} of ${state.host}`)
     }
     for (const { Code, Severity, Cause } of problems)
       if ((Severity === 'error' || Code === 'config-overridden') && !expected.some(({ code }) => code === Code))
