@@ -1,8 +1,12 @@
 // @requires root iptables
+import fs from 'node:fs'
 import type { Test } from 'tap'
 import type { AgentHost } from './agent-host.js'
 import { isRunning, killAll } from './processes.js'
 import { run } from './run.js'
+
+/** A PID means something only within its PID namespace, and runs in other ones may share the network namespaces. */
+const namePrefix = (): string => `muster-ns${fs.statSync('/proc/self/ns/pid').ino}`
 
 /** A network namespace with one interface on the bridge. */
 export interface Host extends AgentHost {
@@ -14,7 +18,7 @@ export interface Host extends AgentHost {
  * Ethernet address. Names include our PID, and `open` removes what killed test runs left behind.
  */
 export class Network {
-  readonly #lan = `muster-${process.pid}-lan`
+  readonly #lan = `${namePrefix()}-${process.pid}-lan`
   readonly #link = `mu${process.pid}t`
   readonly #isIsolated: boolean
   readonly #subnet: string
@@ -166,7 +170,7 @@ export class Network {
       await ip(['link', 'set', this.#link, 'up'])
     }
     for (let number = 1; number <= count; number++) {
-      const host = this.#host(`muster-${process.pid}-h${number}`)
+      const host = this.#host(`${namePrefix()}-${process.pid}-h${number}`)
       await ip(['netns', 'add', host.name])
       this.#hosts.push(host)
       await ip([
@@ -237,7 +241,7 @@ async function removeNamespace(name: string): Promise<void> {
 async function removeStale(): Promise<void> {
   const names = (await ip(['netns', 'list'])).split('\n').map(line => line.split(' ')[0] ?? '')
   for (const name of names) {
-    const pid = Number(/^muster-(\d+)-/.exec(name)?.[1] ?? process.pid)
+    const pid = Number(new RegExp(`^${namePrefix()}-(\\d+)-`).exec(name)?.[1] ?? process.pid)
     if (!isRunning(pid)) await removeNamespace(name)
   }
 }
