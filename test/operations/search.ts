@@ -64,8 +64,11 @@ class Run {
   /** Rejects if a command fails or the fleet does not reach the model, because later steps would then mean nothing. */
   async steps(lines: readonly string[]): Promise<void> {
     const fleet = this.#fleet
-    for (const step of planSteps(lines, fleet.model)) {
-      const { line, operation, args, before, after } = step
+    for (const line of lines) {
+      // Planning all steps at once would block this process for so long that its lookups time out.
+      const [step] = planSteps([line], fleet.model)
+      if (step === undefined) throw new Error(`the step "${line}" is not possible`)
+      const { operation, args, before, after } = step
       if (operation.waits) await this.#settle()
       fleet.transcript.add(`# ${line}`)
       this.started.push(line)

@@ -1,5 +1,6 @@
 import t from 'tap'
 import { parseSteps } from './check-steps.js'
+import { fixedLists } from './fixed-steps.js'
 import { expectedKeys, instances, members, running } from './model.js'
 import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
 import { lookupViolations } from './rules/lookups.js'
@@ -11,7 +12,10 @@ const sequences = Array.from({ length: 60 }, (_, seed) => drawSteps(seed, 80))
 void t.test('a seed decides the steps, and every operation is drawn', async t => {
   t.strictSame(drawSteps(3, 20), sequences[3]?.slice(0, 20))
   t.strictSame(missingOperations(sequences.flat()), [])
-  t.strictSame(missingOperations(parseSteps(drawSteps(3, 'all').join(';'))), [])
+})
+
+void t.test('the fixed lists are possible, and have every operation', async t => {
+  t.strictSame(missingOperations(Object.values(fixedLists).flatMap(parseSteps)), [])
 })
 
 void t.test('the cleanup leads back to the first state from any sequence', async t => {

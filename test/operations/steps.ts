@@ -51,23 +51,21 @@ export const modelAfter = (lines: readonly string[], start = emptyModel()): Mode
   planSteps(lines, start).at(-1)?.after ?? start
 
 /** The operations that can be drawn, and are in none of these steps. */
-export const missingOperations = (lines: readonly string[]): Operation[] =>
-  operations.filter(({ name, weight }) => weight > 0 && !lines.some(line => wordsOf(line)[0] === name))
+export const missingOperations = (lines: readonly string[]): string[] =>
+  operations
+    .filter(({ name, weight }) => weight > 0 && !lines.some(line => wordsOf(line)[0] === name))
+    .map(({ name }) => name)
 
-/**
- * Draws the steps that follow the setup. A longer sequence of the same seed starts with the shorter one.
- * @param count `all` prefers the operations that are still missing, and ends when there are none
- */
-export function drawSteps(seed: number, count: number | 'all'): string[] {
+/** Draws the steps that follow the setup. A longer sequence of the same seed starts with the shorter one. */
+export function drawSteps(seed: number, count: number): string[] {
   const random = seeded(seed)
   const pick = <T>(list: readonly T[]): T | undefined => list[Math.floor(random() * list.length)]
   // Each seed favors some operations, so that rare ones also meet each other.
   const weighted = operations.flatMap(one => Array<Operation>(one.weight * (random() < 0.25 ? 3 : 1)).fill(one))
   const lines: string[] = []
   let [model, host] = [modelAfter(setup), '']
-  while (count === 'all' ? missingOperations(lines).length > 0 : lines.length < count) {
-    const missing = count === 'all' ? missingOperations(lines) : []
-    const operation = pick(missing.filter(one => one.choices(model).length > 0)) ?? pick(weighted)
+  while (lines.length < count) {
+    const operation = pick(weighted)
     const choices = operation?.choices(model) ?? []
     // Operations meet more often if they stay on one machine.
     const args = (random() < 0.6 ? pick(choices.filter(([first]) => first === host)) : undefined) ?? pick(choices)

@@ -51,8 +51,8 @@ function entriesOf({ node, name, id }: Instance, entries: readonly ChangeEntry[]
 }
 
 /**
- * Every instance that has entered or left DNS during some steps needs an entry for the cause of that change. A gap is an
- * excuse only if a step has interrupted a server.
+ * Every instance that has entered or left DNS during some steps needs an entry for the cause of that change. A gap is
+ * an excuse only if a step has interrupted a server.
  */
 export function unloggedChanges(steps: readonly Step[], entries: readonly ChangeEntry[]): string[] {
   const models = steps.flatMap(({ before, after }) => [before, after])

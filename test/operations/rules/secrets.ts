@@ -1,4 +1,5 @@
 import fs from 'node:fs'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Fleet } from '../fleet.js'
 import type { Machine } from '../machine.js'
 import { running, type Model } from '../model.js'
@@ -62,6 +63,8 @@ async function uuidsInMemory(pid: number | undefined): Promise<ReadonlySet<strin
     // The stacks of threads are large, and almost unused.
     if (Number(residentKb) * 1024 * 50 < end - start) continue
     for (let position = start; position < end; position += chunk.length) {
+      // Otherwise, the lookups of this process would time out on a slow machine.
+      await nextTurn()
       const bytes = readMemory(memory, position, Math.min(chunk.length, end - position))
       for (let at = bytes.indexOf(dash); at >= 0; at = bytes.indexOf(dash, at + 1))
         if (bytes[at + 5] === dash && bytes[at + 10] === dash && bytes[at + 15] === dash)
