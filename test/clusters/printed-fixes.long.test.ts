@@ -61,7 +61,7 @@ async function cloneOf(
     })
   await original.start()
   await shell(original, 'muster ready -wait=2m')
-  // A rejected server cannot resolve tokens, so it does not respond to the request that `start` waits for.
+  // A rejected server cannot resolve tokens, so it is slow to respond to the request that `start` waits for.
   void clone.start().catch(() => undefined)
   return clone
 }

@@ -40,7 +40,7 @@ void t.test('a voter that was replaced while it was down loses its vote, and sta
   const next = await (await addMachine(cluster, 's3')).start()
   const token = await until('a token is created', () => createJoinToken(s1, '-server', '-node=s3'))
   t.match(await next.cli('join', '-wait=2m', token), { code: 0 })
-  // A rejected server does not respond to the request that `start` waits for.
+  // A rejected server is slow to respond to the request that `start` waits for.
   void old.start().catch(() => undefined)
   await waitForReason(old, /Node name s3 is reserved|not enrolled/)
   await setCleanup(true)
