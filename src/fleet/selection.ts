@@ -23,6 +23,8 @@ export interface Selection {
   readonly isNarrowed: boolean
   readonly hasNode: (name: string) => boolean
   readonly hasService: (name: string) => boolean
+  /** Whether a selected node has an instance of the service. Cheaper than a look at its instances. */
+  readonly hasInstanceOf: (service: string) => boolean
   /** The selectors that match nothing, and the named agents that have stopped. */
   readonly unmatched: readonly AgentGroup[]
 }
@@ -49,8 +51,10 @@ export async function select(facts: FleetFacts, authorizer: AclAuthorizer, query
     await nextTurn()
   }
   const isNarrowed = hasNodes || services.size > 0
+  const hosted = new Set([...nodes].flatMap(node => facts.catalog.services.ofNode(node).map(({ name }) => lower(name))))
   return {
     isNarrowed,
+    hasInstanceOf: service => !isNarrowed || hosted.has(lower(service)),
     hasNode: name => !isNarrowed || nodes.has(lower(name)),
     hasService: name => services.size === 0 || services.has(lower(name)),
     unmatched,

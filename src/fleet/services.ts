@@ -52,7 +52,7 @@ export async function servicesByHealth(
   const services: ServiceHealth[] = []
   let counted = 0
   for (const { name } of [...catalog.services.names()]) {
-    if (!hasService(name)) continue
+    if (selection?.hasInstanceOf(name) === false || !hasService(name)) continue
     const all = catalog.health.instances(name)
     const instances = all.filter(({ node }) => hasNode(node.node))
     if (instances.length > 0) services.push({ name, instances, ...instanceCounts(instances, onlyPassing) })
