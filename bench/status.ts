@@ -14,8 +14,8 @@ import { median } from './support/compare.js'
 const rounds = 15
 
 /**
- * Times `muster status` with encryption and ACLs. Each simulated agent has ten services, and reports a problem. Starting
- * them takes about twelve minutes on two cores.
+ * Times `muster status` with encryption and ACLs. Each simulated agent has ten services, and reports a problem.
+ * Starting them takes about twelve minutes on two cores.
  */
 export async function run(agents = 2500): Promise<void> {
   const cluster = new Cluster()

@@ -35,7 +35,7 @@ const emitWarning: Warn = ({ message }) => {
   process.emitWarning(message, 'MusterWarning')
 }
 
-/** Client for a muster or Consul agent. All clients of a process share their connections, and there is nothing to close. */
+/** Client for a muster or Consul agent. The clients of a process share connections; there is nothing to close. */
 export class Client {
   readonly kv: KeyValues
   readonly #agent: Agent
