@@ -25,7 +25,7 @@ export function raftRejection(state: CatalogReads, candidate: RaftCandidate): Er
     status: 403,
     hint:
       'to add it again, run "muster join" on it with a token from "muster join-token create -server". '
-      + 'If another machine has its name, or if it ran "muster init", follow the steps for a rename in docs/operations.md',
+      + 'If another machine has its name, or if it ran "muster init", first stop its agent, empty its data directory, move any 10-init.json5 to your backups, and start it with an unused node_name',
   })
 }
 
