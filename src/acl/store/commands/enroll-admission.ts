@@ -1,10 +1,10 @@
 // Decides whether a join token lets a machine have the name and node ID that it requests.
 
-import { createHash } from 'node:crypto'
 import { MusterError } from '../../../lib/errors.js'
 import { sameName } from '../../../lib/text/same-name.js'
 import type { Enrollment, JoinToken } from '../../../catalog/acl/enrollment-codec.js'
 import { otherHolderOfId } from '../../../catalog/acl/node-id-holders.js'
+import { hashOfSecret } from '../../../catalog/acl/restore-records.js'
 import { canonicalAddress } from '../../../catalog/address.js'
 import type { CatalogReads } from '../../../catalog/api.js'
 import { isDeclaredNode } from '../../../catalog/commands/declared/origin.js'
@@ -129,11 +129,9 @@ function assertNameIsFree(
 const hasVacated = ({ state, info }: MemberRecord, address: string): boolean =>
   (state === 'left' || state === 'failed') && canonicalAddress(info.address) === canonicalAddress(address)
 
-const digest = (text: string): string => createHash('sha256').update(text).digest('hex')
-
 /** A node ID is no secret. An agent of 0.2.0 has no probe key, so its ID counts only while it is away on purpose. */
 function isSameMachine({ info, probeKey, state, absence }: MemberRecord, machine: EnrollingMachine): boolean {
   if (!sameName(info.id, machine.nodeId)) return false
   if (probeKey === undefined) return state === 'left' || absence?.reason === 'restarting'
-  return digest(probeKey) === digest(machine.probeKey)
+  return hashOfSecret(probeKey) === hashOfSecret(machine.probeKey)
 }
