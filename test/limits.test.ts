@@ -149,9 +149,9 @@ const sources: Readonly<Record<string, string>> = {
   'Part of a file that `/v1/agent/config/file` shows': 'config/redacted-file maxShown',
   'State file in `data_dir`': 'lib/fs/small-files maxFileBytes',
   'Snapshot archive to restore': 'http/routes/snapshot archiveLimit',
-  'Uncompressed state in a snapshot': 'backup/snapshot/archive stateLimit',
-  'One value in a snapshot': 'backup/snapshot/records maxBytes.value',
-  'One record in a snapshot of Consul': 'backup/snapshot/consul-state maxRecordBytes',
+  'Uncompressed state in a snapshot': 'backup/archive stateLimit',
+  'One value in a snapshot': 'backup/records maxBytes.value',
+  'One record in a snapshot of Consul': 'backup/consul-state maxRecordBytes',
   "Response to a watch's HTTP handler": 'consumers/watch/handler maxResponseBytes',
   'Run time of a watch handler': 'consumers/watch/handler scriptTimeoutMs',
   'Labels (`muster.*` and `SERVICE_*`) and registrator variables of one container':

@@ -3,7 +3,7 @@ import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import t from 'tap'
-import { writeArchive } from '../../src/backup/snapshot/index.js'
+import { writeArchive } from '../../src/backup/index.js'
 import { muster } from '../support/muster.js'
 
 const record = (key: string, value: string) => ({ key, value: Buffer.from(value), created: 1, modified: 1 })

@@ -1,5 +1,5 @@
 import t from 'tap'
-import { packTar } from '../../src/backup/snapshot/index.js'
+import { packTar } from '../../src/backup/index.js'
 import { gzipSync } from 'node:zlib'
 import fc from '../support/fast-check.js'
 import { sendRequest, type Reply } from './support/send-request.js'

@@ -1,4 +1,4 @@
-import type { TarFile } from '../../src/backup/snapshot/index.js'
+import type { TarFile } from '../../src/backup/index.js'
 
 /** The plain files of a tar archive; their data are views of `bytes`. */
 export function unpackTar(bytes: Buffer): readonly TarFile[] {

@@ -34,7 +34,7 @@ export const quickSystemTests = [
 
 /** The unit tests that use more than about five seconds of CPU time, which the quick suite leaves out. */
 export const heavyUnitTests = [
-  'test/backup/consul/export.test.ts',
+  'test/migration/export.test.ts',
   'test/catalog/two-servers.test.ts',
   'test/cli/other-program.test.ts',
   'test/cli/plan-every-key.test.ts',

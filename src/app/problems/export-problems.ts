@@ -1,4 +1,4 @@
-import { exposedKinds, toleratedLagMs, type ConflictReason, type ExportResult } from '../../backup/consul/index.js'
+import { exposedKinds, toleratedLagMs, type ConflictReason, type ExportResult } from '../../migration/index.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import type { Problem, ProblemCode } from '../../lib/problem.js'

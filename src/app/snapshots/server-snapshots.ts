@@ -1,5 +1,5 @@
 import fs from 'node:fs/promises'
-import { catalogArchive } from '../../backup/snapshot/index.js'
+import { catalogArchive } from '../../backup/index.js'
 import { clusterIdOf, type Catalog } from '../../catalog/index.js'
 import type { Membership } from '../../cluster/index.js'
 import { isSecondary } from '../../config/index.js'

@@ -1,6 +1,6 @@
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { withTimeout } from '../../lib/async/with-timeout.js'
-import type { TarFile } from '../../backup/snapshot/index.js'
+import type { TarFile } from '../../backup/index.js'
 import { unexpected, type ApiClient } from '../api/client.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'

@@ -6,7 +6,7 @@ import { formatDuration, parseDuration, type Duration } from '../../lib/time/dur
 import { MusterError, errorCode, errorMessage } from '../../lib/errors.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { makePrivate } from '../../lib/fs/private-files.js'
-import { packTar, type TarFile } from '../../backup/snapshot/index.js'
+import { packTar, type TarFile } from '../../backup/index.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'

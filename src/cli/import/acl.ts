@@ -1,6 +1,6 @@
 import { readRules, readStoredRules, ruleText } from '../../policy/index.js'
 import { anonymousAccessor, reservedPrefix } from '../../model/acl/access.js'
-import { nameVariable, tokenSecrets } from '../../backup/consul/index.js'
+import { nameVariable, tokenSecrets } from '../../migration/index.js'
 import { text } from '../../lib/data/field-values.js'
 import { MusterError } from '../../lib/errors.js'
 import { fieldsOf, objectsOf, sameData, without, type Fields } from '../../lib/data/plain-data.js'

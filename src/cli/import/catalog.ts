@@ -1,4 +1,4 @@
-import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../../backup/consul/index.js'
+import { exportedCopyReason, isExportedCopy, queryProblem, tokenSecrets } from '../../migration/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { text } from '../../lib/data/field-values.js'
 import { grouped } from '../../lib/data/grouped.js'

@@ -1,5 +1,5 @@
 import { flagIsSet } from '../../lib/process/flags.js'
-import { formatSkipped } from '../../backup/consul/index.js'
+import { formatSkipped } from '../../migration/index.js'
 import { ApiClient } from '../api/client.js'
 import { clientFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'

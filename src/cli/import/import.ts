@@ -1,7 +1,7 @@
 import { errorMessage, MusterError } from '../../lib/errors.js'
 import { grouped } from '../../lib/data/grouped.js'
 import { sameData } from '../../lib/data/plain-data.js'
-import { SkippedRecordList, type CopiedObject } from '../../backup/consul/index.js'
+import { SkippedRecordList, type CopiedObject } from '../../migration/index.js'
 import type { ApiClient } from '../api/client.js'
 import type { KvPair } from '../kv/keys.js'
 import { readMirrorState } from '../mirror/state.js'

@@ -7,7 +7,7 @@ import {
   tokenSecrets,
   type CopiedObject,
   type PublicFilter,
-} from '../../backup/consul/index.js'
+} from '../../migration/index.js'
 import { MusterError } from '../../lib/errors.js'
 import type { ApiClient } from '../api/client.js'
 import { keyNames } from './keys.js'

@@ -1,5 +1,5 @@
 import type { ApiClient } from '../api/client.js'
-import type { CopiedObject, SkippedRecordList } from '../../backup/consul/index.js'
+import type { CopiedObject, SkippedRecordList } from '../../migration/index.js'
 import type { ObjectName } from './prune/types.js'
 
 export interface ClusterPair {

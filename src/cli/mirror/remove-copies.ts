@@ -1,4 +1,4 @@
-import { deleteNodeOperation, exporterOf, livenessCheckId } from '../../backup/consul/index.js'
+import { deleteNodeOperation, exporterOf, livenessCheckId } from '../../migration/index.js'
 import { text } from '../../lib/data/field-values.js'
 import type { Fields } from '../../lib/data/plain-data.js'
 import { MusterError } from '../../lib/errors.js'

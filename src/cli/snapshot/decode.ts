@@ -1,4 +1,4 @@
-import { decodeRecords } from '../../backup/consul/index.js'
+import { decodeRecords } from '../../migration/index.js'
 import { jsonText } from '../../lib/json/write.js'
 import type { CliCommand } from '../command.js'
 import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'

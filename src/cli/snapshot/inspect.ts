@@ -1,7 +1,7 @@
 import { commandClock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
 import { flagIsSet, flagValue } from '../../lib/process/flags.js'
-import { countKv, countRecords, type ConsulRecord, type SavedState } from '../../backup/snapshot/index.js'
+import { countKv, countRecords, type ConsulRecord, type SavedState } from '../../backup/index.js'
 import type { CliCommand } from '../command.js'
 import { formatFlag, printJson, wantsJson } from '../output/format.js'
 import { fileArgument, readFile, readSnapshot } from './snapshot-file.js'
@@ -41,7 +41,7 @@ export const command: CliCommand = {
  * Lists what restoring a Consul archive would skip. The module is imported lazily because only such archives need it.
  */
 async function skippedRecordsOf(records: readonly ConsulRecord[]): Promise<readonly string[]> {
-  const { consulEntries, formatSkipped: leftOutLine } = await import('../../backup/consul/index.js')
+  const { consulEntries, formatSkipped: leftOutLine } = await import('../../migration/index.js')
   const { leftOut } = await consulEntries(records, { clock: commandClock, datacenter: '' })
   return leftOut.map(leftOutLine)
 }

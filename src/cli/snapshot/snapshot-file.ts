@@ -2,13 +2,7 @@ import fs from 'node:fs/promises'
 import path from 'node:path'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import type { ParsedFlags } from '../../lib/process/flags.js'
-import {
-  checkArchive,
-  readArchive,
-  stateLimit,
-  type SavedState,
-  type SnapshotMeta,
-} from '../../backup/snapshot/index.js'
+import { checkArchive, readArchive, stateLimit, type SavedState, type SnapshotMeta } from '../../backup/index.js'
 import type { Io } from '../output/io.js'
 
 /**

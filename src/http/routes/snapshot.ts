@@ -2,20 +2,8 @@ import { completeBuiltinPolicies, describeRevived, initializeAcls, revivedTokens
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
-import {
-  consulEntries,
-  exposedNames,
-  formatSkipped,
-  SkippedRecordList,
-  restoreNotes,
-} from '../../backup/consul/index.js'
-import {
-  catalogArchive,
-  checkArchive,
-  readArchive,
-  stateLimit,
-  type ConsulRecord,
-} from '../../backup/snapshot/index.js'
+import { consulEntries, exposedNames, formatSkipped, SkippedRecordList, restoreNotes } from '../../migration/index.js'
+import { catalogArchive, checkArchive, readArchive, stateLimit, type ConsulRecord } from '../../backup/index.js'
 import { freshness } from '../parameters.js'
 import { aborted } from '../request/aborted.js'
 import { empty, type ApiResponse } from '../response/api-response.js'

@@ -29,7 +29,7 @@ export const free = [
   // Shows what the token may read. test/cli/lookup.test.ts covers that.
   'lookup',
   'man',
-  // Its writes go to Consul. test/backup/consul/export.test.ts covers them.
+  // Its writes go to Consul. test/migration/export.test.ts covers them.
   'mirror remove-copies',
   'ready',
   'snapshot decode',

@@ -1,6 +1,6 @@
 // Lists what a cluster has, including what an import would skip. Each list is in the order of deletion.
 
-import { isExportedCopy } from '../../../backup/consul/index.js'
+import { isExportedCopy } from '../../../migration/index.js'
 import { chunks } from '../../../lib/data/chunks.js'
 import { text } from '../../../lib/data/field-values.js'
 import { grouped } from '../../../lib/data/grouped.js'

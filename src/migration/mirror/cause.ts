@@ -1,0 +1,3 @@
+import type { Cause } from '../../model/changes.js'
+
+export const mirrorCause: Cause = { reason: 'mirrored from Consul' }

@@ -1,0 +1,44 @@
+import t, { type Test } from 'tap'
+import { MirrorExclusions } from '../../../src/app/migration/exclusions.js'
+import { memberAlive, memberLeft, setMirrorExclusions, startMirror } from '../../../src/catalog/index.js'
+import { hours } from '../../../src/lib/time/duration.js'
+import { openCatalog } from '../../catalog/samples.js'
+import { serverInfo } from '../../cluster/membership/samples.js'
+import { settingsWith } from '../../http/support/settings.js'
+import { FakeClock } from '../../support/fake-clock.js'
+import { RecordingLog } from '../../support/recording-log.js'
+import { until } from '../../support/until.js'
+
+const { mirror } = settingsWith()
+
+async function withServers(t: Test, build = '0.4.0') {
+  const { catalog } = await openCatalog(t)
+  const servers = [serverInfo('s1', 'a'), serverInfo('s2', 'b', { build })] as const
+  for (const info of servers) await catalog.execute(memberAlive({ info, tags: {} }))
+  await catalog.execute(startMirror({ address: 'consul', prefixes: [''], excluded: ['a/', 'b/'] }))
+  const exclusions = new MirrorExclusions({ catalog, clock: new FakeClock(), log: new RecordingLog() })
+  return { catalog, servers, exclusions, excluded: () => catalog.mirror.get()?.excluded }
+}
+
+void t.test('a prefix is mirrored again only if the leader saw it removed, or is the only server', async t => {
+  const { catalog, servers, exclusions, excluded } = await withServers(t)
+  await exclusions.resume(mirror)
+  t.strictSame(excluded(), ['a/', 'b/'], "the leader's files may be old")
+  exclusions.withdraw(['b/'])
+  await catalog.execute(setMirrorExclusions(before => [...before, 'c/']))
+  exclusions.withdraw(['a/'])
+  await exclusions.resume(mirror)
+  t.strictSame(excluded(), ['b/', 'c/'], 'the exclusions have changed since b/ was removed')
+  await catalog.execute(memberLeft(servers[1].id, hours(1)))
+  await exclusions.resume({ ...mirror, kvExclude: ['c/'] })
+  t.strictSame(excluded(), ['c/'])
+})
+
+void t.test('no prefix is excluded while an older server could overwrite its keys', async t => {
+  const { exclusions, excluded } = await withServers(t, '0.3.0')
+  const running = exclusions.start({ ...mirror, kvExclude: ['a/', 'b/', 'c/'] })
+  await until('there is a problem', () => exclusions.problems().length > 0)
+  t.match(exclusions.problems(), [{ cause: 'a server still runs muster 0.3.0' }])
+  t.strictSame(excluded(), ['a/', 'b/'])
+  running.close()
+})
