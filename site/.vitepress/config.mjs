@@ -51,7 +51,7 @@ export default {
   base,
   srcDir: '..',
   // VitePress would load every config.ts as its own configuration.
-  srcExclude: [`!(${pageFolders.join('|')}|*.md)/**`, 'README.md', '**/config.ts'],
+  srcExclude: [`!(${pageFolders.join('|')}|*.md)/**`, 'README.md', 'test/*/**/*.md', '**/config.ts'],
   outDir: 'dist',
   rewrites: pageOf,
   cleanUrls: true,

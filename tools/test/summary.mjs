@@ -49,7 +49,7 @@ export function leftOut({ isQuickSuite, paths, tests }) {
     return long.length === 0
       ? ''
       : `Left out: ${describe(long)} of long tests. To run them too: npm run test:long -- ${paths.join(' ')}`
-  return `Left out (see CONTRIBUTING.md):
+  return `Left out (see test/README.md):
   npm run test:extended   ${describe(extended)}: clusters, other system tests and ${count(extended.filter(isUnitTest).length, 'heavy unit test')}
   npm run test:long       ${describe(long)} that need packages, virtual machines, other programs or many rounds`
 }

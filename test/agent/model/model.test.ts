@@ -1,4 +1,4 @@
-// Runs random steps on one agent, and checks the rules in `rules/`. CONTRIBUTING.md describes the variables.
+// Runs random steps on one agent, and checks the rules in `rules/`. test/README.md describes the variables.
 import fs from 'node:fs'
 import JSON5 from 'json5'
 import t from 'tap'
