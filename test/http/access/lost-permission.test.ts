@@ -90,6 +90,22 @@ void t.test('a policy edit ends only the blocking queries and streams that lose 
   t.equal(streams[0]?.hasEnded, false)
 })
 
+void t.test('a stream outlasts a filtered list and an initial 403, but not the deletion of its token', async t => {
+  const world = await startWorld(t)
+  const policy = await acl(world, 'policy', { Name: 'reader', Rules: rules })
+  const token = await acl(world, 'token', { Policies: [{ Name: 'reader' }] })
+  const watches = ['/v1/catalog/nodes', '/v1/operator/raft/configuration']
+  const stream = openStream(t, world, watches, { 'X-Consul-Token': token.SecretID })
+  const statuses = (watch: number) => stream.events.filter(one => one.watch === watch).map(one => one.status)
+  await until('both watches have a response', () => stream.events.length === 2)
+  await until('the list blocks', () => world.metrics.values.get('http.blocked_queries') === 1)
+  await acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: '' })
+  await until('the list is empty', () => stream.bodies[0]?.trim() === '[]')
+  await world.catalog.execute(deleteToken(token.AccessorID, ''))
+  await until('the stream ends', () => stream.hasEnded)
+  t.strictSame([statuses(0), statuses(1)[0]], [[200, 200, 403], 403])
+})
+
 void t.test('the log stream ends when its token can no longer read all keys', async t => {
   const { world, policy, ended } = await waitingToken(t)
   await acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: `${rules}\nkey "db" { policy = "deny" }` })
