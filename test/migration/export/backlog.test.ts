@@ -59,3 +59,51 @@ void t.test('a node that changes in every round is only one round behind', async
   await round(backlog, 100, 'v100', 'v100')
   t.equal(backlog.behindSince, Infinity)
 })
+
+void t.test('a new change resets the count of attempts', async t => {
+  for (const outcome of ['accepted', 'rejected']) {
+    const backlog = new ExportBacklog()
+    const first = await secondsOfWrites(second => round(backlog, second, 'new', 'old', outcome))
+    t.strictSame(await secondsOfWrites(second => round(backlog, 100 + second, 'newer', 'old', outcome)), first)
+  }
+})
+
+void t.test('rejected attempts no longer count once Consul accepts the write', async t => {
+  const backlog = new ExportBacklog()
+  await secondsOfWrites(second => round(backlog, second, 'new', 'old', 'rejected'))
+  t.strictSame([backlog.dueAt, backlog.rejections], [121_000, [{ node: 'a', reason: 'Permission denied' }]])
+  t.ok(await round(backlog, 121, 'new', 'old'))
+  t.strictSame([backlog.dueAt, backlog.rejections, backlog.diverging], [121_000, [], []])
+})
+
+void t.test('a node diverges from its fifth attempt, and is forgotten a minute after its last write', async t => {
+  const backlog = new ExportBacklog()
+  for (const second of [1, 2, 3, 4, 5]) {
+    await round(backlog, second, 'new', 'old')
+    t.strictSame(backlog.diverging, second < 5 ? [] : ['a'])
+  }
+  await round(backlog, 64, 'new', 'new')
+  t.equal(backlog.dueAt, 65_000)
+  await round(backlog, 65, 'new', 'new')
+  t.strictSame([backlog.dueAt, backlog.diverging], [Infinity, []])
+})
+
+void t.test('a rejection is forgotten as soon as the node no longer differs', async t => {
+  const backlog = new ExportBacklog()
+  await round(backlog, 0, 'new', 'old', 'rejected')
+  await round(backlog, 1, 'old', 'old')
+  t.strictSame(backlog.rejections, [])
+})
+
+void t.test('the rounds of a large update count as one attempt while it shrinks', async t => {
+  const backlog = new ExportBacklog()
+  const copy = (length: number) =>
+    copyOfConsulNode({ Node: 'a', Services: Array.from({ length }, (_, i) => ({ ID: `web${i}`, Service: 'web' })) })
+  for (let arrived = 0; arrived < 10; arrived++) {
+    const copies = [{ wanted: copy(10), existing: { entry: {}, content: copy(arrived) } }]
+    const updates = await backlog.select({ copies, removals: [], reclaimed: [] }, 0, 0)
+    t.equal(updates.length, 1)
+    backlog.written(updates, [])
+    backlog.confirmed(updates)
+  }
+})
