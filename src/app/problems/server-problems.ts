@@ -79,7 +79,8 @@ export const replicationProblems =
     const { lastError = 0, lastSuccess = 0, reason = '' } = catalog.aclReplication.get(primary) ?? {}
     if (lastError <= lastSuccess) return []
     const cause = `changes to its ACLs, revocations included, do not arrive here: ${reason}`
-    const remedy = 'check the connection to that datacenter, and that the replication token has acl = "write"'
+    const remedy =
+      'check the connection to that datacenter, and that the replication token exists there and has acl = "write"; to replace it, run "muster acl set-agent-token replication TOKEN" on each server here'
     return [{ code: 'acl-replication-failing', subject: primary, cause, remedy }]
   }
 

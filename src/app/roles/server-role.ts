@@ -305,7 +305,7 @@ function keyringsOf(
 
 function monitorAcls(
   { settings, identities, clock, problems }: RoleDeps,
-  { catalog, store }: ServerBackend,
+  { catalog }: ServerBackend,
   membership: AgentRole['membership'],
 ): void {
   problems.add(
@@ -315,8 +315,8 @@ function monitorAcls(
   const remoteServers = () => membership.wanMembers().filter(({ tags }) => tags.dc !== settings.datacenter)
   problems.add(bindingProblems(catalog, () => [...membership.members(), ...remoteServers()]))
   problems.add(revivedTokenProblems(catalog, () => identities.agent.keyring?.keys[0].servers.publicKey, clock))
-  if (store !== 'single-server') problems.add(replicationProblems(catalog, settings.primaryDatacenter))
-  if (!isSecondary(settings)) problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
+  if (isSecondary(settings)) problems.add(replicationProblems(catalog, settings.primaryDatacenter))
+  else problems.add(initialTokenProblems(catalog, settings.acl.tokens.initialManagement))
 }
 
 /**
