@@ -43,9 +43,10 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   await api('/v1/acl/token', root, { Description: 'newer' })
   const { AccessorID: revoked } = JSON.parse(await api('/v1/acl/token/self', monitor)) as { AccessorID: string }
   await run('acl', 'token', 'delete', `-id=${revoked}`)
+  await run('acl', 'policy', 'update', '-name=monitor', '-rules=operator = "read"')
   t.match(await run('snapshot', 'restore', snapshot), {
     code: 0,
-    err: new RegExp(`valid again: ${revoked}.*\\n.*newer`),
+    err: new RegExp(`valid again: ${revoked}.*\\n.*newer.*\\n.*undone changes to policy monitor;`),
   })
   t.equal(await dns('web.service.consul'), 'NOERROR', "a restore retains the agent's tokens")
   const problems = await api('/v1/agent/problems', monitor)
@@ -64,4 +65,11 @@ void t.test('the CLI and metrics report a service sync that ACLs deny; acl agent
   await until('the service resolves again', async () => (await dns('web.service.consul')) === 'NOERROR')
   await run('acl', 'agent-tokens')
   t.equal((await api('/v1/acl/tokens')).match(/muster acl agent-tokens/g)?.length, 3, 'replaced tokens are deleted')
+})
+
+void t.test('the single server of a secondary datacenter lists a failing ACL replication as a problem', async t => {
+  const acl = { enabled: true, tokens: { replication: monitor, agent_recovery: root } }
+  const agent = await startAgent(t, { conf: { 'agent.json': { datacenter: 'dc2', primary_datacenter: 'dc1', acl } } })
+  const problems = async () => (await agent.api(`/v1/agent/problems?token=${root}`)).text()
+  t.ok(await until('it is listed', async () => (await problems()).includes('acl-replication-failing')))
 })

@@ -33,3 +33,4 @@ export {
   updateToken,
   type TokenRequest,
 } from './commands/token.js'
+export { aclObjectsOf, revertedPermissions } from './reverted-permissions.js'

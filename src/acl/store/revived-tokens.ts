@@ -1,12 +1,15 @@
 import { count } from '../../lib/text/count.js'
 import { hashOfSecret } from '../../catalog/acl/restore-records.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
+import { managementPolicyId, type Token } from '../../catalog/acl/types.js'
 import type { CatalogReads } from '../../catalog/api.js'
 import { joinTokenStatus } from './commands/join-token.js'
 
 interface RevivedTokens {
   readonly noun: 'token' | 'join token'
   readonly ids: readonly string[]
+  /** The management tokens come first in `ids`. */
+  readonly managementCount?: number
   readonly remedy: string
 }
 
@@ -21,23 +24,34 @@ export function revivedTokens(state: CatalogReads, ca: string | undefined, now: 
   const records = state.revivedTokens.all().filter(({ until }) => now < until)
   const tokens = records.flatMap(({ id, hash }) => {
     const token = state.tokens.get(id)
-    return token !== undefined && isLive(state, token, now) && hashOfSecret(token.secret) === hash ? id : []
+    return token !== undefined && isLive(state, token, now) && hashOfSecret(token.secret) === hash ? token : []
   })
+  const management = new Set(tokens.filter(token => isManagement(state, token)))
   const joinTokens = records.flatMap(({ id, hash }) => {
     const token = state.joinTokens.get(id)
     return token?.hash === hash && joinTokenStatus(token, ca, now) === 'valid' ? id : []
   })
   const kinds: readonly RevivedTokens[] = [
-    { noun: 'token', ids: tokens, remedy: remedyWith('acl token delete -id=ID') },
+    {
+      noun: 'token',
+      ids: [...new Set([...management, ...tokens])].map(({ accessor }) => accessor),
+      managementCount: management.size,
+      remedy: remedyWith('acl token delete -id=ID'),
+    },
     { noun: 'join token', ids: joinTokens, remedy: remedyWith('join-token revoke ID') },
   ]
   return kinds.filter(({ ids }) => ids.length > 0)
 }
 
+const isManagement = ({ roles }: CatalogReads, token: Token): boolean =>
+  token.type === 'management'
+  || [token, ...token.roles.map(id => roles.get(id))].some(one => one?.policies.includes(managementPolicyId))
+
 const remedyWith = (command: string): string => `run "muster ${command}" for each one that must stay invalid`
 
-export function describeRevived({ noun, ids }: RevivedTokens, showsIds = true): string {
+export function describeRevived({ noun, ids, managementCount = 0 }: RevivedTokens, showsIds = true): string {
   const summary = `a restore has made ${count(ids.length, `deleted ${noun}`)} valid again`
   const rest = ids.length > maxIds ? `, and ${ids.length - maxIds} more in the log of the server that restored it` : ''
-  return showsIds ? `${summary}: ${ids.slice(0, maxIds).join(', ')}${rest}` : summary
+  const first = managementCount === 0 ? '' : ` (the list starts with ${count(managementCount, 'management token')})`
+  return showsIds ? `${summary}: ${ids.slice(0, maxIds).join(', ')}${rest}${first}` : summary
 }

@@ -1,4 +1,11 @@
-import { completeBuiltinPolicies, describeRevived, initializeAcls, revivedTokens } from '../../acl/store/index.js'
+import {
+  aclObjectsOf,
+  completeBuiltinPolicies,
+  describeRevived,
+  initializeAcls,
+  revertedPermissions,
+  revivedTokens,
+} from '../../acl/store/index.js'
 import { isSecondary } from '../../config/index.js'
 import { MusterError } from '../../lib/errors.js'
 import { clusterIdOf, withAclEntries, type Token } from '../../catalog/index.js'
@@ -15,6 +22,8 @@ import { withUpload } from '../request/upload-file.js'
 
 /** Maximum archive size in bytes: far above any catalog that fits in memory. */
 const archiveLimit = 1024 * 1024 * 1024
+/** The reverted ACL objects that a note names. */
+const maxNames = 20
 
 /** `/v1/snapshot`: saves the catalog to an archive and restores it. */
 export const snapshotRoutes = (deps: RouteDeps): readonly Route[] => [
@@ -121,12 +130,13 @@ class Restores {
       saved.writer === 'muster'
         ? { entries: saved.records, notes: [] }
         : await this.#entriesOf(saved.records, allowUnprotected)
+    const { datacenter, acl } = settings()
+    const scope = { datacenter, isSecondary: isSecondary(settings()), isFromConsul: saved.writer !== 'muster' }
     const tokens = [...catalog.tokens.all()]
+    const aclObjects = aclObjectsOf(catalog)
     // Recorded first: the restore may delete the caller's token, and one that fails has written a part.
     changeLog?.record({ Kind: 'snapshot', Action: 'restored', ID: saved.meta.ID.slice(0, 100) }, cause())
     const savedAt = { revision: saved.meta.Index, time: Number(saved.meta.ID.split('-')[2]) }
-    const { datacenter, acl } = settings()
-    const scope = { datacenter, isSecondary: isSecondary(settings()), isFromConsul: saved.writer !== 'muster' }
     const renames = await catalog.restore(entries, savedAt, acl.enabled ? scope : undefined).catch((error: unknown) => {
       changeLog?.record({ Kind: 'snapshot', Action: 'failed', Detail: 'it may be restored in part' }, cause())
       throw error
@@ -151,9 +161,21 @@ class Restores {
     return [
       ...(isUnenforced ? [unenforcedNote] : this.#reportRevived()),
       ...(lost.length === 0 ? [] : [lostTokensNote(lost)]),
+      ...this.#reportReverted(revertedPermissions(aclObjects, aclObjectsOf(catalog))),
       ...(hasOtherId ? [otherClusterNote] : []),
       ...renames,
       ...notes,
+    ]
+  }
+
+  #reportReverted(names: readonly string[]): readonly string[] {
+    const { log, settings } = this.#deps
+    for (const object of names) log.warn('a restore has undone a change of permissions', { object })
+    if (names.length === 0) return []
+    const rest =
+      names.length > maxNames ? `, and ${names.length - maxNames} more in the log of ${settings().nodeName}` : ''
+    return [
+      `the restore has undone changes to ${names.slice(0, maxNames).join(', ')}${rest}; repeat the changes that took permissions away`,
     ]
   }
 
@@ -198,7 +220,7 @@ const otherClusterNote =
 function lostTokensNote(lost: readonly Token[]): string {
   const list = new SkippedRecordList()
   for (const { description, accessor } of lost) list.add('token', 'deleted by the restore', description || accessor)
-  return `${list.all.map(formatSkipped).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for that agent`
+  return `${list.all.map(formatSkipped).join('')}. An agent that uses such a token cannot sync or serve DNS until you renew its tokens: run "muster acl agent-tokens -http-addr=ADDRESS:8500" for that agent. If a secondary datacenter replicates ACLs with one, first give its servers a new replication token`
 }
 
 /** Maximum total length of the notes in a header, since clients reject oversized headers. */

@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto'
 import t, { type Test } from 'tap'
 import {
+  aclObjectsOf,
   deletePolicy,
   deleteToken,
   initializeAcls,
   publishInitialToken,
+  revertedPermissions,
   revokeJoinToken,
   revokeMachine,
   updatePolicy,
@@ -239,4 +241,18 @@ void t.test("a snapshot of another cluster does not replace a member's credentia
     [true, false],
   )
   t.strictSame([live.valid(live.initial, other.initial), live.warnings()], [[true, true], []])
+})
+
+void t.test('a restore names the policies that it brings back, and lists revived management tokens first', async t => {
+  const { catalog, save, restore, warnings } = await openCluster(t)
+  await addPolicy(catalog, 'unchanged')
+  const gone = await addPolicy(catalog, 'gone')
+  const [plain, admin] = [await addToken(catalog), await addToken(catalog, management)]
+  const snapshot = await save()
+  await run(catalog, deletePolicy(gone))
+  for (const { accessor } of [plain, admin]) await run(catalog, deleteToken(accessor, ''))
+  const before = aclObjectsOf(catalog)
+  await restore(snapshot)
+  t.strictSame(revertedPermissions(before, aclObjectsOf(catalog)), ['policy gone'])
+  t.match(warnings(), [`${admin.accessor}, ${plain.accessor} (the list starts with 1 management token)`])
 })
