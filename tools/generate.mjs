@@ -15,10 +15,10 @@ const checkSchema = 'check.schema.json'
 const outFolder = path.join(root, 'src/generated')
 /** The schemas. Each references only those after it. */
 export const schemaNames = ['agent', 'node', 'service', 'check', 'watch', 'template', 'key', 'query']
-/** Maps each schema file to the name of what is generated from it, such as `validateConfig`. */
+/** Maps each schema file to the name of what is generated from it, such as `configKeys`. */
 const namesBy = nameOf =>
   Object.fromEntries(schemaNames.map(name => [`${name}.schema.json`, nameOf(name === 'agent' ? 'config' : name)]))
-const validatorNames = namesBy(name => `validate${name[0].toUpperCase()}${name.slice(1)}`)
+const schemaFiles = schemaNames.map(name => `${name}.schema.json`)
 
 /**
  * Derives src/generated from the schemas: validators, types and key tables. Does nothing when this file, the schemas and
@@ -26,7 +26,7 @@ const validatorNames = namesBy(name => `validate${name[0].toUpperCase()}${name.s
  */
 export async function generate() {
   const checks = await checkSchemaText()
-  const texts = Object.keys(validatorNames).map(name =>
+  const texts = schemaFiles.map(name =>
     name === checkSchema ? checks : fs.readFileSync(path.join(schemasFolder, name), 'utf8'),
   )
   const stamp = createHash('sha256')
@@ -36,10 +36,7 @@ export async function generate() {
   if (fs.existsSync(stampFile) && fs.readFileSync(stampFile, 'utf8') === stamp) return
   fs.mkdirSync(outFolder, { recursive: true })
   const schemas = Object.fromEntries(
-    Object.keys(validatorNames).map((name, i) => [
-      name,
-      withoutLocalReferences(withoutReference(JSON.parse(texts[i] ?? ''))),
-    ]),
+    schemaFiles.map((name, i) => [name, withoutLocalReferences(withoutReference(JSON.parse(texts[i] ?? '')))]),
   )
   const canonical = Object.fromEntries(Object.entries(schemas).map(([name, schema]) => [name, withoutAliases(schema)]))
   write('validators.js', await validators(canonical))
@@ -132,13 +129,11 @@ async function validators(schemas) {
     strictSchema: false,
     allowUnionTypes: true,
     messages: false,
+    inlineRefs: false,
     code: { esm: true, source: true, optimize: 2 },
   })
-  for (const [name, schema] of Object.entries(schemas)) ajv.addSchema(withoutNotes(schema), name)
-  const code = standalone(
-    ajv,
-    Object.fromEntries(Object.entries(validatorNames).map(([name, validator]) => [validator, name])),
-  )
+  for (const [name, schema] of Object.entries(schemas)) ajv.addSchema(withSharedParts(withoutNotes(schema)), name)
+  const code = withoutUnusedFields(withoutCopies(standalone(ajv, { validateConfig: 'agent.schema.json' })))
   const bundled = await build({
     stdin: { contents: code, resolveDir: root, loader: 'js' },
     bundle: true,
@@ -146,12 +141,33 @@ async function validators(schemas) {
     platform: 'node',
     target: 'node20.19',
     write: false,
-    minifyWhitespace: true,
-    minifySyntax: true,
+    minify: true,
     logLevel: 'warning',
   })
-  return `// Generated from schemas/ by tools/generate.mjs.\n${withoutCopies(bundled.outputFiles[0].text)}`
+  return `// Generated from schemas/ by tools/generate.mjs.\n${bundled.outputFiles[0].text}`
 }
+
+/**
+ * Moves the schema of each key to `$defs`, where equal ones are shared. Ajv then writes many small functions, of which
+ * V8 compiles only those for the keys in use.
+ */
+function withSharedParts(schema) {
+  const names = new Map()
+  const reference = part => {
+    const text = JSON.stringify(part)
+    if (!names.has(text)) names.set(text, `part${names.size}`)
+    return { $ref: `#/$defs/${names.get(text)}` }
+  }
+  const root = mapNodes(schema, node => {
+    if (node.properties === undefined) return node
+    const properties = Object.entries(node.properties).map(([key, part]) => [key, part.$ref ? part : reference(part)])
+    return { ...node, properties: Object.fromEntries(properties) }
+  })
+  return { ...root, $defs: Object.fromEntries([...names].map(([text, name]) => [name, JSON.parse(text)])) }
+}
+
+/** No message uses the path in the schema, and only options that modify the data need its parent. */
+const withoutUnusedFields = code => code.replaceAll(/schemaPath:"[^"]*",|parentData:\w+,parentDataProperty:"\w+",/g, '')
 
 /**
  * Ajv copies the accumulated errors for each invalid list element, which takes minutes for thousands of elements.
@@ -180,7 +196,6 @@ function validatorTypes() {
 export interface SchemaError {
   readonly keyword: string
   readonly instancePath: string
-  readonly schemaPath: string
   readonly params: Readonly<Record<string, unknown>>
 }
 /** Returns true if the value is valid. Otherwise \`errors\` holds all errors until the next call. */
@@ -188,15 +203,13 @@ export interface Validator {
   (value: unknown): boolean
   errors?: readonly SchemaError[] | null
 }
-${Object.values(validatorNames)
-  .map(name => `export declare const ${name}: Validator`)
-  .join('\n')}
+export declare const validateConfig: Validator
 `
 }
 
 async function types(schemas) {
   const { compile } = await import('json-schema-to-typescript')
-  const [main, ...others] = Object.keys(validatorNames)
+  const [main, ...others] = schemaFiles
   // Drop the siblings of each $ref. With a description next to it, each use would become a separate type.
   const inlined = name => {
     const schema = { ...schemas[name] }
