@@ -22,8 +22,8 @@ enableCompileCache?.(fileURLToPath(new URL('compiled', import.meta.url)))
 
 // The signal may have arrived while Node.js was starting.
 if (process.features.inspector && ![process.env.NODE_OPTIONS, ...process.execArgv].join().includes('--inspect')) {
-  const inspector = await import('node:inspector')
+  const inspector = process.getBuiltinModule('node:inspector')
   if (inspector.url() !== undefined) inspector.close()
 }
 
-await import('./main.js')
+void import('./main.js')

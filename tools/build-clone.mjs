@@ -5,7 +5,7 @@ import fs from 'node:fs'
 export function buildClone() {
   // The options override those that an enclosing `npm install -g --omit=dev` or `npm pack --dry-run` passes down.
   const local = ['--global=false', '--location=project', '--prefix=.', '--include=dev', '--dry-run=false']
-  if (!fs.existsSync('node_modules/esbuild')) run(...npm(['ci', '--ignore-scripts', ...local]))
+  if (!fs.existsSync('node_modules/rolldown')) run(...npm(['ci', '--ignore-scripts', ...local]))
   run(process.execPath, ['tools/build.mjs'])
 }
 

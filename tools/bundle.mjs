@@ -1,6 +1,8 @@
 // Bundles the program and the tests. Paths are relative to the repository, and src/generated must exist.
 import { build } from 'esbuild'
 import fs from 'node:fs'
+import path from 'node:path'
+import { build as rolldown } from 'rolldown'
 import { licencesOf } from './licences.mjs'
 import { buildPage } from './page.mjs'
 import { unbundled } from './unbundled.mjs'
@@ -10,35 +12,53 @@ const requireForPackages =
   "import { createRequire as createRequireForPackages } from 'node:module'; "
   + 'const require = createRequireForPackages(import.meta.url)'
 
+/**
+ * V8 retains the text of each chunk, at two bytes per character if even a comment has one outside Latin-1. This removes
+ * comments and white space. Names stay and lines are short, so that stack traces are readable.
+ */
+const compact = entryPoints =>
+  build({
+    entryPoints,
+    outdir: 'dist',
+    allowOverwrite: true,
+    platform: 'node',
+    minifyWhitespace: true,
+    lineLimit: 120,
+    legalComments: 'none',
+    sourcemap: 'linked',
+    sourcesContent: false,
+    logLevel: 'warning',
+  })
+
 /** Writes dist/: the entry point, and chunks that each command loads as it needs them. */
 export async function bundleProgram() {
   fs.rmSync('dist', { recursive: true, force: true })
-  const { metafile } = await build({
-    entryPoints: { muster: 'src/launch.ts' },
-    outdir: 'dist',
-    chunkNames: 'chunks/[name]-[hash]',
-    bundle: true,
-    splitting: true,
-    format: 'esm',
+  const { output } = await rolldown({
+    input: { muster: 'src/launch.ts' },
     platform: 'node',
-    target: 'node20.19',
     external: unbundled,
-    banner: { js: requireForPackages },
-    legalComments: 'none',
-    // V8 retains the text of each chunk, at two bytes per character if even a comment has one outside Latin-1. This
-    // removes comments. Names stay and lines are short, so that stack traces are readable.
-    minifyWhitespace: true,
-    lineLimit: 120,
-    alias: { 'node:http': './tools/node-http.cjs' },
-    sourcemap: 'linked',
-    sourcesContent: false,
-    metafile: true,
-    logLevel: 'warning',
+    transform: { target: 'node20.19' },
+    // Unlike esbuild, Rolldown then leaves out of a command what an index file exports for other commands.
+    treeshake: { moduleSideEffects: (id, isExternal) => !isExternal && /node_modules|src.main\.ts$/.test(id) },
+    output: {
+      dir: 'dist',
+      chunkFileNames: 'chunks/[name]-[hash].js',
+      // Node.js loads CommonJS faster, and an `import` of a built-in module would load all of its lazy exports.
+      format: 'cjs',
+      strict: true,
+      dynamicImportInCjs: false,
+      sourcemap: true,
+      sourcemapExcludeSources: true,
+    },
+    // Index files have cycles, which only prevents the merging of some chunks.
+    checks: { ineffectiveChunkOptimization: false, bundlerTimings: false },
   })
-  fs.writeFileSync('dist/package.json', JSON.stringify({ type: 'module' }))
+  fs.writeFileSync('dist/package.json', JSON.stringify({ type: 'commonjs' }))
+  await compact(output.filter(({ type }) => type === 'chunk').map(({ fileName }) => `dist/${fileName}`))
   fs.chmodSync('dist/muster.js', 0o755)
   const page = await buildPage()
-  const inputs = { ...metafile.inputs, ...page.inputs }
+  const modules = output.flatMap(chunk => chunk.moduleIds ?? []).map(id => path.relative('.', id).replaceAll('\\', '/'))
+  const inputs = { ...Object.fromEntries(modules.map(name => [name, {}])), ...page.inputs }
   fs.writeFileSync('dist/THIRD-PARTY-LICENSES.txt', licencesOf({ inputs }))
 }
 

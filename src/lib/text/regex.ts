@@ -1,4 +1,5 @@
-import { RE2JS } from 're2js'
+import type { RE2JS } from 're2js'
+import { loadRe2js } from '../lazy-packages.js'
 
 export interface RegexMatch {
   readonly start: number
@@ -40,7 +41,7 @@ const maxFoldedRanges = 4
  */
 export function compileRegex(source: string): Regex {
   if (estimateSteps(source) > maxEstimatedSteps || foldedRanges(source) > maxFoldedRanges) throw tooLarge()
-  const compiled = RE2JS.compile(source)
+  const compiled = loadRe2js().RE2JS.compile(source)
   const steps = compiled.programSize()
   if (steps > maxSteps) throw tooLarge()
   const perCharacter = Math.ceil(steps / stepsPerUnit)

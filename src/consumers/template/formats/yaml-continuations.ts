@@ -1,8 +1,9 @@
-import { CST, Lexer } from 'yaml'
+import { loadYaml } from '../../../lib/lazy-packages.js'
 import type { Budget } from '../../../lib/go-template/index.js'
 
 /** The lexemes of a text with their offsets, without the lexer's markers and without plain and block scalars. */
 function* syntaxOf(text: string): Iterable<readonly [lexeme: string, offset: number]> {
+  const { CST, Lexer } = loadYaml()
   let offset = 0
   let previous = ''
   for (const lexeme of new Lexer().lex(text)) {

@@ -1,4 +1,5 @@
-import { Composer, isNode, Lexer, Parser, visit, YAMLError, type CST } from 'yaml'
+import type { CST } from 'yaml'
+import { loadYaml } from '../../../lib/lazy-packages.js'
 import {
   Dict,
   fail,
@@ -43,6 +44,7 @@ const maxAliases = 1000
 const maxNesting = 100
 
 function* tokensOf(text: string): Iterable<CST.Token> {
+  const { Lexer, Parser } = loadYaml()
   const parser = new Parser()
   for (const lexeme of new Lexer().lex(text)) {
     yield* parser.next(lexeme)
@@ -52,6 +54,7 @@ function* tokensOf(text: string): Iterable<CST.Token> {
 }
 
 function parseFirstDocument(text: string): unknown {
+  const { Composer, isNode, visit } = loadYaml()
   const [document] = new Composer({ schema: 'failsafe', merge: true, uniqueKeys: false }).compose(tokensOf(text))
   if (document === undefined) return null
   const [error] = document.errors
@@ -74,7 +77,7 @@ function parseLeniently(text: string, budget: Budget): unknown {
   try {
     return parseFirstDocument(text)
   } catch (error) {
-    if (!(error instanceof YAMLError)) throw error
+    if (!(error instanceof loadYaml().YAMLError)) throw error
   }
   const indented = indentContinuations(text, budget)
   budget.spend(15 * indented.length)
@@ -102,6 +105,8 @@ export function parseYaml(bytes: string, budget: Budget): Value {
     const entries = budget.nested(() => [...item].map(([key, value]) => [scalar(key), convert(value)] as const))
     return new Dict(entries, 'map[interface {}]interface {}')
   }
+  // A package that cannot be loaded must not be reported as an invalid value.
+  loadYaml()
   let parsed: unknown
   try {
     parsed = parseLeniently(toText(bytes), budget)
