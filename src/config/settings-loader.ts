@@ -118,7 +118,7 @@ export class SettingsLoader {
   ): LoadedSettings {
     const contents = chosenContents(choices)
     if (before === undefined) this.#restoreSetup(contents)
-    const missing = this.#missingFrom(choices.flatMap(({ content }) => content ?? []))
+    const missing = this.#missingFrom(choices.map(({ content }) => content))
     const loaded = this.#load(choices, limits, before, holder, missing)
     if (missing.length === 0) return loaded
     const dataDir = loaded.running?.liveSettings.dataDir
@@ -200,8 +200,8 @@ export class SettingsLoader {
   }
 
   /** A file that returns blank, as at the start of a copy, is still missing. */
-  #missingFrom(contents: readonly ConfigContent[]): readonly ConfigContent[] {
-    return this.#setupFiles.filter(({ file }) => !contents.some(one => one.file === file && !one.blank))
+  #missingFrom(contents: readonly (ConfigContent | undefined)[]): readonly ConfigContent[] {
+    return this.#setupFiles.filter(({ file }) => !contents.some(one => one?.file === file && !one.blank))
   }
 
   #dropsSettings({ value }: Merged, before: RunningSettings | undefined): boolean {

@@ -63,16 +63,15 @@ export class ConfigSource {
   #removalRecord: string | undefined
   #combined: Combination | undefined
   readonly #choices: VersionChoice[] = []
-  #paths = new Set<string>()
-  /** The file list that {@link #paths} was built from. */
-  #persistedFiles: readonly TrackedFile[] | undefined
+  /** The files that may be gone, but whose content is still persisted. */
+  readonly #obsolete: Set<string>
 
   constructor(input: SourceInput) {
     this.#input = input
     const stored = textsOf(input.lastGood)
     this.#restart = stored.size > 0
-    this.#paths = new Set(stored.keys())
-    for (const key of recordKeys) this.#paths.delete(key)
+    this.#obsolete = new Set(stored.keys())
+    for (const key of recordKeys) this.#obsolete.delete(key)
     this.#removalRecord = stored.get(removalRecordKey)
     this.#flags = flagSettings(input.flags)
     const expansion = input.expandFrom && { env: input.expandFrom, secrets: this.#secrets }
@@ -153,12 +152,14 @@ export class ConfigSource {
     const previousRevisions = this.#files.revisionFiles
     const skipped =
       changed?.size === 0 && this.#state !== undefined ? undefined : this.#files.refresh(changed, mayDelay)
-    const files = [...this.#files.files, ...this.#fragments]
+    const files = this.#files.files.concat(this.#fragments)
     const { revisionFiles } = this.#files
     if (changed === undefined || revisionFiles !== previousRevisions) for (const file of files) file.refreshReferences()
+    for (const path of this.#files.deleted.keys()) this.#obsolete.add(path)
     const saved = this.#files.drainChanged()
     const hasChanges = this.#removals.start(saved, now, mayDelay)
-    for (const settings of [this.#flags.last, ...files.map(({ newest }) => newest.settings)])
+    const withSettings = files.filter(({ newest }) => newest.settings !== undefined)
+    for (const settings of [this.#flags.last, ...withSettings.map(({ newest }) => newest.settings)])
       for (const key of keysIn(settings)) this.#secrets.addKey(key)
     const limits = { checkOutputMaxSize: this.#outputLimit(files) }
     const choices = initialChoices(files, limits, this.#choices)
@@ -234,7 +235,7 @@ export class ConfigSource {
       ...conflictDiagnostics(choices, resolution, limits, rules),
       ...(reported.length === 0 ? [] : referenceDiagnostics(reported, services, registered(), rules.partial === true)),
       ...heldRemovalWarnings(removals.removals, removals.unfinished),
-      ...aliasCycleWarnings(combined.declared),
+      ...(combined.mayHaveAliases ? aliasCycleWarnings(combined.declared) : []),
     ]
     return { state: this.#state, conflicts, waiting, undeclaredServices: new Set(unresolved.map(serviceOf)) }
   }
@@ -275,7 +276,7 @@ export class ConfigSource {
       partial: this.#input.partial === true,
       owner: (kind, id, candidates) => {
         if (before !== undefined)
-          return kind === 'check' ? before.checkFile(id) : before.declared[`${kind}s`].get(id)?.origin.file
+          return kind === 'check' ? before.checkFiles.get(id) : before.declared[`${kind}s`].get(id)?.origin.file
         const owners = candidates.filter(path => wasDeclaredIn(path, kind, id))
         // The persisted content of a file that was just deleted or edited may have an ID that has since moved.
         const isUnchanged = (path: string): boolean => this.#files.get(path)?.stored === this.#files.get(path)?.newest
@@ -292,7 +293,6 @@ export class ConfigSource {
     unsettled: ReadonlySet<string>,
   ): void {
     const choices = this.#choices
-    const { deleted } = this.#removals
     this.#pendingRecord = record?.files.some(({ path }) => unsettled.has(path)) === true ? record : undefined
     if (record !== this.#pendingRecord) this.#input.lastGood.set(previousSettingsKey, JSON.stringify(record))
     const removalRecord = encodeRemovals(state)
@@ -305,13 +305,10 @@ export class ConfigSource {
       file.setStored(content.text)
       this.#input.lastGood.set(file.path, content.text)
     }
-    const hasPathErrors = this.#files.pathErrors.length > 0
-    // Nothing to do if the file list is unchanged since the last load.
-    if (this.#persistedFiles === this.#files.files) return
-    this.#persistedFiles = hasPathErrors || deleted.length > 0 ? undefined : this.#files.files
-    const paths = new Set([...choices.map(({ file }) => file), ...deleted].map(({ path }) => path))
-    if (!hasPathErrors) for (const path of this.#paths) if (!paths.has(path)) this.#input.lastGood.set(path, undefined)
-    this.#paths = hasPathErrors ? new Set([...this.#paths, ...paths]) : paths
+    for (const path of this.#files.pathErrors.length > 0 ? [] : this.#obsolete) {
+      if (this.#files.get(path) === undefined) this.#input.lastGood.set(path, undefined)
+      this.#obsolete.delete(path)
+    }
   }
 }
 

@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict'
 import t from 'tap'
 import { combine } from '../../src/config/combine/combine.js'
 import type { CombineRules } from '../../src/config/combine/combine.js'
@@ -5,7 +6,7 @@ import { readContent } from '../../src/config/read/content.js'
 import { contributionOf } from '../../src/config/combine/contribution.js'
 import type { Contribution } from '../../src/config/combine/contribution.js'
 import { entriesOf } from '../../src/config/complete/entries.js'
-import { ReplacedMap, recombine } from '../../src/config/combine/recombine.js'
+import { recombine } from '../../src/config/combine/recombine.js'
 import type { Combination } from '../../src/config/combine/recombine.js'
 import fc from '../support/fast-check.js'
 
@@ -32,10 +33,10 @@ const before = (...values: readonly unknown[]): Combination => {
 t.test('an incremental merge of one changed config file gives the same services as a full merge', async t => {
   const first = before(web(80), db)
   const contributions = [read('0.json', web(81)), ...first.contributions.slice(1)]
-  const actual = recombine(first, contributions, { scriptsAllowed: true })
+  const actual = recombine(first, contributions, rules)
   const full = combine(contributions, rules)
   t.strictSame([...(actual?.declared.services ?? [])], [...full.declared.services])
-  t.equal(actual?.checkFile('service:web'), '0.json')
+  t.equal(actual?.checkFiles.get('service:web'), '0.json')
   t.equal(
     actual?.declared.services.get('db'),
     first.declared.services.get('db'),
@@ -44,15 +45,11 @@ t.test('an incremental merge of one changed config file gives the same services 
   t.equal(first.declared.services.get('web')?.definition.port, 80)
 })
 
-t.test('config files need a full merge after a file is added or an ID, script or top-level check changes', async t => {
+t.test('config files need a full merge after an ID is removed or duplicated, or a top-level check changes', async t => {
   const changes: Readonly<Record<string, readonly [readonly unknown[], readonly unknown[]]>> = {
     'another id': [
       [web(80), db],
       [web(80, { id: 'web2' }), db],
-    ],
-    'another service': [
-      [web(80), db],
-      [{ services: [{ name: 'web' }, { name: 'api' }] }, db],
     ],
     'a removed check': [
       [web(80), db],
@@ -62,10 +59,6 @@ t.test('config files need a full merge after a file is added or an ID, script or
       [web(80), db],
       [web(80, { check: { id: 'alive', ttl: '1m' } }), db],
     ],
-    'a script': [
-      [web(80), db],
-      [web(80, { check: { args: ['true'], interval: '5s' } }), db],
-    ],
     'a top-level check': [
       [web(80), { check: { id: 'c', ttl: '1m' } }],
       [web(80), { check: { id: 'c', ttl: '2m' } }],
@@ -74,7 +67,8 @@ t.test('config files need a full merge after a file is added or an ID, script or
       [web(80), { check: { id: 'c', service_id: 'elsewhere', ttl: '1m' } }],
       [web(81), { check: { id: 'c', service_id: 'elsewhere', ttl: '1m' } }],
     ],
-    'an added file': [[web(80)], [web(80), db]],
+    'an added duplicate': [[web(80)], [web(80), web(81)]],
+    'a removed file': [[web(80), db], [web(80)]],
     'an error in the previous load': [
       [web(80), web(80)],
       [web(80), web(81)],
@@ -85,7 +79,7 @@ t.test('config files need a full merge after a file is added or an ID, script or
       recombine(
         before(...old),
         now.map((value, i) => read(`${i}.json`, value)),
-        { scriptsAllowed: true },
+        rules,
       ),
       undefined,
       what,
@@ -93,49 +87,36 @@ t.test('config files need a full merge after a file is added or an ID, script or
   }
   const first = before(web(80))
   t.equal(
-    recombine(first, first.contributions, { scriptsAllowed: false }),
+    recombine(first, first.contributions, { ...rules, scriptsAllowed: false }),
     undefined,
     'scripts are not allowed any more',
   )
 })
 
-t.test('ReplacedMap, an overlay on another Map, behaves like a Map with the same entries', async t => {
-  const keys = ['a', 'b', 'c', 'd']
+t.test('after any edits and additions, an incremental merge equals a full merge', async t => {
+  const kind = fc.constantFrom({ ttl: '1m' }, { alias_service: 's0' }, { args: ['true'], interval: '5s' })
+  const check = fc.tuple(fc.nat(9), kind).map(([id, rest]) => ({ id: `c${id}`, ...rest }))
+  const service = fc.record({ name: fc.nat(9).map(id => `s${id}`), checks: fc.array(check, { maxLength: 1 }) })
+  const edit = fc.tuple(fc.nat(5), fc.option(fc.array(service, { maxLength: 2 })))
+  let additions = 0
   fc.assert(
-    fc.property(fc.array(fc.tuple(fc.constantFrom(...keys), fc.integer()), { maxLength: 300 }), changes => {
-      const expected = new Map(keys.map(key => [key, 0]))
-      let actual: ReadonlyMap<string, number> = new Map(expected)
-      for (const [key, value] of changes) {
-        expected.set(key, value)
-        actual = ReplacedMap.of(actual, new Map([[key, value]]))
+    fc.property(fc.array(fc.array(edit, { maxLength: 2 })), fc.boolean(), (loads, scriptsAllowed) => {
+      const files: (Contribution | null)[] = []
+      let last: Combination | undefined
+      for (const edits of loads) {
+        for (const [i, services] of edits) files[i] = services && read(`${i}.json`, { services })
+        const contributions = files.filter(file => file !== null)
+        const full = combine(contributions, { ...rules, scriptsAllowed })
+        const actual = recombine(last, contributions, { ...rules, scriptsAllowed }) ?? full
+        if (actual !== full && contributions.length !== last?.contributions.length) additions++
+        assert.deepEqual(new Map(actual.declared.services), full.declared.services)
+        assert.deepEqual(new Map(actual.checkFiles), full.checkFiles)
+        assert.equal(actual.problems.length, full.problems.length)
+        assert.ok(actual.mayHaveAliases || !full.mayHaveAliases)
+        last = { ...actual, contributions, scriptsAllowed }
       }
-      const each: [string, number][] = []
-      actual.forEach((value, key) => {
-        each.push([key, value])
-      })
-      return (
-        JSON.stringify([
-          [...actual],
-          [...actual.keys()],
-          [...actual.values()],
-          actual.size,
-          each,
-          actual.has('a'),
-          actual.has('x'),
-          actual.get('b'),
-        ])
-        === JSON.stringify([
-          [...expected],
-          [...expected.keys()],
-          [...expected.values()],
-          expected.size,
-          [...expected],
-          true,
-          false,
-          expected.get('b'),
-        ])
-      )
     }),
+    { numRuns: 500 },
   )
-  t.pass()
+  t.ok(additions > 0, 'an added file needs no full merge')
 })

@@ -1,5 +1,6 @@
 import type { CheckDefinition, DeclaredCheck, ServiceDefinition } from '../../config/index.js'
 import { grouped } from '../../lib/data/grouped.js'
+import { OverlayMap } from '../../lib/data/overlay-map.js'
 import type { Declarations, Entry, SourceKind } from '../sources/source.js'
 
 const none: readonly never[] = []
@@ -77,18 +78,11 @@ export class DeclaredIndex {
 }
 
 /** Returns the values that only one of two maps has. */
-function differingValues<Value>(a: ReadonlyMap<string, Value>, b: ReadonlyMap<string, Value>): readonly Value[] {
-  if (a === b) return none
-  const values: Value[] = []
-  let sharedKeys = 0
-  a.forEach((value, key) => {
-    const other = b.get(key)
-    if (other !== undefined) sharedKeys++
-    if (other !== value) values.push(value, other ?? value)
-  })
-  if (sharedKeys < b.size) for (const [key, value] of b) if (!a.has(key)) values.push(value)
-  return values
-}
+const differingValues = <Value extends object>(
+  a: ReadonlyMap<string, Value>,
+  b: ReadonlyMap<string, Value>,
+): readonly Value[] =>
+  OverlayMap.differingKeys(a, b).flatMap(key => [a.get(key), b.get(key)].filter(value => value !== undefined))
 
 function enclosingServices({ services }: Declarations): Map<string, string> {
   const ids = new Map<string, string>()

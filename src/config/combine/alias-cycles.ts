@@ -17,7 +17,9 @@ export function aliasCycleWarnings({ services, checks }: DeclaredEntries): reado
   for (const { definition } of services.values()) for (const check of definition.checks) addEdge(check)
   for (const { definition } of checks.values()) addEdge(definition)
   if (targets.size === 0) return []
-  return aliasCycles(targets).map(cycle => cycleWarning(cycle, services.get(cycle[0] ?? '')?.origin))
+  // The order of the services depends on when their files were added, and the warning must not.
+  const sorted = new Map([...targets].sort(([a], [b]) => (a < b ? -1 : 1)))
+  return aliasCycles(sorted).map(cycle => cycleWarning(cycle, services.get(cycle[0] ?? '')?.origin))
 }
 
 const cycleWarning = (cycle: readonly string[], at: Origin | undefined): Diagnostic => ({

@@ -42,8 +42,10 @@ export interface CombineProblem {
 export interface Combined {
   readonly declared: DeclaredEntries
   readonly problems: readonly CombineProblem[]
-  /** Returns the file that declares a check, including checks inside services. */
-  readonly checkFile: (id: string) => string | undefined
+  /** The file that declares each check, including checks inside services. */
+  readonly checkFiles: ReadonlyMap<string, string>
+  /** False if there is no alias check, and therefore no cycle to search for. */
+  readonly mayHaveAliases: boolean
 }
 
 /**
@@ -55,16 +57,19 @@ export function combine(contributions: readonly Contribution[], rules: CombineRu
   for (const contribution of contributions) combiner.addServices(contribution)
   for (const contribution of contributions) combiner.addChecks(contribution)
   const { services, checks, watches, templates, objects, checkClaims } = combiner
-  const problems = combiner.problems()
-  return { declared: { services, checks, watches, templates, objects }, problems, checkFile: fileOf(checkClaims) }
+  const checkFiles = new Map<string, string>()
+  checkClaims.forEach((claim, id) => checkFiles.set(id, claim.contribution.file))
+  return {
+    declared: { services, checks, watches, templates, objects },
+    problems: combiner.problems(),
+    checkFiles,
+    mayHaveAliases: contributions.some(hasAliases),
+  }
 }
 
-/** The closure retains only names, because it outlives the file contents. */
-function fileOf(claims: ReadonlyMap<string, Claim>): Combined['checkFile'] {
-  const files = new Map<string, string>()
-  for (const [id, claim] of claims) files.set(id, claim.contribution.file)
-  return id => files.get(id)
-}
+const hasAliases = ({ services, checks }: Contribution): boolean =>
+  services.some(({ declared }) => declared.definition.checks.some(({ kind }) => kind.type === 'alias'))
+  || checks.some(({ declared }) => declared.definition.kind.type === 'alias')
 
 /** The problems of one kind in one file. Those beyond the display limit are only counted. */
 interface ProblemsOfKind {

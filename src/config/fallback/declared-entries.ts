@@ -1,3 +1,4 @@
+import { OverlayMap } from '../../lib/data/overlay-map.js'
 import { sameData } from '../../lib/data/plain-data.js'
 import type { DeclaredCheck, DeclaredEntries, DeclaredService, DeclaredWatch, Origin } from '../types.js'
 
@@ -57,16 +58,13 @@ export function declares(all: DeclaredEntries, { list, id, declared }: Entry, be
 /** Returns the entries that only `before` has, including the checks inside a service that both have. */
 export function removedEntries(before: DeclaredEntries, after: DeclaredEntries): readonly Entry[] {
   const removed: Entry[] = []
-  for (const list of lists) {
-    if (before[list] === after[list]) continue
-    // `forEach` is the only iteration that does not allocate a pair for each entry.
-    before[list].forEach((declared, id) => {
-      const next = after[list].get(id)
+  for (const list of lists)
+    for (const id of OverlayMap.differingKeys<object>(before[list], after[list])) {
+      const [declared, next] = [before[list].get(id), after[list].get(id)]
+      if (declared === undefined) continue
       if (next === undefined) removed.push({ list, id, declared })
-      else if (next !== declared && list === 'services')
-        removed.push(...lostChecks(declared as DeclaredService, next as DeclaredService))
-    })
-  }
+      else if (list === 'services') removed.push(...lostChecks(declared as DeclaredService, next as DeclaredService))
+    }
   if (before.watches === after.watches) return removed
   const watches = new Set(after.watches.map(watchId))
   for (const declared of before.watches)

@@ -29,7 +29,7 @@ export interface WatchTargets {
 
 /** Compares the disk with what the loader has read. A load of the reported paths ends the difference. */
 export interface ReadFiles {
-  /** By path. A load may replace the map. */
+  /** By path. A load changes the map. */
   readonly tracked: ReadonlyMap<string, { readonly isLink: boolean }>
   /** Whether a file was written, added or removed since it was read. */
   differs(file: string): boolean
@@ -50,10 +50,11 @@ export class FileSet implements ReadFiles {
   readonly #stored: Map<string, string>
   readonly #expansion: Expansion | undefined
   #skipped: ReadonlyMap<string, Diagnostic | undefined> = new Map()
-  #tracked = new Map<string, TrackedFile>()
+  readonly #tracked = new Map<string, TrackedFile>()
+  readonly #lowerCasePaths = new Set<string>()
   readonly #deleted = new Map<string, TrackedFile>()
   readonly #changed = new Set<TrackedFile>()
-  #rootOf = new Map<string, Root>()
+  readonly #rootOf = new Map<string, Root>()
   #files: readonly TrackedFile[] = []
   #revisionFiles: readonly RevisionFile[] = []
   #listed = false
@@ -241,15 +242,13 @@ export class FileSet implements ReadFiles {
   #listIncrementally(changed: readonly string[]): boolean {
     if (!this.#listed || this.#roots.some(root => needsListing(root, changed))) return false
     let added = false
-    let lowerCase: ReadonlySet<string> | undefined
     for (const resolved of changed) {
       const found = this.#toRawPath(resolved)
       if (found === undefined) return false
       const { root, rawPath } = found
       if (this.#tracked.has(rawPath)) continue
       // After a rename that changes only the letter case, Windows and macOS find the file under both names.
-      lowerCase ??= new Set(this.#files.map(file => file.path.toLowerCase()))
-      if (lowerCase.has(rawPath.toLowerCase())) return false
+      if (this.#lowerCasePaths.has(rawPath.toLowerCase())) return false
       // The changed name may be part of a symbolic link's target, so only a full listing can tell what changed.
       if (root.listing.linked.length > 0 || !root.listing.folder) return false
       const listing = withName(root.listing, root.rawPath, path.basename(resolved), this.#format)
@@ -288,32 +287,40 @@ export class FileSet implements ReadFiles {
     return replaced && mayDelay ? replacedAt(rawPath) : undefined
   }
 
+  /** Makes the tracked files those of the listings. A file that has not left its place costs no lookup. */
   #track(): void {
-    const tracked = new Map<string, TrackedFile>()
-    const rootOf = new Map<string, Root>()
-    const seen = new Set<string>()
+    const before = this.#files
+    const seen = mayOverlap(this.#roots) ? new Set<string>() : undefined
     const files: TrackedFile[] = []
-    for (const root of this.#roots) {
+    const others = new Map<TrackedFile, Root>()
+    let inPlace = 0
+    for (const root of this.#roots)
       for (const { path: file, format } of root.listing.files) {
-        if (this.#roots.length > 1) {
-          const resolved = path.resolve(file)
-          if (seen.has(resolved)) continue
-          seen.add(resolved)
+        if (seen?.has(path.resolve(file)) === true) continue
+        seen?.add(path.resolve(file))
+        let known = before[inPlace]
+        if (seen === undefined && known?.path === file) inPlace++
+        else {
+          known = this.get(file) ?? new TrackedFile(file, format, this.#stored.get(file), this.#expansion)
+          others.set(known, root)
         }
-        const known = this.get(file) ?? new TrackedFile(file, format, this.#stored.get(file), this.#expansion)
-        if (this.#deleted.delete(file)) this.#changed.add(known)
-        tracked.set(file, known)
-        rootOf.set(file, root)
         files.push(known)
       }
+    for (const file of before.slice(inPlace).filter(one => !others.has(one))) {
+      this.#deleted.set(file.path, file)
+      this.#tracked.delete(file.path)
+      this.#rootOf.delete(file.path)
+      this.#lowerCasePaths.delete(file.path.toLowerCase())
     }
-    for (const file of this.#files) if (!tracked.has(file.path)) this.#deleted.set(file.path, file)
-    this.#tracked = tracked
-    this.#rootOf = rootOf
+    for (const [file, root] of others) {
+      if (this.#deleted.delete(file.path)) this.#changed.add(file)
+      this.#tracked.set(file.path, file)
+      this.#rootOf.set(file.path, root)
+      this.#lowerCasePaths.add(file.path.toLowerCase())
+    }
     this.#files = files
     // Forget a removed file: a new file with the same name must not fall back to content from a previous process.
-    if (this.#roots.every(({ listing }) => listing.error === undefined))
-      for (const file of this.#stored.keys()) if (!tracked.has(file)) this.#stored.delete(file)
+    if (this.#roots.every(({ listing }) => listing.error === undefined)) this.#stored.clear()
   }
 
   /** Returns warnings for skipped names. Those in `before` are not examined again. */
@@ -329,6 +336,12 @@ export class FileSet implements ReadFiles {
     )
     return [...this.#skipped.values()].filter(warning => warning !== undefined)
   }
+}
+
+/** Whether two paths of the command line may list the same file. */
+const mayOverlap = (roots: readonly Root[]): boolean => {
+  const all = new Set(roots.map(({ resolved }) => resolved))
+  return all.size < roots.length || roots.some(root => !root.listing.folder && all.has(path.dirname(root.resolved)))
 }
 
 /** A directory that was replaced, as by a link swap, is read as a whole, so that its two versions never mix. */

@@ -26,7 +26,7 @@ export interface Removal extends Entry {
 interface RemovalContext {
   /** What ran before this load. */
   readonly before: DeclaredEntries
-  readonly combined: Pick<Combined, 'declared' | 'checkFile'>
+  readonly combined: Pick<Combined, 'declared' | 'checkFiles'>
   /** By path. */
   readonly unfinished: ReadonlyMap<string, UnfinishedFile>
   readonly settling: ReadonlyMap<string, unknown>
@@ -80,11 +80,10 @@ function advance(
 
 /** Drops the entries that the files declare again, and the services that have lost a check's ID to something else. */
 function withoutReplaced(removals: readonly Removal[], { before, combined }: RemovalContext): readonly Removal[] {
-  const { declared, checkFile } = combined
+  const { declared, checkFiles } = combined
   const incomplete = new Set<string>()
   const compareOwner = (check: string, service: string): void => {
-    if (checkFile(check) !== undefined && declared.checks.get(check)?.definition.serviceId !== service)
-      incomplete.add(service)
+    if (checkFiles.has(check) && declared.checks.get(check)?.definition.serviceId !== service) incomplete.add(service)
   }
   for (const [id, { definition }] of before.checks) compareOwner(id, definition.serviceId)
   // A service whose removal was applied could otherwise return without its check.
@@ -92,12 +91,12 @@ function withoutReplaced(removals: readonly Removal[], { before, combined }: Rem
     if (removal.list === 'checks' && !before.services.has(serviceIdOf(removal)))
       compareOwner(removal.id, serviceIdOf(removal))
   return removals.filter(entry => {
-    if (entry.list === 'checks') return checkFile(entry.id) === undefined
+    if (entry.list === 'checks') return !checkFiles.has(entry.id)
     if (declares(declared, entry, before)) return false
     if (entry.list !== 'services') return true
     return (
       !incomplete.has(entry.id)
-      && (entry.declared as DeclaredService).definition.checks.every(({ id }) => checkFile(id) === undefined)
+      && (entry.declared as DeclaredService).definition.checks.every(({ id }) => !checkFiles.has(id))
     )
   })
 }

@@ -1,4 +1,4 @@
-import { createHash } from 'node:crypto'
+import { hash as digest } from 'node:crypto'
 import fs from 'node:fs'
 import { errorCode } from '../../lib/errors.js'
 import { readSignature, signatureOf } from '../../lib/fs/file-signature.js'
@@ -32,8 +32,9 @@ export class TrackedFile {
   readonly #expansion: Expansion | undefined
   #stored: string | undefined
   #storedContent: ConfigContent | undefined
-  /** Cache for the candidate and the fallback, newest first. */
-  #contributions: { readonly max: number; readonly contribution: Contribution }[] = []
+  /** Cache for the candidate and the fallback, newest first. It is valid for one `check_output_max_size`. */
+  #contributions: readonly Contribution[] = []
+  #outputLimit = 0
 
   /** `stored` is the content that a previous process last applied. */
   constructor(path: string, format: ConfigFormat, stored: string | undefined, expansion?: Expansion) {
@@ -49,6 +50,7 @@ export class TrackedFile {
     const copy = Object.assign(new TrackedFile(this.path, this.format, this.#stored, this.#expansion), this)
     copy.#storedContent = this.#storedContent
     copy.#contributions = this.#contributions
+    copy.#outputLimit = this.#outputLimit
     return copy
   }
 
@@ -87,7 +89,7 @@ export class TrackedFile {
 
   /** Parses the bytes if they have changed. */
   update(bytes: Uint8Array): void {
-    const hash = createHash('sha256').update(bytes).digest('hex')
+    const hash = digest('sha256', bytes)
     if (hash === this.hash) return
     this.hash = hash
     const decoded = decodeFile(this.path, bytes)
@@ -128,12 +130,12 @@ export class TrackedFile {
 
   /** Returns the declarations in one version of this file. */
   contribution(content: ConfigContent, limits: EntryLimits): Contribution {
-    const max = limits.checkOutputMaxSize
+    if (this.#outputLimit !== limits.checkOutputMaxSize) this.#contributions = []
+    this.#outputLimit = limits.checkOutputMaxSize
     // A loop instead of `find`: this runs several times per file and load, and the closures would add up to megabytes.
-    for (const known of this.#contributions)
-      if (known.max === max && known.contribution.content === content) return known.contribution
+    for (const known of this.#contributions) if (known.content === content) return known
     const contribution = contributionOf(this.path, content, entriesOf(content, limits))
-    this.#contributions = [{ max, contribution }, ...this.#contributions.slice(0, maxCachedContributions - 1)]
+    this.#contributions = [contribution].concat(this.#contributions.slice(0, maxCachedContributions - 1))
     return contribution
   }
 

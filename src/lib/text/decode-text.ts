@@ -39,7 +39,8 @@ export function decodeText(bytes: Uint8Array, source: string): string {
 /** Like {@link tryDecodeText}, but replaces what is invalid. */
 export const decodeLeniently = (bytes: Uint8Array): string => new TextDecoder(encodingOf(headOf(bytes))).decode(bytes)
 
-const headOf = (bytes: Uint8Array): string => Buffer.from(bytes.subarray(0, 4)).toString('hex')
+const headOf = (bytes: Uint8Array): string =>
+  (Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes)).toString('hex', 0, 4)
 
 /** Without a byte order mark, the zero bytes of two ASCII characters identify UTF-16. */
 function encodingOf(head: string): 'utf-8' | 'utf-16le' | 'utf-16be' {
