@@ -11,7 +11,7 @@ import type { Costs } from './sizing.js'
 
 /** The benchmarks that the page needs, in its order. */
 export const published = [
-  ...['scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
+  ...['new-file', 'commands', 'scale', 'overload', 'dns', 'http', 'kv', 'agent', 'cold', 'client', 'idle'],
   ...['ready', 'files', 'checks', 'containers', 'templates', 'blocked', 'keys', 'watchers', 'cluster', 'load'],
   ...['watches', 'reconnect'],
 ]
@@ -38,9 +38,9 @@ export function prepareReport(program: string): () => void {
   }
   return () => {
     const run = { ...about, ...results, costs: results.costs as Costs }
-    const rates = results.comparisons.filter(({ unit }) => unit === '/s').map(cellsOf)
+    const speeds = results.comparisons.filter(({ unit }) => unit !== ' MB').map(cellsOf)
     fs.writeFileSync('docs/benchmarks.md', benchmarkPage(run))
-    fs.writeFileSync('docs/benchmarks.svg', ratioChart(`Requests per second of muster, relative to ${peer}`, rates))
+    fs.writeFileSync('docs/benchmarks.svg', ratioChart(`Speed of muster, relative to ${peer}`, speeds))
     fs.writeFileSync('README.md', withHeadlines(fs.readFileSync('README.md', 'utf8'), run))
   }
 }

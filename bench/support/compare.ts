@@ -9,6 +9,7 @@ import { hasWrk, perSecond, type Load } from './wrk.js'
  * Short, alternating rounds: a shared machine's speed changes within seconds, so only adjacent rounds are comparable.
  */
 const rounds = 7
+const timedRounds = 11
 /** Seconds of load before the first round, during which V8 optimizes hot code. */
 const warmUp = 2
 
@@ -76,6 +77,31 @@ export function compare(
     ...(bare.length > 0 && { bare: medianOf('bare') }),
   })
   return medianOf('rate')
+}
+
+/** Times the same work of muster, the peer and the baseline in turn, after one round of warm-up. Times are in ms. */
+export async function compareTimes<Side>(
+  label: string,
+  { ours, peer }: { readonly ours: Side; readonly peer: Side | undefined },
+  time: (side: Side, round: number) => Promise<number>,
+  bare?: () => Promise<number>,
+): Promise<void> {
+  const measured: Record<'ours' | 'peer' | 'bare', number>[] = []
+  for (let round = 0; round <= timedRounds; round++)
+    measured.push({
+      ours: await time(ours, round),
+      peer: peer === undefined ? 0 : await time(peer, round),
+      bare: (await bare?.()) ?? 0,
+    })
+  measured.shift()
+  const medianOf = (key: keyof (typeof measured)[number]): number => median(measured.map(one => one[key]))
+  comparisonRow({
+    label,
+    unit: ' ms',
+    ours: medianOf('ours'),
+    ...(peer !== undefined && { peer: { value: medianOf('peer'), ratios: measured.map(one => one.peer / one.ours) } }),
+    ...(bare !== undefined && { bare: medianOf('bare') }),
+  })
 }
 
 /**

@@ -30,7 +30,12 @@ export interface Deployment {
 }
 
 /** Starts agents on loopback addresses of their own. The service `few` has 3 instances, and `many` has 100. */
-export async function deploy(program: string, topology: Topology, settings: object = {}): Promise<Deployment> {
+export async function deploy(
+  program: string,
+  topology: Topology,
+  settings: object = {},
+  flags: readonly string[] = [],
+): Promise<Deployment> {
   const directory = fs.mkdtempSync(path.join(os.tmpdir(), 'muster-bench-'))
   const close = async (): Promise<void> => {
     const pids = processesOf([directory])
@@ -42,7 +47,7 @@ export async function deploy(program: string, topology: Topology, settings: obje
     const count = topology === 'single' ? 1 : 3
     const addresses = await Promise.all(Array.from({ length: topology === 'single' ? 1 : 4 }, loopbackAddress))
     const agents = addresses.map((address, at) =>
-      start(program, path.join(directory, String(at)), address, {
+      start(program, path.join(directory, String(at)), address, flags, {
         ...(at < count ? { server: true, bootstrap_expect: count } : { server: false }),
         ...(topology === 'cluster' && { retry_join: addresses.slice(0, count), retry_interval: '1s' }),
         ...settings,
@@ -66,7 +71,13 @@ export async function deploy(program: string, topology: Topology, settings: obje
   }
 }
 
-function start(program: string, directory: string, address: string, settings: object): BenchAgent {
+function start(
+  program: string,
+  directory: string,
+  address: string,
+  flags: readonly string[],
+  settings: object,
+): BenchAgent {
   const [dataDir, file] = [path.join(directory, 'data'), path.join(directory, 'agent.json')]
   const common = { node_name: `n${path.basename(directory)}`, bind_addr: address, client_addr: address }
   fs.mkdirSync(directory)
@@ -75,7 +86,7 @@ function start(program: string, directory: string, address: string, settings: ob
     JSON.stringify({ ...common, data_dir: dataDir, log_level: 'err', disable_update_check: true, ...settings }),
   )
   const [command, ...args] = commandOf(program)
-  const { pid } = spawn(command, [...args, 'agent', `-config-file=${file}`], { stdio: 'ignore' })
+  const { pid } = spawn(command, [...args, 'agent', `-config-file=${file}`, ...flags], { stdio: 'ignore' })
   if (pid === undefined) throw new Error(`cannot start ${program}`)
   return { address, url: `http://${address}:8500`, pid, dataDir }
 }

@@ -1,5 +1,8 @@
+import { execFile } from 'node:child_process'
 import fs from 'node:fs'
+import os from 'node:os'
 import path from 'node:path'
+import { promisify } from 'node:util'
 
 /** Returns the flags for Node.js in the text of a launcher. */
 export const flagsIn = (launcher: string): readonly string[] => launcher.match(/--[a-z][\w=-]*/g) ?? []
@@ -10,6 +13,15 @@ export function launchArguments(program: string): readonly string[] {
   return [...(fs.existsSync(launcher) ? flagsIn(fs.readFileSync(launcher, 'utf8')) : []), program]
 }
 
+export const isMuster = (program: string): boolean => program.endsWith('.js')
+
 /** Returns the command for a Consul binary or a build of muster. */
 export const commandOf = (program: string): readonly [string, ...string[]] =>
-  program.endsWith('.js') ? [process.execPath, ...launchArguments(program)] : [program]
+  isMuster(program) ? [process.execPath, ...launchArguments(program)] : [program]
+
+/** Resolves with the ms that a command takes, and rejects if it fails. It runs outside the checkout. */
+export async function timeCommand([command, ...args]: readonly [string, ...string[]]): Promise<number> {
+  const startedAt = performance.now()
+  await promisify(execFile)(command, args, { cwd: os.tmpdir() })
+  return performance.now() - startedAt
+}

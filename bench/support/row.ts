@@ -10,11 +10,11 @@ export interface Row {
 /** The same work done by muster, the peer and plain Node.js. */
 export interface Comparison {
   readonly label: string
-  readonly unit: '/s' | ' MB'
+  readonly unit: '/s' | ' ms' | ' MB'
   readonly ours: number
   /** CPU time per request of all muster and etcd processes. */
   readonly cpuMicros?: number
-  /** `ratios` has muster's value divided by the peer's, for each round. */
+  /** `ratios` has muster's speed or memory divided by the peer's, for each round. */
   readonly peer?: { readonly value: number; readonly ratios: readonly number[] }
   readonly bare?: number
 }
