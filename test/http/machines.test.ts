@@ -8,9 +8,11 @@ import {
 } from '../../src/catalog/index.js'
 import type { Settings } from '../../src/config/index.js'
 import { hours } from '../../src/lib/time/duration.js'
+import { addJoinToken, addMember, newMachine, tryEnroll } from '../acl/store/enrollments.js'
 import { addToken } from '../acl/store/requests.js'
 import { agentInfo, serverInfo, uuid } from '../cluster/membership/samples.js'
-import { serveAcl } from './acl/served.js'
+import { commandLine } from '../support/command-line.js'
+import { master, serveAcl } from './acl/served.js'
 import { settingsWith } from './support/settings.js'
 
 const [client, server] = [agentInfo('c1', '1'), serverInfo('s2', '2')]
@@ -73,3 +75,20 @@ void t.test('removing a node of a restored snapshot ends the wait for it', async
   t.equal((await call('DELETE', `/v1/operator/machine/${client.name}`)).status, 200)
   t.strictSame([catalog.awaitedNodes.count, catalog.nodes.find(client.name)], [0, undefined])
 })
+
+void t.test(
+  'removing the previous name of a server reports that it is still a member, and how to remove it',
+  async t => {
+    const { catalog, port } = await serveAcl(t, { engine: 'etcd', acl: { ...settingsWith().acl, enabled: true } })
+    const machine = newMachine('s3')
+    t.equal(await tryEnroll(catalog, machine, await addJoinToken(catalog, { server: true })), 'new')
+    await addMember(catalog, { ...machine, node: 's3b' }, true)
+    const muster = (...args: string[]) => commandLine(args, { port, env: { MUSTER_HTTP_TOKEN: master } })
+    const { code, out } = await muster('remove', 's3')
+    t.equal(code, 0)
+    t.match(out, /still a member as s3b.*"muster remove s3b"/)
+    t.notMatch(out, 'Erase')
+    t.match((await muster('remove', 's3b')).out, /^Removed s3b.*Erase it/s)
+    t.equal(catalog.members.get(machine.nodeId), undefined)
+  },
+)

@@ -18,7 +18,7 @@ export const operatorMachineRoutes = (deps: RouteDeps): readonly Route[] => [
     DELETE: {
       summary: 'Remove a machine and its tokens',
       details:
-        'Also requires `acl:write`. The path ends with the node name. `DeletedTokens` has the accessor IDs of its tokens, and `RemainingTokens` those that a file declares or that belong to the primary datacenter. The status is 409 for the server that handles the request, and for a running agent that would return by itself.',
+        'Also requires `acl:write`. The path ends with the node name. `DeletedTokens` has the accessor IDs of its tokens, and `RemainingTokens` those that a file declares or that belong to the primary datacenter. If the machine that enrolled under this name is now a member under another name, only the previous name is removed, and `RenamedTo` has the current name. The status is 409 for the server that handles the request, and for a running agent that would return by itself.',
       requires: { resource: 'operator', access: 'write' },
       filtersBy: 'nothing',
       handler: request => remove(deps, request),
@@ -49,7 +49,9 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
   const { id = awaited?.id ?? '', name = node } =
     (members.find(({ state }) => state !== 'left') ?? members[0])?.info ?? {}
   const machine = { node: name, datacenter, isSecondary: isSecondary(settings) }
-  const wasServer = members.some(({ info }) => info.server) || catalog.enrollments.get(node)?.server === true
+  const enrollment = catalog.enrollments.get(node)
+  const renamed = id === '' ? catalog.members.get(enrollment?.nodeId ?? '') : undefined
+  const wasServer = members.some(({ info }) => info.server) || enrollment?.server === true
   const { deleted = [], remaining = [] } = settings.acl.enabled
     ? (await catalog.execute(revokeMachine(machine, id, clock.now()), cause)).result
     : {}
@@ -61,6 +63,7 @@ async function remove(deps: RouteDeps, { rest, caller, cause }: ApiRequest): Pro
   return json({
     Node: name,
     Server: wasServer,
+    ...(renamed !== undefined && { RenamedTo: renamed.info.name }),
     DeletedTokens: deleted.map(({ accessor }) => accessor),
     RemainingTokens: remaining.map(({ accessor }) => accessor),
   })
