@@ -3,6 +3,7 @@ import { MusterError, errorMessage } from '../../lib/errors.js'
 import { parseDuration } from '../../lib/time/duration.js'
 import { flagIsSet, flagValue, type ParsedFlags } from '../../lib/process/flags.js'
 import { commandClock, timerDelay } from '../../lib/async/clock.js'
+import { withTimeout } from '../../lib/async/with-timeout.js'
 import { platform } from '../../lib/platform/index.js'
 import { failureOf, startChild } from '../child.js'
 import { ApiClient } from '../api/client.js'
@@ -10,11 +11,12 @@ import { clientFlags, serverFlags } from '../api/client-settings.js'
 import type { CliCommand } from '../command.js'
 import type { Io } from '../output/io.js'
 import { Deadline, deadlineMs } from './deadline.js'
+import { withLockRules } from './denial.js'
 import { untilLost } from './monitor.js'
 import { Mutex } from './mutex.js'
 import { Semaphore } from './semaphore.js'
 import { createSession, type LockSession } from './session.js'
-import { killGraceMs, type DistributedLock } from './types.js'
+import { killGraceMs, responseTimeout, type DistributedLock } from './types.js'
 
 /**
  * Signals that abort the wait for the lock. While the child runs they are forwarded to it, and it decides what SIGHUP
@@ -97,7 +99,7 @@ export const command: CliCommand = {
         limit === 1 ? new Mutex(client, prefix, session.id) : new Semaphore(client, prefix, session.id, limit)
       return await runHolding(lock, session, argv, { flags, io, waiting, limit, prefix, retries })
     } catch (error) {
-      if (session !== undefined || !waiting.signal.aborted) throw error
+      if (session !== undefined || !waiting.signal.aborted) throw await withLockRules(error, client, prefix, limit)
       return reportNotAcquired(io)
     } finally {
       await session?.close().catch((error: unknown) => {
@@ -154,8 +156,12 @@ function waitSignal(flags: ParsedFlags): LockWait {
   return { signal: stopped.signal, cancelTimeout, release }
 }
 
-function reportNotAcquired(io: Io): number {
-  io.err('Shutdown triggered or timeout during lock acquisition\n')
+function reportNotAcquired(io: Io, session?: LockSession): number {
+  io.err(
+    session?.lost.aborted === true
+      ? 'The session ended during lock acquisition: it expired or was destroyed, its node failed, or a snapshot was restored. Run the command again.\n'
+      : 'Shutdown triggered or timeout during lock acquisition\n',
+  )
   return 1
 }
 
@@ -183,7 +189,7 @@ async function runHolding(
   )
   logVerbose('Attempting lock acquisition')
   const cancelled = AbortSignal.any([waiting.signal, session.lost])
-  const isAcquired = await tryAcquire(lock, cancelled)
+  const isAcquired = await tryAcquire(lock, session, cancelled)
   waiting.cancelTimeout()
   const hasDeadline = isAcquired && !cancelled.aborted && isOn(flags, 'deadline')
   const deadline = hasDeadline ? await startDeadline(lock, session) : undefined
@@ -192,7 +198,7 @@ async function runHolding(
     deadline?.close()
     if (isAcquired) await lock.release()
     await cleanUp(lock, logVerbose)
-    return reportNotAcquired(io)
+    return reportNotAcquired(io, session)
   }
   const finished = new AbortController()
   const ended = [finished.signal, session.lost, ...(deadline === undefined ? [] : [deadline.expired])]
@@ -237,10 +243,13 @@ async function startDeadline(lock: DistributedLock, { renew, lost }: LockSession
   })
 }
 
-async function tryAcquire(lock: DistributedLock, signal: AbortSignal): Promise<boolean> {
+async function tryAcquire(lock: DistributedLock, { renew }: LockSession, signal: AbortSignal): Promise<boolean> {
   try {
     return await lock.acquire(signal)
   } catch (error) {
+    // A write can find that the session has ended before the next renewal does. That renewal aborts the signal.
+    if (errorMessage(error).includes('invalid session'))
+      await withTimeout(signal, responseTimeout, renew).catch(() => false)
     if (signal.aborted) return false
     throw error
   }

@@ -3,7 +3,7 @@ import type { ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
+import { lockKey, lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 
 /** The KV flags value that identifies a lock key to all Consul tools. */
@@ -17,7 +17,7 @@ export class Mutex implements DistributedLock {
 
   constructor(client: ApiClient, prefix: string, session: string) {
     this.#client = client
-    this.key = prefix === '' ? '.lock' : `${prefix}/.lock`
+    this.key = lockKey(prefix)
     this.#session = session
   }
 

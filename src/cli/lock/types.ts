@@ -14,6 +14,8 @@ export interface DistributedLock {
   cleanup(): Promise<boolean>
 }
 
+export const lockKey = (prefix: string): string => (prefix === '' ? '.lock' : `${prefix}/.lock`)
+
 export const blockingWait = '15s'
 
 /**
