@@ -40,6 +40,7 @@ export class ApiClient {
   readonly #reportedHints = new Set<string>()
   readonly #secureAgent = new KeepAliveAgent()
   readonly #savedTokens: SavedTokens | undefined
+  #prefersSavedToken = false
 
   constructor(settings: ClientSettings, reportHint: (hint: string) => void, savedTokens?: SavedTokens) {
     this.#savedTokens = savedTokens
@@ -66,6 +67,14 @@ export class ApiClient {
   /** Returns a client that ignores the user's tokens. */
   withLocalCredential(): ApiClient {
     return new ApiClient({ ...this.#settings, token: '', usesLocalCredential: true }, this.#reportHint)
+  }
+
+  /** Returns a client that sends a saved token in place of the local credential, or undefined if none can apply. */
+  preferringSavedToken(): ApiClient | undefined {
+    if (this.#settings.usesLocalCredential !== true || this.#savedTokens?.exist !== true) return undefined
+    const client = new ApiClient(this.#settings, this.#reportHint, this.#savedTokens)
+    client.#prefersSavedToken = true
+    return client
   }
 
   /** @throws MusterError CLI_UNREACHABLE */
@@ -190,11 +199,14 @@ export class ApiClient {
       this.#settings.usesLocalCredential === true && (isLocalPath || this.#savedTokens?.exist === true)
         ? await this.localCredential(signal)
         : undefined
-    const saved = typeof local === 'object' && !isLocalPath ? this.#savedTokens?.read(local) : undefined
+    const saved =
+      typeof local === 'object' && (!isLocalPath || this.#prefersSavedToken)
+        ? this.#savedTokens?.read(local)
+        : undefined
     const options = {
       body,
       signal,
-      ...(typeof local === 'object' && isLocalPath && { local }),
+      ...(typeof local === 'object' && isLocalPath && saved === undefined && { local }),
       ...(saved !== undefined && { saved }),
     }
     const response = await this.#dial(method, path + this.#search(query), options)

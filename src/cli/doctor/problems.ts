@@ -1,5 +1,6 @@
 import { tryParseJson } from '../../lib/data/plain-data.js'
 import { printable } from '../../lib/text/printable.js'
+import type { AgentResponse, ApiClient } from '../api/client.js'
 import { examineSources } from './sources.js'
 import { examineSync } from './sync.js'
 import { topicOf } from './topics.js'
@@ -24,10 +25,40 @@ const unresolvedToken = (body: string): DoctorResult => ({
     "with ACLs, run this command as root on the agent's machine without a token, or pass the agent's acl.tokens.agent_recovery token",
 })
 
+/** Without a leader, the agent may wait for one before it resolves a token. */
+const savedTokenTimeoutMs = 5000
+
+/**
+ * The token that `muster init` saved sees more than the local credential, such as the IDs of tokens. The credential
+ * still works if that token was deleted or cannot be resolved.
+ */
+async function requestProblems(client: ApiClient): Promise<AgentResponse> {
+  const path = '/v1/agent/problems'
+  const response = await client
+    .preferringSavedToken()
+    ?.request('GET', path, {}, undefined, AbortSignal.timeout(savedTokenTimeoutMs))
+    .catch(() => undefined)
+  return response?.status === 200 ? response : client.request('GET', path)
+}
+
+/** The servers deny every entry of an agent that is not enrolled, and the fixes for single entries do not work there. */
+function summarizeDenials(problems: readonly ProblemRow[]): readonly ProblemRow[] {
+  const isDenial = ({ Code }: ProblemRow): boolean => Code === 'sync-denied' || Code === 'sync-node-denied'
+  const first = problems.find(isDenial)
+  if (first === undefined || !problems.some(({ Code }) => Code === 'not-enrolled')) return problems
+  const summary = {
+    ...first,
+    Subject: '',
+    Cause: 'the entries of this agent are not synced to the catalog',
+    Remedy: 'fix the problem not-enrolled first',
+  }
+  return [...problems.filter(one => !isDenial(one)), summary]
+}
+
 /** Reports the agent's own list of problems. */
 export async function examineProblems(context: AgentContext): Promise<readonly DoctorResult[]> {
   if (!context.isReachable) return []
-  const { status, body } = await context.client.request('GET', '/v1/agent/problems')
+  const { status, body } = await requestProblems(context.client)
   const problems = status === 200 ? tryParseJson(body) : undefined
   const sources = await examineSources(context)
   // An older agent has no list, and a token without agent:read sees only denied syncs.
@@ -38,18 +69,20 @@ export async function examineProblems(context: AgentContext): Promise<readonly D
   }
   return [
     ...sources.filter(({ state }) => state === 'good'),
-    ...(problems as readonly ProblemRow[]).map(({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
-      const message = printable(
-        Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
-      )
-      const state = Severity === 'error' ? 'bad' : 'warning'
-      return {
-        topic: topicOf(code),
-        state,
-        message,
-        remedy: printable(Remedy),
-        code: printable(code),
-      }
-    }),
+    ...summarizeDenials(problems as readonly ProblemRow[]).map(
+      ({ Code: code, Severity, Subject, Cause, Remedy }): DoctorResult => {
+        const message = printable(
+          Cause.includes(` ${Subject} `) || Cause.startsWith(Subject) ? Cause : `${Subject}: ${Cause}`,
+        )
+        const state = Severity === 'error' ? 'bad' : 'warning'
+        return {
+          topic: topicOf(code),
+          state,
+          message,
+          remedy: printable(Remedy),
+          code: printable(code),
+        }
+      },
+    ),
   ].sort((a, b) => a.topic.localeCompare(b.topic))
 }
