@@ -90,7 +90,7 @@ function assertNoOtherCredentials(token: JoinString, next: Settings, { key, secr
   if (next.acl.tokens.agent !== secrets.agent || hasPersistedAgentToken(next.dataDir))
     throw unfit(
       'this agent has tokens already',
-      'to replace them, remove acl.tokens from its files and acl-tokens.json from its data directory, and restart it',
+      'to replace them, first back up any acl.tokens.initial_management, which may be your only copy of the management token; then remove acl.tokens from its files and acl-tokens.json from its data directory, and restart it',
     )
 }
 

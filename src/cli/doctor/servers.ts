@@ -10,7 +10,7 @@ const remedies = {
   minority: 'start each server that is down; if one is lost for good, run "muster remove NAME" and replace it',
   // "muster remove" is a write, so it needs a quorum.
   majority:
-    'start the servers that are down; if a majority is lost for good, stop one surviving server, write its own Raft address as ["ADDRESS:8300"] to raft/peers.json in its data directory, and start it',
+    'start the servers that are down; if a majority is lost for good, stop one surviving server, create the directory raft in its data directory, write its own Raft address as ["ADDRESS:8300"] to raft/peers.json, and start it',
 }
 
 /** Reports the servers that are down. If no server responds, the agent has a problem that says so. */

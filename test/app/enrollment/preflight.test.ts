@@ -85,6 +85,16 @@ void t.test('a machine does not enroll with a role, a key or a token that would 
   t.match(await check(t, { written: { server: false }, server: true }), /contradicts/)
 })
 
+void t.test('the advice to remove acl.tokens starts with a backup of the management token', async t => {
+  const { catalog } = await openCatalog(t)
+  const config = startConfig(t, { acl: { tokens: { agent: 'own' } } })
+  const deps = { config, catalog, node: 'web', isOwnCluster: false, isListening: true }
+  await t.rejects(preflight({ server: false, ca, secret: '', addresses: [] }, deps), {
+    code: 'ENROLL_UNFIT',
+    hint: /back up any acl.tokens.initial_management.*remove acl.tokens/,
+  })
+})
+
 void t.test('a machine does not enroll while another program has its cluster port', async t => {
   const other = testRpcServer()
   await other.start()
