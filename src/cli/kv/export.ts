@@ -19,8 +19,9 @@ export const command: CliCommand = {
       return 1
     }
     const client = await ApiClient.connect(flags, io)
-    const { pairs, hidden } = await kvQuery(client, keyArgument(flags.positional[0]), { recurse: '' })
+    const { pairs, hidden, isFiltered } = await kvQuery(client, keyArgument(flags.positional[0]), { recurse: '' })
     if (pairs.length === 0) reportEmpty(io, hidden)
+    else if (hidden !== undefined) io.err(`Warning: the export ${isFiltered ? 'is' : 'may be'} incomplete: ${hidden}\n`)
     // Build the JSON by hand because flags can exceed the range of a JavaScript number.
     const entries = pairs.map(
       ({ key, flags: number, value }) =>

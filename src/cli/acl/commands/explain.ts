@@ -86,6 +86,7 @@ function reasonLines(result: ExplainResponse): readonly string[] {
   if (node !== undefined) return [`  it ${describeBinding({ node, datacenter })}, so no rule can allow this`]
   // Of two rules for the same name, the one that denies takes precedence.
   const mustReplace = result.Rule === result.GrantedBy.replace(/"\w+"(?=(?: \})?$)/, '"deny"')
+  const isFolder = result.Segment.endsWith('/') && result.GrantedBy.startsWith('key ')
   return [
     result.Rule === undefined
       ? `  no rule matches, so acl.default_policy applies: ${result.DefaultPolicy ?? ''}`
@@ -93,5 +94,8 @@ function reasonLines(result: ExplainResponse): readonly string[] {
     ...(result.Allow
       ? []
       : [`  this rule would allow it${mustReplace ? ', in place of that rule' : ''}: ${result.GrantedBy}`]),
+    ...(isFolder && !result.Allow
+      ? [`  for all keys with this prefix, as with -recurse: ${result.GrantedBy.replace('key', 'key_prefix')}`]
+      : []),
   ]
 }
