@@ -98,7 +98,6 @@ void t.test('a stream outlasts a filtered list and an initial 403, but not the d
   const stream = openStream(t, world, watches, { 'X-Consul-Token': token.SecretID })
   const statuses = (watch: number) => stream.events.filter(one => one.watch === watch).map(one => one.status)
   await until('both watches have a response', () => stream.events.length === 2)
-  await until('the list blocks', () => world.metrics.values.get('http.blocked_queries') === 1)
   await acl(world, `policy/${policy.ID}`, { Name: 'reader', Rules: '' })
   await until('the list is empty', () => stream.bodies[0]?.trim() === '[]')
   await world.catalog.execute(deleteToken(token.AccessorID, ''))

@@ -132,10 +132,14 @@ async function runWatch(
   const pacer = new PollPacer(clock, refreshMs)
   let sent: InternalResponse | undefined
   let index = ''
+  let fingerprint: string | undefined
   while (!signal.aborted) {
     await pacer.next(index, signal)
     const seen = localChanges.index
     const caller = await callerOf(deps, secret)
+    // A blocking query notices only the changes of permissions that happen while it waits.
+    if (caller?.authorizer.fingerprint !== fingerprint) index = ''
+    fingerprint = caller?.authorizer.fingerprint
     const response = await events.dispatch(deps, {
       method: 'GET',
       target: sent === undefined ? target : withIndex(target, index),
