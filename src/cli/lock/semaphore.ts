@@ -3,7 +3,7 @@ import type { ApiClient } from '../api/client.js'
 import { kvQuery, kvWrite, type KvPair } from '../kv/keys.js'
 import { commandClock } from '../../lib/async/clock.js'
 import { pause } from '../../lib/async/pause.js'
-import { lockKey, lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
+import { lockRetryMs, responseDeadline, blockingWait, type DistributedLock } from './types.js'
 import { PollPacer } from '../../lib/async/poll-pacer.js'
 import { semaphoreFlags } from '../../model/catalog/semaphore.js'
 
@@ -37,7 +37,7 @@ export class Semaphore implements DistributedLock {
   constructor(client: ApiClient, prefix: string, session: string, limit: number) {
     this.#client = client
     this.#prefix = prefix
-    this.key = lockKey(prefix)
+    this.key = `${prefix}/.lock`
     this.#session = session
     this.#limit = limit
   }
