@@ -62,10 +62,11 @@ export class Agent {
     const { method = 'GET', queue, signal } = options
     const label = `${method} ${this.#address.label}/v1/${path}`
     if (signal?.aborted === true) signal.throwIfAborted()
+    const startedAt = performance.now()
     try {
       const response = await (queue === undefined
-        ? this.#send(path, options, performance.now())
-        : enqueue(`${this.#address.label} ${queue}`, signal, since => this.#send(path, options, since)))
+        ? this.#send(path, options, () => performance.now() - startedAt)
+        : enqueue(`${this.#address.label} ${queue}`, signal, elapsedMs => this.#send(path, options, elapsedMs)))
       const mayBeEmpty = method === 'PUT' && path.startsWith('agent/')
       return toReply(label, response, { mayBeEmpty, isKeyList: options.query?.recurse !== undefined })
     } catch (error) {
@@ -75,8 +76,8 @@ export class Agent {
     }
   }
 
-  /** @param since when the timeout began, from `performance.now()` */
-  async #send(path: string, options: AgentRequestOptions, since: number): Promise<HttpResponse> {
+  /** @param elapsedMs returns how much of the timeout has passed */
+  async #send(path: string, options: AgentRequestOptions, elapsedMs: () => number): Promise<HttpResponse> {
     const { method = 'GET', query = {}, body, wait, isRepeatable = method === 'GET' } = options
     const url = new URL(`/v1/${path}`, this.#address.url)
     for (const [name, value] of Object.entries(query))
@@ -85,7 +86,7 @@ export class Agent {
     // Agents add up to 1/16 of the wait time as jitter.
     const seconds = wait === undefined ? timeoutSeconds : wait * (17 / 16) + 1
     const { socketPath } = this.#address
-    return withTimeout(seconds, since, options.signal, signal =>
+    return withTimeout(seconds, elapsedMs, options.signal, signal =>
       send(url, { method, headers: this.#headers, body, signal, isRepeatable, ca: this.#ca, socketPath }),
     )
   }
@@ -162,7 +163,7 @@ export function pathPart(name: unknown): string {
 /** Aborts a request on timeout or when the caller's signal aborts. */
 async function withTimeout(
   seconds: number,
-  since: number,
+  elapsedMs: () => number,
   outer: AbortSignal | undefined,
   request: (signal: AbortSignal) => Promise<HttpResponse>,
 ): Promise<HttpResponse> {
@@ -170,11 +171,15 @@ async function withTimeout(
   const abort = (): void => {
     controller.abort(new Error(`no response within ${seconds.toFixed(1)} s`))
   }
-  const remainingMs = since + seconds * 1000 - performance.now()
-  if (remainingMs <= 0 || outer?.aborted === true) abort()
+  let timer: NodeJS.Timeout | undefined
+  const check = (): void => {
+    const remainingMs = seconds * 1000 - elapsedMs()
+    if (remainingMs <= 0 || outer?.aborted === true) abort()
+    else timer = setTimeout(check, Math.ceil(remainingMs))
+  }
+  check()
   controller.signal.throwIfAborted()
   const stopListening = onAbort(outer, abort)
-  const timer = setTimeout(abort, Math.ceil(remainingMs))
   try {
     return await request(controller.signal)
   } catch (error) {

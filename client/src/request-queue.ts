@@ -1,5 +1,7 @@
 import cluster from 'node:cluster'
+import { setImmediate } from 'node:timers/promises'
 import { onAbort } from './on-abort.js'
+import { UnblockedClock } from './unblocked-clock.js'
 
 /** An agent accepts 200 connections from one address, which all programs and workers of a machine share. */
 const maxInFlight = cluster.isWorker ? 4 : 8
@@ -7,36 +9,52 @@ const maxWaiting = 100_000
 
 interface Queue {
   inFlight: number
-  /** When the agent last served a request, from `performance.now()`. */
+  readonly clock: UnblockedClock
+  /** When the agent last served a request. */
   servedAt: number
   readonly waiting: Set<() => void>
+  /** A new iterator would have to skip all deleted entries of `waiting`. */
+  readonly order: Iterator<() => void, undefined>
+}
+
+function newQueue(): Queue {
+  const waiting = new Set<() => void>()
+  return { inFlight: 0, clock: new UnblockedClock(), servedAt: 0, waiting, order: waiting.values() }
 }
 
 /** All clients of the process share the queues. A queue exists only while it has requests. */
 const queues = new Map<string, Queue>()
 
 /**
- * Sends a request when it is first in the named queue. `send` receives the time from which its timeout counts. Time in
+ * Sends a request when it is first in the named queue. `send` can read how much of its timeout has passed. Time in
  * a queue that the agent is serving does not count, so a long queue succeeds, and a stalled queue fails in one timeout.
  */
 export async function enqueue<Result extends { readonly status: number }>(
   name: string,
   signal: AbortSignal | undefined,
-  send: (since: number) => Promise<Result>,
+  send: (elapsedMs: () => number) => Promise<Result>,
 ): Promise<Result> {
-  const queuedAt = performance.now()
-  const queue: Queue = queues.get(name) ?? { inFlight: 0, servedAt: 0, waiting: new Set() }
+  const queue = queues.get(name) ?? newQueue()
+  const { clock } = queue
+  const queuedAt = clock.now()
   queues.set(name, queue)
   if (queue.inFlight < maxInFlight) queue.inFlight++
   else await untilFirst(queue, signal)
   try {
-    const result = await send(Math.max(queuedAt, queue.servedAt))
-    if (result.status < 500 && result.status !== 429) queue.servedAt = performance.now()
+    const since = Math.max(queuedAt, queue.servedAt)
+    const result = await send(() => clock.now() - since)
+    if (result.status < 500 && result.status !== 429) queue.servedAt = clock.now()
     return result
+  } catch (error) {
+    // Otherwise a whole queue would fail in one turn of the event loop, and delay the heartbeats.
+    if (queue.waiting.size > 0) await setImmediate()
+    throw error
   } finally {
-    const [next] = queue.waiting
-    if (next !== undefined) next()
-    else if (--queue.inFlight === 0) queues.delete(name)
+    if (queue.waiting.size > 0) queue.order.next().value?.()
+    else if (--queue.inFlight === 0) {
+      clock.close()
+      queues.delete(name)
+    }
   }
 }
 

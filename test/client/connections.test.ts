@@ -2,6 +2,7 @@ import { getEventListeners, once } from 'node:events'
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
 import t, { type Test } from 'tap'
+import { enqueue } from '../../client/src/request-queue.js'
 import { startApiStub, type StubResponse } from '../support/api-stub.js'
 import { until } from '../support/until.js'
 import { recordingClient } from './recording-client.js'
@@ -51,10 +52,33 @@ t.test('stalled client library reads delay nothing else, can be aborted, and tim
   stop.abort('enough')
   t.strictSame(new Set(await aborted), new Set(['enough']))
   await until('eight reads have arrived', () => held.length >= 8)
-  stoppedClock(t).now += 10_000
+  const clock = stoppedClock(t)
+  // Each call shows that the process is not blocked.
+  for (let second = 0; second < 10; second++) {
+    clock.now += 1000
+    const probe = new AbortController()
+    client.kv.list('slow', { signal: probe.signal }).catch(() => undefined)
+    probe.abort()
+  }
   for (const response of held) response.writeHead(500).end()
   t.match((await stalled).at(-1), 'no response within 10.0 s')
   t.equal(held.length, 8)
+})
+
+t.test('queued client library lookups succeed after the application was blocked for longer than a timeout', async t => {
+  const clock = stoppedClock(t)
+  let requests = 0
+  const port = await serve(t, (_request, response) => response.writeHead(++requests <= 8 ? 500 : 200).end('[]'))
+  const lookups = Array.from({ length: 20 }, () => recordingClient(port).client.lookup('web'))
+  clock.now += 60_000
+  t.equal((await Promise.allSettled(lookups)).filter(({ status }) => status === 'fulfilled').length, 12)
+})
+
+t.test('a queue of the client library that fails lets the event loop run', async t => {
+  let hasRun = false
+  setImmediate(() => (hasRun = true))
+  await Promise.allSettled(Array.from({ length: 20 }, () => enqueue('a', undefined, () => Promise.reject(new Error()))))
+  t.ok(hasRun)
 })
 
 t.test('the client library copes with a closed idle connection, and never repeats a write', async t => {
