@@ -21,8 +21,10 @@ export function optionsProblem(call: string, options: unknown, known: readonly s
   const expected = `{ ${known.join(', ')} }`
   if (typeof options !== 'object' || options === null || options instanceof URL || options instanceof AbortSignal)
     return `${call} reads its options only from an object: ${expected}`
-  const unknown = Object.keys(options).find(key => !known.includes(key))
-  return unknown === undefined ? undefined : `${call} has no option "${unknown}"; it reads only ${expected}`
+  const unknown = Object.keys(options).filter(key => !known.includes(key))
+  return unknown.length === 0
+    ? undefined
+    : `${call} has no option "${unknown.join('" or "')}"; it reads only ${expected}`
 }
 
 export function serviceProblem(call: string, name: unknown, options: { readonly tag?: unknown }): string | undefined {

@@ -9,6 +9,7 @@ import {
   warningOnce,
   type WarnOnce,
 } from './arguments.js'
+import { millisecondsProblem } from './duration.js'
 import { fromEnvironment } from './environment.js'
 import { usable, type HealthEntry, type Instance } from './instance.js'
 import { KeyValues } from './key-values.js'
@@ -98,6 +99,7 @@ export class Client {
    */
   async lock(key: string, options: LockOptions = {}): Promise<Lock> {
     this.#warnOnce(optionsProblem('lock', options, ['ttl', 'value', 'signal', 'deadline']))
+    this.#warnOnce(millisecondsProblem({ ttl: options.ttl }))
     this.#warnOnce(flagProblem('deadline', options.deadline))
     this.#warnOnce(valueProblem('the value of a lock', options.value ?? ''))
     return acquireLock(this.#agent, key, options, this.#warn)

@@ -20,3 +20,9 @@ export function toSeconds(option: string, value: unknown): number {
     [...text.matchAll(part)].reduce((ns, [, count, unit = '']) => ns + Number(count) * (unitNs[unit] ?? 0), 0) / 1e9
   )
 }
+
+/** Reports the first duration that was probably meant as milliseconds. */
+export function millisecondsProblem(durations: Readonly<Record<string, unknown>>): string | undefined {
+  const [option] = Object.entries(durations).find(([, value]) => /^\d+000$/.test(String(value))) ?? []
+  return option && `"${option}" is in seconds, but looks like milliseconds; write a unit, as in "15s" or "5h"`
+}

@@ -1,4 +1,4 @@
-import { toSeconds, type Duration } from './duration.js'
+import { millisecondsProblem, toSeconds, type Duration } from './duration.js'
 
 export interface ServiceDefinition {
   readonly name: string
@@ -40,9 +40,13 @@ export interface ServiceJson {
 }
 
 /** Describes a part of a valid definition that does not have the intended effect. */
-export function definitionProblem({ meta, check }: ServiceDefinition): string | undefined {
+export function definitionProblem({ address, meta, check }: ServiceDefinition): string | undefined {
   if (meta && Object.prototype.toString.call(meta) !== '[object Object]') return '"meta" must be a plain object'
-  if (!check || check.http !== undefined || check.tcp !== undefined) return undefined
+  if (/:\/\/|^[^:]+:\d+$/.test(address ?? ''))
+    return '"address" must be a host without a scheme or port; otherwise DNS cannot serve it'
+  if (!check) return undefined
+  const ofUnit = millisecondsProblem({ ...check })
+  if (ofUnit !== undefined || check.http !== undefined || check.tcp !== undefined) return ofUnit
   if (check.ttl === undefined) return '"check" has no effect without "ttl", "http" or "tcp"'
   return check.timeout === undefined ? undefined : '"timeout" has no effect on a "ttl" check'
 }
@@ -65,7 +69,7 @@ export function serviceJson({
   rejectKeys('service', unknown)
   // JSON has null for NaN, and the agent reads that as no port.
   if (port !== undefined && !(Number.isInteger(port) && port >= 0 && port <= 65_535))
-    throw new TypeError('"port" must be an integer from 0 to 65535')
+    throw new TypeError(`"port" must be an integer from 0 to 65535${typeof port === 'string' ? ', not a string' : ''}`)
   return {
     Name: name,
     ID: id,

@@ -1,4 +1,5 @@
 import t from 'tap'
+import type { Client } from '../../client/src/index.js'
 import { startApiStub, type StubResponse } from '../support/api-stub.js'
 import { recordingClient } from './recording-client.js'
 
@@ -25,4 +26,20 @@ t.test('a client library lock reports why it waits for its agent', async t => {
   const { client, warnings } = recordingClient(stub.port)
   await t.rejects(client.lock('job'), { name: 'AgentError', status: 403 })
   t.match(warnings, [/the lock on job is waiting for the agent: .*No cluster leader/])
+})
+
+t.test('the client library warns about milliseconds, a URL as an address, and each unknown option', async t => {
+  const signal = AbortSignal.abort()
+  const warningsOf = async (call: (client: Client) => Promise<unknown>): Promise<string> => {
+    const { client, warnings } = recordingClient((await startApiStub(t, {})).port)
+    await call(client).catch(() => undefined)
+    return warnings.join()
+  }
+  const register = (fields: object) => warningsOf(client => client.register({ name: 'web', ...fields }, { signal }))
+  const lock = (options: object) => warningsOf(client => client.lock('job', { ...options, signal }))
+  t.match(await register({ check: { tcp: 'web:3000', interval: 10_000 } }), '"interval" is in seconds')
+  t.match(await lock({ ttl: '15000' }), '"ttl" is in seconds')
+  t.match(await lock({ TTL: 30, timeout: 1 }), 'no option "TTL" or "timeout"')
+  for (const address of ['http://web', '10.0.0.1:80']) t.match(await register({ address }), '"address" must be a host')
+  t.equal(await register({ address: '::1', check: { ttl: '15000ms', deregisterAfter: 3600 } }), '')
 })
