@@ -18,6 +18,8 @@ const cases = {
   'a removed server stays out while the others restart':
     'remove m3; restart-all servers power-cut; restart-all servers power-cut',
   'a removed server stays out when its replacement has its name': 'remove m1; add-server m7 server1 files-first',
+  'a client agent that starts reads nothing from a removed server':
+    'remove m3; add-service m4 web web a.json; restart m5; restart-all agents restart',
   'a restore gives no lock to two holders': 'start-lock m4 m5; restore',
 }
 

@@ -30,12 +30,15 @@ type EtcdHealth = 'healthy' | 'leaderless' | 'down'
  * Probes this server's etcd, and sends client agents to other servers while it is down or has no leader. The failover
  * is active only while another server has a working etcd. When the whole cluster has no leader, requests stay here:
  * stale reads are served, and other requests wait for an election.
+ *
+ * The catalog of a server that has left Raft never changes again, so its failover is active until it has rejoined.
  */
 export class EtcdFailover implements Failover {
   readonly #options: EtcdFailoverOptions
   readonly #closed = closingController()
   readonly #listeners: (() => void)[] = []
   #isActive = false
+  #wasMember = false
   #health: EtcdHealth = 'healthy'
   #probedAt = -Infinity
   #probing: Promise<boolean> | undefined
@@ -91,7 +94,8 @@ export class EtcdFailover implements Failover {
   async #shouldDivert(): Promise<boolean> {
     const { formation, etcdProcess, clock } = this.#options
     const { state } = formation
-    if (state.phase !== 'member') return false
+    if (state.phase !== 'member') return this.#wasMember
+    this.#wasMember = true
     const local: { health: EtcdHealth } = { health: 'down' }
     const probed = etcdProcess.admin.status().then(
       ({ leader }) => {

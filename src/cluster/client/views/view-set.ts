@@ -13,6 +13,8 @@ export interface View extends ViewId {
   readonly key: string
   /** The last index received from the server; 0: none. */
   index: number
+  /** The index of the rows that were read from disk. */
+  readonly savedIndex?: number
   /** Where its content came from, if it has any. */
   source: 'server' | 'disk' | undefined
   /** When the last request for it was denied, in monotonic ms; -Infinity allows a retry at once. */

@@ -38,7 +38,7 @@ export async function encodeViewsFile({ datacenters, ...head }: ViewsFile): Prom
   let pauseAt = bytesPerTurn
   for (const { name: datacenter, views } of datacenters) {
     for (const view of views) {
-      const line = JSON.stringify({ datacenter, ...view, index: 0 })
+      const line = JSON.stringify({ datacenter, ...view })
       const size = Buffer.byteLength(line) + 1
       if (bytes + size <= maxViewsFileBytes) {
         lines.push(line)

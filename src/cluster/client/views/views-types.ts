@@ -15,7 +15,7 @@ import type { ViewStore } from './view-store.js'
 export const maxRestoredAgeMs = 86_400_000
 
 /** A DNS view as it is written to disk, to be served after a restart. */
-export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows'>
+export type SavedView = Pick<ViewUpdate, 'kind' | 'name' | 'rows' | 'index'>
 
 export interface ViewsOptions {
   readonly rpc: Pick<RpcClient, 'call' | 'stream' | 'health' | 'timings'>

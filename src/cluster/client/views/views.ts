@@ -43,8 +43,8 @@ class ViewCache implements Views {
   readonly #firstReads: FirstReads
   #exactBytes = 0
   readonly #feed: ViewFeed
-  /** Whether a stream has ended or failed to open. Queries for views restored from disk then no longer wait. */
-  #hasDisconnected = false
+  /** Whether queries for views from disk no longer wait, because a stream has ended, failed or sent older data. */
+  #servesRestored = false
   #closed = false
   #sweeper: Timer | undefined
   /** The views that ignore updates until the timer fires, and when they were last current, in monotonic ms. */
@@ -70,7 +70,7 @@ class ViewCache implements Views {
       isEmpty: () => this.size === 0,
       apply: (update, isServerStale) => this.#onUpdate(update, isServerStale),
       onDisconnected: () => {
-        this.#hasDisconnected = true
+        this.#servesRestored = true
         for (const view of this.#all()) notifyWaiters(view)
       },
     })
@@ -91,7 +91,7 @@ class ViewCache implements Views {
       this.store.drop(view)
     }
     if (view.source === undefined) return this.#wait(view, newViewWaitMs)
-    return view.source === 'server' || this.#hasDisconnected || servers.isDown || this.#wait(view, restoredWaitMs)
+    return view.source === 'server' || this.#servesRestored || servers.isDown || this.#wait(view, restoredWaitMs)
   }
 
   /** Subscribes to an exact view on first use, and returns the catalog that holds its entries. */
@@ -124,14 +124,19 @@ class ViewCache implements Views {
   *save(): Iterable<SavedView> {
     for (const view of [...this.#reduced.values()].sort((a, b) => b.usedAt - a.usedAt)) {
       const rows = this.store.rowsOf(view)
-      if (rows.length > 0) yield { kind: view.kind, name: view.name, rows }
+      if (rows.length > 0) yield { kind: view.kind, name: view.name, rows, index: indexOfRows(view) }
     }
   }
 
   /** Adds views from disk that were current `age` ms ago, and subscribes to them. */
   restore(views: readonly SavedView[], age: number): void {
-    for (const { kind, name, rows } of views) {
-      const view: View = { ...this.#newView({ kind, name, fingerprint: noFingerprint }), source: 'disk', empty: false }
+    for (const { kind, name, rows, index: savedIndex } of views) {
+      const view: View = {
+        ...this.#newView({ kind, name, fingerprint: noFingerprint }),
+        source: 'disk',
+        empty: false,
+        savedIndex,
+      }
       this.store.replace(view, rows)
       this.#subscribeReduced(view)
     }
@@ -148,7 +153,7 @@ class ViewCache implements Views {
     }
     this.#held?.timer.cancel()
     this.#held = views.size === 0 ? undefined : { views, currentAt, timer: clock.after(ms, release) }
-    this.#hasDisconnected = true
+    this.#servesRestored = true
     // The indexes of two clusters cannot be compared.
     for (const view of this.#all()) view.index = 0
     this.#feed.reopen()
@@ -240,7 +245,11 @@ class ViewCache implements Views {
       this.#onDenied(view)
       return true
     }
-    if (isServerStale && (update.from ?? update.index) < view.index) return false
+    if (isServerStale && (update.from ?? update.index) < indexOfRows(view)) {
+      this.#servesRestored = true
+      notifyWaiters(view)
+      return false
+    }
     if (update.from !== undefined && update.from !== view.index) {
       // A view that was dropped and requested again may still receive changes for the old subscription.
       if (view.source === undefined) return true
@@ -320,6 +329,8 @@ class ViewCache implements Views {
     this.store.drop(view)
   }
 }
+
+const indexOfRows = ({ source, index, savedIndex = 0 }: View): number => (source === 'disk' ? savedIndex : index)
 
 function notifyWaiters({ waiters }: View): void {
   for (const done of [...waiters]) done()

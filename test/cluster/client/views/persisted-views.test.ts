@@ -168,3 +168,22 @@ void t.test('a saved DNS view is restored only into its own datacenter', async t
     [true, false],
   )
 })
+
+void t.test('a stale server replaces the saved DNS cache of a restarted client agent only with newer data', async t => {
+  const { agent, start, a, b, clock, network } = await agentWithView(t, {})
+  b.state.staleSince = clock.monotonic()
+  await a.move('10.0.0.2')
+  await pass(clock, 1000)
+  await agent.stop()
+  network.cut('client', 'a')
+  const afterRestart = async () => {
+    const restarted = await start({})
+    await pass(clock, 20_000)
+    const address = await restarted.resolveDb()
+    await restarted.stop()
+    return address
+  }
+  t.strictSame([await afterRestart(), await afterRestart()], ['10.0.0.2', '10.0.0.2'])
+  for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
+  t.equal(await afterRestart(), '10.0.0.3')
+})
