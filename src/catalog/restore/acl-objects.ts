@@ -13,6 +13,8 @@ import {
   aclTokenKey,
   declaredKey,
 } from '../keys.js'
+import { sameData } from '../../lib/data/plain-data.js'
+import { contentHash } from '../acl/content-hash.js'
 import type { Entries } from './entries.js'
 
 interface NamedKind<Data> {
@@ -80,16 +82,18 @@ export function copyAclObjects(saved: Entries, live: Entries, selection: Selecti
     roleKind,
     tokens.flatMap(token => token.roles),
   )
+  const finalId = (id: string): string => (prefersSaved ? (savedTwin(saved, live, id) ?? id) : id)
   const policies = linked(
     policyKind,
-    [selection, ...tokens, ...roles].flatMap(holder => holder.policies),
+    [selection, ...tokens, ...roles].flatMap(holder => holder.policies.map(finalId)),
   )
 
   // A link to a deleted object would grant its permissions again once the snapshot has brought the object back.
-  const livePolicies = (ids: readonly string[]): readonly string[] => ids.filter(id => live.has(aclPolicyKey(id)))
+  const livePolicies = (ids: readonly string[]): readonly string[] =>
+    ids.filter(id => live.has(aclPolicyKey(id))).map(finalId)
   for (const token of tokens) {
     const links = { policies: livePolicies(token.policies), roles: token.roles.filter(id => live.has(aclRoleKey(id))) }
-    if (links.policies.length < token.policies.length || links.roles.length < token.roles.length)
+    if (!sameData(links.policies, token.policies) || links.roles.length < token.roles.length)
       saved.put(aclTokenKey(token.accessor), encodeToken({ ...token, ...links }))
   }
   const sides = { saved, live, prefersSaved }
@@ -101,6 +105,15 @@ export function copyAclObjects(saved: Entries, live: Entries, selection: Selecti
       roles.map(role => ({ ...role, policies: livePolicies(role.policies) })),
     ),
   ]
+}
+
+/** Returns the ID of the snapshot's policy that differs from a live one only in its ID, as those of `muster init` do. */
+function savedTwin(saved: Entries, live: Entries, id: string): string | undefined {
+  const policy = live.row(aclPolicyKey(id), decodePolicy)
+  if (policy === undefined) return undefined
+  const otherId = saved.row(aclPolicyNameKey(policy.name), ({ value }) => Buffer.from(value).toString())
+  const other = saved.row(aclPolicyKey(otherId ?? ''), decodePolicy)
+  return other !== undefined && contentHash(other) === contentHash(policy) ? other.id : undefined
 }
 
 /** Returns the tokens that it has copied. */

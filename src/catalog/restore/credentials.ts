@@ -1,5 +1,6 @@
 // A restore replaces data, but changes neither who belongs to the cluster nor the operator's access.
 
+import { sameName } from '../../lib/text/same-name.js'
 import { hours } from '../../lib/time/duration.js'
 import { anonymousAccessor } from '../../model/acl/access.js'
 import {
@@ -58,7 +59,12 @@ export function retainCredentials(saved: Entries, live: Entries, situation: Situ
 
   // These machines have exactly their live tokens. Other members may still use the tokens of the snapshot.
   const settled = retainEnrollments(saved, live, members, isRebuilt)
-  if (isOwn && !isRebuilt) for (const name of liveTokens.map(machineOf)) if (memberNames.has(name)) settled.add(name)
+  const replacesMachine = (name: string): boolean => {
+    const enrolled = saved.row(enrollmentKey(name), decodeEnrollment)
+    return enrolled !== undefined && !members.some(({ info }) => sameName(info.id, enrolled.nodeId))
+  }
+  for (const name of liveTokens.map(machineOf))
+    if (memberNames.has(name) && (isRebuilt ? replacesMachine(name) : isOwn)) settled.add(name)
   for (const token of saved.rows('acl-token', decodeToken)) if (settled.has(machineOf(token))) deleteToken(saved, token)
 
   const isAgentToken = (token: Token): boolean =>

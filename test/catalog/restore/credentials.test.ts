@@ -34,10 +34,10 @@ const management = { policies: [byId(managementPolicyId)] }
 const binding = { node: 's1', datacenter: 'dc1' }
 
 /** A server s1 with a management token in its files. */
-async function openCluster(t: Test, initial = ids()) {
+async function openCluster(t: Test, initial = ids(), name = 's1') {
   const clock = new FakeClock()
   const { catalog } = await openCatalog(t, { clock })
-  const server = newMachine('s1')
+  const server = newMachine(name)
   const save = async () => (await catalog.save()).entries
   await run(catalog, initializeClusterId(randomUUID()))
   await addMember(catalog, server, true)
@@ -255,4 +255,14 @@ void t.test('a restore names the policies that it brings back, and lists revived
   await restore(snapshot)
   t.strictSame(revertedPermissions(before, aclObjectsOf(catalog)), ['policy gone'])
   t.match(warnings(), [`${admin.accessor}, ${plain.accessor} (the list starts with 1 management token)`])
+})
+
+void t.test('a rebuilt server ends the tokens of the lost machine with its name, and adds no equal policy', async t => {
+  const [lost, rebuilt] = [await openCluster(t, ids(), 's2'), await openCluster(t)]
+  const machine = newMachine('s1')
+  await lost.enroll(machine)
+  const [saved, twin] = [await addPolicy(lost.catalog, 'files'), await addPolicy(rebuilt.catalog, 'files')]
+  const { accessor } = await addToken(rebuilt.catalog, { binding, policies: [byId(twin)] })
+  t.strictSame(await rebuilt.restore(await lost.save()), [])
+  t.strictSame([hasTokens(rebuilt.catalog, machine), rebuilt.catalog.tokens.get(accessor)?.policies], [false, [saved]])
 })
