@@ -185,7 +185,8 @@ export const clusterOperations: readonly Operation[] = [
           if (state.registered.has(id)) await machine.put(`/v1/agent/service/deregister/${id}`)
         if (state.role === 'server') await deployKeys(machine, after)
         await machine.sh(`cd ${serviceDirectory(state)}; rm -f ${pools.files.join(' ')}`)
-        if (state.maintenance.has('node')) await machine.sh('muster maint -disable')
+        // Without a reload, the deleted files would stay in effect for a few seconds after the maintenance has ended.
+        if (state.maintenance.has('node')) await machine.sh('muster reload; muster maint -disable')
       }
     },
   },
