@@ -29,7 +29,8 @@ class Connection {
 
   track(response: ServerResponse): void {
     this.#openResponses++
-    response.on('close', this.#onResponseClosed)
+    if (response.writableFinished) this.#onResponseClosed()
+    else response.on('close', this.#onResponseClosed)
   }
 
   recordUse(): void {
@@ -93,7 +94,7 @@ export class ClientConnections {
     this.#bySocket.set(socket, connection)
   }
 
-  /** Call it for each request. */
+  /** Call it for each request, after its handler has returned. */
   track(socket: Socket, response: ServerResponse): void {
     this.#bySocket.get(socket)?.track(response)
   }

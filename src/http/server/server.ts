@@ -162,8 +162,9 @@ class AgentHttpServer implements HttpServer {
     const handle = withSettledReads(this.#fastPath.handle, this.#deps)
     const handlers: ListenerHandlers = {
       request: (request, response) => {
-        this.#connections.track(request.socket, response)
+        const { socket } = request
         handle(request, response)
+        this.#connections.track(socket, response)
       },
       secured: socket => {
         this.#connections.attach(socket)
