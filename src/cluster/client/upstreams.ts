@@ -1,6 +1,7 @@
 import { systemClock, type Clock } from '../../lib/async/clock.js'
 import { MusterError } from '../../lib/errors.js'
-import { isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
+import { parseDuration } from '../../lib/time/duration.js'
+import { isBlockingQuery, isUnreachable, type RequestRoute, type RpcClient } from '../rpc/index.js'
 
 /*
  * Failover for forwarded HTTP API requests. An upstream here is an agent to forward to, not a service mesh upstream.
@@ -42,15 +43,16 @@ const acceptedAfterMs = { up: 500, unknown: 10_000 }
 async function tryEach<Result>(
   candidates: UpstreamCandidates,
   clock: Clock,
-  attempt: (address: string) => Promise<Result | undefined | false>,
+  attempt: (address: string, elapsedMs: number) => Promise<Result | undefined | false>,
 ): Promise<Result | undefined> {
+  const firstAt = clock.monotonic()
   let tried: readonly string[] = []
   const next = (): string | undefined => candidates.addresses().find(one => !tried.includes(one))
   for (let count = 0, moves = 0; count < maxTries + moves; count++) {
     const address = next() ?? (await candidates.recheck?.(tried)?.then(next))
     if (address === undefined) break
     const startedAt = clock.monotonic()
-    const result = await attempt(address)
+    const result = await attempt(address, startedAt - firstAt)
     if (result !== undefined && result !== false) return result
     candidates.failed?.()
     const threshold = candidates.isDown === false ? acceptedAfterMs.up : acceptedAfterMs.unknown
@@ -61,6 +63,18 @@ async function tryEach<Result>(
   return undefined
 }
 
+/** The wait time that a repeated blocking query retains, in ms, so that a server can catch up with its index. */
+const minWaitMs = 1000
+
+/** A blocking query that moves must not start its wait again, because the client's own timeout does not. */
+function withRemainingWait(method: string, target: string, elapsedMs: number): string {
+  if (elapsedMs < minWaitMs || !isBlockingQuery(method, target)) return target
+  return target.replace(/(?<=[?&]wait=)[^&]*/, text => {
+    const waitMs = parseDuration(text) ?? 0
+    return waitMs <= minWaitMs ? text : `${Math.ceil(Math.max(minWaitMs, waitMs - elapsedMs))}ms`
+  })
+}
+
 /** Forwards requests to the first reachable candidate. If none is, `proxy` returns false, `request` undefined. */
 export function upstreamRoute(
   rpc: RpcClient,
@@ -69,14 +83,18 @@ export function upstreamRoute(
 ): RequestRoute {
   return {
     proxy: async (request, response, options) =>
-      (await tryEach(candidates, clock, address => rpc.proxy(address, request, response, options))) === true,
+      (await tryEach(candidates, clock, (address, elapsedMs) => {
+        const target = withRemainingWait(request.method ?? '', options?.target ?? request.url ?? '/', elapsedMs)
+        return rpc.proxy(address, request, response, { ...options, target })
+      })) === true,
     request: (request, signal) =>
-      tryEach(candidates, clock, address =>
-        rpc.request(address, request, signal).catch((error: unknown) => {
+      tryEach(candidates, clock, (address, elapsedMs) => {
+        const target = withRemainingWait(request.method, request.target, elapsedMs)
+        return rpc.request(address, { ...request, target }, signal).catch((error: unknown) => {
           if (!isUnreachable(error)) throw error
           if (signal.aborted) throw new MusterError('CLUSTER_ABORTED', 'the request was aborted', { cause: error })
           return undefined
-        }),
-      ),
+        })
+      }),
   }
 }
