@@ -36,14 +36,14 @@ export async function enqueue<Result extends { readonly status: number }>(
 ): Promise<Result> {
   const queue = queues.get(name) ?? newQueue()
   const { clock } = queue
-  const queuedAt = clock.now()
+  const queuedAt = clock.monotonic()
   queues.set(name, queue)
   if (queue.inFlight < maxInFlight) queue.inFlight++
   else await untilFirst(queue, signal)
   try {
     const since = Math.max(queuedAt, queue.servedAt)
-    const result = await send(() => clock.now() - since)
-    if (result.status < 500 && result.status !== 429) queue.servedAt = clock.now()
+    const result = await send(() => clock.monotonic() - since)
+    if (result.status < 500 && result.status !== 429) queue.servedAt = clock.monotonic()
     return result
   } catch (error) {
     // Otherwise a whole queue would fail in one turn of the event loop, and delay the heartbeats.

@@ -4,10 +4,10 @@ const tickMs = 500
 export class UnblockedClock {
   #elapsed = 0
   #readAt = performance.now()
-  readonly #timer = setInterval(() => this.now(), tickMs)
+  readonly #timer = setInterval(() => this.monotonic(), tickMs)
 
   /** Milliseconds since the clock was created. */
-  now(): number {
+  monotonic(): number {
     const time = performance.now()
     this.#elapsed += Math.min(time - this.#readAt, 2 * tickMs)
     this.#readAt = time

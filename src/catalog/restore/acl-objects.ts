@@ -107,7 +107,7 @@ export function copyAclObjects(saved: Entries, live: Entries, selection: Selecti
   ]
 }
 
-/** Returns the ID of the snapshot's policy that differs from a live one only in its ID, as those of `muster init` do. */
+/** Finds the snapshot's policy that differs from a live one only in its ID, as those of `muster init` do. */
 function savedTwin(saved: Entries, live: Entries, id: string): string | undefined {
   const policy = live.row(aclPolicyKey(id), decodePolicy)
   if (policy === undefined) return undefined

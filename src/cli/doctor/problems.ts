@@ -41,7 +41,7 @@ async function requestProblems(client: ApiClient): Promise<AgentResponse> {
   return response?.status === 200 ? response : client.request('GET', path)
 }
 
-/** The servers deny every entry of an agent that is not enrolled, and the fixes for single entries do not work there. */
+/** The servers deny every entry of an agent that is not enrolled, and the fixes for single entries do not work. */
 function summarizeDenials(problems: readonly ProblemRow[]): readonly ProblemRow[] {
   const isDenial = ({ Code }: ProblemRow): boolean => Code === 'sync-denied' || Code === 'sync-node-denied'
   const first = problems.find(isDenial)

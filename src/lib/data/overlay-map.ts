@@ -44,7 +44,7 @@ export class OverlayMap<Value extends object | string> implements ReadonlyMap<st
   }
 
   static #from<Value extends object | string>(map: ReadonlyMap<string, Value>): OverlayMap<Value> {
-    return map instanceof OverlayMap ? (map as OverlayMap<Value>) : new OverlayMap(map, new Map())
+    return map instanceof OverlayMap ? (map as OverlayMap<Value>) : new OverlayMap<Value>(map, new Map())
   }
 
   get size(): number {
