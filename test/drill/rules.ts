@@ -27,8 +27,14 @@ const limits = {
   /** How long an agent takes to notice that its data is old. */
   notice: 4000,
   respond: 1500,
+  /** From the start of an agent after a reboot until its checks have passed. */
+  firstChecks: 2000,
   recover: 15_000,
 }
+
+/** After a reboot, a node's instances are out of DNS until their checks have passed again. */
+const awaitsChecks = (name: string, { end }: Sample, round: Round, slack: number): boolean =>
+  round.expected.rebooted.includes(name) && Math.abs((round.upSince.get(name) ?? 0) - end) < limits.firstChecks + slack
 
 const localAgents = [...servers, ...clients]
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
@@ -82,7 +88,9 @@ export function violationsOf(round: Round, slack: number): readonly string[] {
       found.set(key, { ...entry, count: entry.count + 1 })
     }
     const leaveBy = startedAt + (expected.hasServerFault ? limits.leaveWithServer : limits.leave) + slack
-    const required = expected.staying.filter(name => start > leaveBy || !expected.readdressed.includes(name))
+    const required = expected.staying.filter(
+      name => (start > leaveBy || !expected.readdressed.includes(name)) && !awaitsChecks(name, sample, round, slack),
+    )
     const [lag, missingNodes, isDuring] = [lagOf(sample, upSince), missing(sample, required), end < endedAt]
     if (missingNodes.length > 0) report('R1', `lacks ${missingNodes.join()}`)
     if (sample.mismatch !== undefined && !mayMismatch(sample, round)) report('R1', sample.mismatch)
