@@ -1,7 +1,7 @@
 import { count } from '../../lib/text/count.js'
 import { hashOfSecret } from '../../catalog/acl/restore-records.js'
 import { isLive } from '../../catalog/acl/token-validity.js'
-import { managementPolicyId, type Token } from '../../catalog/acl/types.js'
+import { isManagementToken } from '../../catalog/acl/management-token.js'
 import type { CatalogReads } from '../../catalog/api.js'
 import { joinTokenStatus } from './commands/join-token.js'
 
@@ -26,7 +26,7 @@ export function revivedTokens(state: CatalogReads, ca: string | undefined, now: 
     const token = state.tokens.get(id)
     return token !== undefined && isLive(state, token, now) && hashOfSecret(token.secret) === hash ? token : []
   })
-  const management = new Set(tokens.filter(token => isManagement(state, token)))
+  const management = new Set(tokens.filter(token => isManagementToken(token, id => state.roles.get(id))))
   const joinTokens = records.flatMap(({ id, hash }) => {
     const token = state.joinTokens.get(id)
     return token?.hash === hash && joinTokenStatus(token, ca, now) === 'valid' ? id : []
@@ -42,10 +42,6 @@ export function revivedTokens(state: CatalogReads, ca: string | undefined, now: 
   ]
   return kinds.filter(({ ids }) => ids.length > 0)
 }
-
-const isManagement = ({ roles }: CatalogReads, token: Token): boolean =>
-  token.type === 'management'
-  || [token, ...token.roles.map(id => roles.get(id))].some(one => one?.policies.includes(managementPolicyId))
 
 const remedyWith = (command: string): string => `run "muster ${command}" for each one that must stay invalid`
 

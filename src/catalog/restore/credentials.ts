@@ -11,6 +11,7 @@ import {
 } from '../../model/acl/agent-token-names.js'
 import { decodePolicy, decodeRole, decodeToken } from '../acl/acl-codec.js'
 import { decodeEnrollment, decodeJoinToken, encodeJoinToken, type Enrollment } from '../acl/enrollment-codec.js'
+import { isManagementToken } from '../acl/management-token.js'
 import { decodeInitialToken, decodeRevivedToken, encodeRevivedToken, hashOfSecret } from '../acl/restore-records.js'
 import { managementPolicyId, type Token } from '../acl/types.js'
 import {
@@ -137,10 +138,7 @@ function operatorTokenTest(saved: Entries, live: Entries, members: readonly Memb
 }
 
 const isManagement = (entries: Entries, token: Token): boolean =>
-  token.type === 'management'
-  || [token, ...token.roles.flatMap(id => entries.row(aclRoleKey(id), decodeRole) ?? [])].some(({ policies }) =>
-    policies.includes(managementPolicyId),
-  )
+  isManagementToken(token, id => entries.row(aclRoleKey(id), decodeRole))
 
 /** The machines that have used a join token stay enrolled, so their uses stay spent. */
 function retainSpentUses(saved: Entries, live: Entries): void {
