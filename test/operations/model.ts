@@ -52,6 +52,8 @@ export interface MachineState {
   readonly registered: Map<string, Service | null>
   /** By file, the code of the problem that reports it. */
   readonly invalid: Map<string, string>
+  /** The files that got their names while invalid. Until they are fixed, they hold the removal of their services. */
+  readonly renamed: Set<string>
   /** Service IDs, and `node` for the whole machine. */
   readonly maintenance: Set<string>
   /** The IDs of the services whose application is down. */
@@ -105,6 +107,7 @@ export function addMachine(model: Model, host: string, node: string, role: Machi
     declared: new Map(),
     registered: new Map(),
     invalid: new Map(),
+    renamed: new Set(),
     maintenance: new Set(),
     failing: new Set(),
   }
@@ -235,6 +238,9 @@ export function expectedProblems(machine: MachineState): { code: string; subject
   const ids = [...machine.declared.keys()]
   return [
     ...[...machine.invalid].map(([file, code]) => ({ code, subject: file })),
+    ...[...machine.declared.values()]
+      .filter(({ file }) => machine.invalid.has(file) && machine.renamed.has(file))
+      .map(({ file }) => ({ code: 'config-warning', subject: file })),
     ...ids.filter(id => machine.registered.has(id)).map(id => ({ code: 'config-overridden', subject: id })),
     ...ids.filter(id => isDenied(machine, id)).map(id => ({ code: 'sync-denied', subject: id })),
   ]

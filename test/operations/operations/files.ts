@@ -95,7 +95,10 @@ export const fileOperations: readonly Operation[] = [
     apply: (model, host, from, to) => {
       const machine = stateOf(model, host)
       for (const id of idsIn(machine, [from])) move(machine, id, to)
-      if (machine.invalid.delete(from)) machine.invalid.set(to, 'config-error')
+      if (machine.invalid.delete(from)) {
+        machine.invalid.set(to, 'config-error')
+        machine.renamed.add(to)
+      }
       readFiles(machine, to)
     },
     run: ({ fleet, after }, host, from, to) => {
@@ -129,6 +132,7 @@ export const fileOperations: readonly Operation[] = [
       ),
     apply: (model, host, file, damage) => {
       stateOf(model, host).invalid.set(file, damage === 'empty' ? 'config-warning' : 'config-error')
+      stateOf(model, host).renamed.delete(file)
       readFiles(stateOf(model, host), file)
     },
     run: ({ fleet, after }, host, file, damage) => {
