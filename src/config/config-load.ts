@@ -1,5 +1,5 @@
 import type { SecretValues } from '../lib/text/secret-values.js'
-import type { LoadedFile } from './load-report.js'
+import type { LoadedFile } from './loaded-file.js'
 import type { RevisionFile } from './read/revision-file.js'
 import type { Settings } from './settings.js'
 import type { Declared, Diagnostic, Origin } from './types.js'

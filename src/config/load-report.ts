@@ -6,31 +6,10 @@ import { diagnosticIn, type ConfigContent } from './read/content.js'
 import type { EntryLimits } from './complete/entries.js'
 import { quote } from './read/key-diagnostic.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
-import type { ConfigFormat } from './read/syntax/index.js'
 import type { Environment } from './resolve/index.js'
-import type { VersionChoice } from './fallback/choose-versions.js'
-import type { TrackedFile } from './fallback/tracked-file.js'
+import { isCacheable, type VersionChoice } from './fallback/version-choice.js'
+import type { LoadedFile } from './loaded-file.js'
 import type { Diagnostic } from './types.js'
-
-export interface LoadedFile {
-  readonly path: string
-  readonly format: ConfigFormat
-  /**
-   * `applied`: the current content is running. `last-good`: it is invalid, and its previous content keeps running.
-   * `refused`: it is invalid, and none of it is running.
-   */
-  readonly state: 'applied' | 'last-good' | 'refused'
-  /** It is refused although a version of it has run before, which is no longer valid either. */
-  readonly hasLostContent?: boolean
-  /** Number of services and checks from this file, including checks inside services. */
-  readonly services: number
-  readonly checks: number
-  /** Hex SHA-256 of the newest bytes; '' if they could not be read. */
-  readonly hash: string
-  readonly diagnostics: readonly Diagnostic[]
-  /** What its newest and its running content describe. */
-  readonly subjects: readonly FileSubject[]
-}
 
 interface ReportContext extends Pick<Environment, 'kindOf'> {
   readonly secrets: SecretValues
@@ -38,7 +17,10 @@ interface ReportContext extends Pick<Environment, 'kindOf'> {
   readonly unsettled: ReadonlySet<string>
 }
 
-/** Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. */
+/**
+ * Reports the outcome for each file and collects all diagnostics, deduplicated and sorted by file and line. Caches the
+ * results in the choices.
+ */
 export function reportFiles(
   choices: readonly VersionChoice[],
   limits: EntryLimits,
@@ -49,12 +31,15 @@ export function reportFiles(
   const reportedPaths = new Set<string | undefined>()
   const inFiles: Diagnostic[] = []
   const reports = choices.map(choice => {
-    const { path } = choice.file
+    const { file, cached } = choice
+    const { path } = file
     const fileDiagnostics = byFile.get(path)
     if (fileDiagnostics !== undefined) reportedPaths.add(path)
+    else if (cached !== undefined && !context.unsettled.has(path)) return cached.report
     const report = fileReport(choice, limits, fileDiagnostics ?? nothing, context)
+    if (isCacheable(choice, report)) choice.cached = { contribution: file.contribution(file.newest, limits), report }
     for (const diagnostic of report.diagnostics) inFiles.push(diagnostic)
-    const stored = context.unsettled.has(path) ? choice.file.stored : undefined
+    const stored = context.unsettled.has(path) ? file.stored : undefined
     return stored === undefined ? report : { ...report, subjects: [...report.subjects, ...subjectsOf(stored)] }
   })
   const rest = others.filter(diagnostic => !reportedPaths.has(diagnostic.at?.file))
@@ -74,7 +59,7 @@ function fileReport(
   const { entries } = file.contribution(newest, limits)
   const isClean =
     newest.diagnostics.length + entries.diagnostics.length + newest.namedFiles.length + others.length === 0
-  if (isClean && content === candidate) return cleanReport(file, candidate, limits)
+  if (isClean && content === candidate) return cleanReport(choice, limits)
   const missing = newest.namedFiles
     .filter(named => kindOf(named.file) === 'nothing')
     .map(({ path: key, file: named }) =>
@@ -105,24 +90,15 @@ function fileReport(
   }
 }
 
-/** Caches the reports of files without diagnostics, which is nearly all of them, per content. */
-const cleanReports = new WeakMap<TrackedFile, { readonly content: ConfigContent; readonly report: LoadedFile }>()
-
-function cleanReport(file: TrackedFile, content: ConfigContent, limits: EntryLimits): LoadedFile {
-  const known = cleanReports.get(file)
-  if (known?.content === content && known.report.hash === file.hash) return known.report
-  const report: LoadedFile = {
-    path: file.path,
-    format: file.format,
-    state: 'applied',
-    hash: file.hash,
-    diagnostics: nothing,
-    subjects: subjectsIn(file.newest, content),
-    ...counts({ file, content }, limits),
-  }
-  cleanReports.set(file, { content, report })
-  return report
-}
+const cleanReport = (choice: VersionChoice, limits: EntryLimits): LoadedFile => ({
+  path: choice.file.path,
+  format: choice.file.format,
+  state: 'applied',
+  hash: choice.file.hash,
+  diagnostics: nothing,
+  subjects: subjectsIn(choice.file.newest, choice.content),
+  ...counts(choice, limits),
+})
 
 const subjectsIn = (newest: ConfigContent, running: ConfigContent | undefined): readonly FileSubject[] =>
   running === undefined || running === newest ? subjectsOf(newest) : [...subjectsOf(newest), ...subjectsOf(running)]

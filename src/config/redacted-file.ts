@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import fs from 'node:fs/promises'
 import { withoutSecretValues } from '../lib/syntax/secret-spans.js'
 import { decodeLeniently } from '../lib/text/decode-text.js'
-import type { LoadedFile } from './load-report.js'
+import type { LoadedFile } from './loaded-file.js'
 import { withoutComments } from './read/syntax/comments.js'
 
 /** Maximum bytes returned: far more than a typical config file, but still cheap to display. */

@@ -30,7 +30,8 @@ import {
   retainedWarning,
   setupFilesIn,
 } from './fallback/setup-files.js'
-import { fallBack, type VersionChoice } from './fallback/choose-versions.js'
+import { fallBack } from './fallback/choose-versions.js'
+import type { VersionChoice } from './fallback/version-choice.js'
 import type { TrackedFile } from './fallback/tracked-file.js'
 import { untilRestart } from './until-restart.js'
 

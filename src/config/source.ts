@@ -23,13 +23,8 @@ import type { Merged } from './combine/merge.js'
 import type { Combination } from './combine/recombine.js'
 import { previousSettingsKey, readPreviousSettings } from './fallback/previous-settings.js'
 import { SettingsLoader, type LoadedSettings } from './settings-loader.js'
-import {
-  conflictDiagnostics,
-  initialChoices,
-  resolveConflicts,
-  unresolvedChecks,
-  type VersionChoice,
-} from './fallback/choose-versions.js'
+import { chooseVersion, conflictDiagnostics, resolveConflicts, unresolvedChecks } from './fallback/choose-versions.js'
+import { nextChoices, uncached, type VersionChoice } from './fallback/version-choice.js'
 import type { LastGoodStore, SourceInput } from './source-input.js'
 import { TrackedFile } from './fallback/tracked-file.js'
 import type { ConfigLoad } from './config-load.js'
@@ -62,7 +57,8 @@ export class ConfigSource {
   #pendingRecord: LoadedSettings['record']
   #removalRecord: string | undefined
   #combined: Combination | undefined
-  readonly #choices: VersionChoice[] = []
+  #choices: readonly VersionChoice[] = []
+  #limits = anyLimits
   /** The files that may be gone, but whose content is still persisted. */
   readonly #obsolete: Set<string>
 
@@ -158,13 +154,12 @@ export class ConfigSource {
     for (const path of this.#files.deleted.keys()) this.#obsolete.add(path)
     const saved = this.#files.drainChanged()
     const hasChanges = this.#removals.start(saved, now, mayDelay)
-    const withSettings = files.filter(({ newest }) => newest.settings !== undefined)
-    for (const settings of [this.#flags.last, ...withSettings.map(({ newest }) => newest.settings)])
+    const choices = (this.#choices = nextChoices(files, this.#choices))
+    const { limits, examined } = this.#chooseVersions()
+    for (const settings of [this.#flags.last, ...examined.flatMap(({ file }) => file.newest.settings ?? [])])
       for (const key of keysIn(settings)) this.#secrets.addKey(key)
-    const limits = { checkOutputMaxSize: this.#outputLimit(files) }
-    const choices = initialChoices(files, limits, this.#choices)
     const stored = this.#state === undefined ? textsOf(this.#input.lastGood) : new Map<string, string>()
-    const loadedSettings = (this.#loadedSettings = this.#loadSettings(limits, stored))
+    const loadedSettings = (this.#loadedSettings = this.#loadSettings(examined, limits, stored))
     const { settings, liveSettings, merged, access = new Map<string, never>() } = loadedSettings.running ?? {}
     const { state, conflicts, waiting, undeclaredServices } = this.#loadEntries(files, limits, loadedSettings, stored)
     if (skipped !== undefined) {
@@ -173,17 +168,17 @@ export class ConfigSource {
     }
     const { pathErrors, pathWarnings } = this.#files
     const unsettled = new Set([...waiting.keys()].filter(path => this.#removals.isSettling(path)))
+    this.#persist(state, loadedSettings, unsettled)
     const { reports, diagnostics } = reportFiles(
       choices,
       limits,
       [this.#flags.diagnostics, pathErrors, pathWarnings, this.#skipped, loadedSettings.diagnostics, conflicts].flat(),
       { kindOf: this.#kindOf, secrets: this.#secrets, unsettled },
     )
-    this.#persist(state, loadedSettings, unsettled)
     return {
       settings,
       liveSettings,
-      declared: { ...state.declared, access, configFiles: configFilesOf(this.#input, choices) },
+      declared: { ...state.declared, access, configFiles: configFilesOf(this.#input, examined) },
       files: reports,
       revisionFiles,
       diagnostics,
@@ -202,6 +197,18 @@ export class ConfigSource {
       waiting: [...waiting].map(([path, at]) => ({ path, at })),
       settingOrigin: originsOf(merged),
     }
+  }
+
+  /** Makes a first choice for each file without cached results, and returns those choices. */
+  #chooseVersions(): { readonly limits: EntryLimits; readonly examined: readonly VersionChoice[] } {
+    let examined = uncached(this.#choices)
+    const checkOutputMaxSize = this.#outputLimit(examined)
+    if (checkOutputMaxSize !== this.#limits.checkOutputMaxSize) {
+      this.#limits = { checkOutputMaxSize }
+      examined = this.#choices
+    }
+    for (const choice of examined) chooseVersion(choice, this.#limits)
+    return { limits: this.#limits, examined }
   }
 
   /** Chooses the version of each file that runs, and adds the entries whose removal is delayed or held. */
@@ -225,10 +232,11 @@ export class ConfigSource {
       registered().has(id) || this.#removals.wasJustDeclared(before, id, file)
     const resolution = resolveConflicts(choices, limits, { ...rules, mayReferTo }, this.#combined)
     const { combined } = resolution
-    const { waiting, ...removals } = this.#removals.finish(before, combined, choices, stored)
+    const examined = uncached(choices)
+    const { waiting, ...removals } = this.#removals.finish(before, combined, examined, stored)
     const { services } = removals.declared
     const isFirstStart = this.#state === undefined && !this.#restart
-    const { unresolved, reported } = unresolvedChecks(choices, limits, resolution, services, isFirstStart)
+    const { unresolved, reported } = unresolvedChecks(examined, limits, resolution, services, isFirstStart)
     this.#combined = combined
     this.#state = { ...removals, settingsHeldBy: loadedSettings.heldBy }
     const conflicts = [
@@ -241,20 +249,24 @@ export class ConfigSource {
   }
 
   /** Returns `check_output_max_size`, which is needed to complete checks before the settings are resolved. */
-  #outputLimit(files: readonly TrackedFile[]): number {
+  #outputLimit(choices: readonly VersionChoice[]): number {
     let limit: unknown = defaultOutputSize
-    for (const { candidate } of files) limit = candidate.settings?.check_output_max_size ?? limit
+    for (const { file } of choices) limit = file.candidate.settings?.check_output_max_size ?? limit
     const effective = this.#flags.last.check_output_max_size ?? limit
     return typeof effective === 'number' && Number.isInteger(effective) && effective > 0 ? effective : defaultOutputSize
   }
 
-  #loadSettings(limits: EntryLimits, stored: ReadonlyMap<string, string>): LoadedSettings {
+  #loadSettings(
+    choices: readonly VersionChoice[],
+    limits: EntryLimits,
+    stored: ReadonlyMap<string, string>,
+  ): LoadedSettings {
     const before = this.#loadedSettings
-    const holder = this.#removals.settingsHolder(this.#state ?? restoreUnfinished(stored), this.#choices)
+    const holder = this.#removals.settingsHolder(this.#state ?? restoreUnfinished(stored), choices)
     const deleted = this.#removals.deleted.flatMap(({ running }) => (running?.settings === undefined ? [] : running))
     return before !== undefined && deleted.length > 0
-      ? { ...this.#settings.postpone(this.#choices, deleted, before), heldBy: holder }
-      : this.#settings.load(this.#choices, limits, before?.running, holder)
+      ? { ...this.#settings.postpone(choices, deleted, before), heldBy: holder }
+      : this.#settings.load(choices, limits, before?.running, holder)
   }
 
   #rules({ running, scriptsEnabled }: LoadedSettings, files: readonly TrackedFile[]): CombineRules {
@@ -292,13 +304,12 @@ export class ConfigSource {
     { record = this.#pendingRecord }: LoadedSettings,
     unsettled: ReadonlySet<string>,
   ): void {
-    const choices = this.#choices
     this.#pendingRecord = record?.files.some(({ path }) => unsettled.has(path)) === true ? record : undefined
     if (record !== this.#pendingRecord) this.#input.lastGood.set(previousSettingsKey, JSON.stringify(record))
     const removalRecord = encodeRemovals(state)
     if (removalRecord !== this.#removalRecord) this.#input.lastGood.set(removalRecordKey, removalRecord)
     this.#removalRecord = removalRecord
-    for (const { file, content } of choices) {
+    for (const { file, content } of uncached(this.#choices)) {
       file.running = content
       if (content === undefined || this.#fragments.includes(file) || file.isStored(content.text)) continue
       if (unsettled.has(file.path)) continue

@@ -7,30 +7,13 @@ import { openReferences, serviceOf, type Reference } from '../combine/service-re
 import type { Diagnostic } from '../types.js'
 import { changedIdProblem, orphanedChecks } from './changed-ids.js'
 import type { TrackedFile } from './tracked-file.js'
+import { uncached, type VersionChoice } from './version-choice.js'
 
-/** The version of a file that is used; undefined if it was never valid. */
-export interface VersionChoice {
-  readonly file: TrackedFile
-  content: ConfigContent | undefined
-}
-
-/**
- * Chooses each file's newest content if it is valid on its own, otherwise its fallback. Reuses `choices` from the
- * previous load, because thousands of new objects per load would stay in memory until the next full garbage collection.
- */
-export function initialChoices(
-  files: readonly TrackedFile[],
-  limits: EntryLimits,
-  choices: VersionChoice[],
-): VersionChoice[] {
-  choices.length = Math.min(choices.length, files.length)
-  files.forEach((file, i) => {
-    const content = file.usable(file.candidate, limits) ? file.candidate : usableFallback(file, limits)
-    const known = choices[i]
-    if (known?.file === file) known.content = content
-    else choices[i] = { file, content }
-  })
-  return choices
+/** Chooses a file's newest content if it is valid on its own, otherwise its fallback. */
+export function chooseVersion(choice: VersionChoice, limits: EntryLimits): void {
+  const { file } = choice
+  choice.content = file.usable(file.candidate, limits) ? file.candidate : usableFallback(file, limits)
+  choice.cached = undefined
 }
 
 /** Replaces a file's newest content with its fallback, or drops the file if it has none left. */
@@ -38,6 +21,7 @@ export function fallBack(choice: VersionChoice, limits: EntryLimits): void {
   const { file, content } = choice
   const fallback = content === file.candidate ? usableFallback(file, limits) : undefined
   choice.content = fallback === file.candidate ? undefined : fallback
+  choice.cached = undefined
 }
 
 function usableFallback(file: TrackedFile, limits: EntryLimits): ConfigContent | undefined {
@@ -77,14 +61,14 @@ export function resolveConflicts(
   const retried = new Set<VersionChoice>()
   for (;;) {
     const contributions: Contribution[] = []
-    for (const { file, content } of choices)
-      if (content !== undefined) contributions.push(file.contribution(content, limits))
+    for (const { file, content, cached } of choices)
+      if (content !== undefined) contributions.push(cached?.contribution ?? file.contribution(content, limits))
     const combined = recombine(before, contributions, rules) ?? combine(contributions, rules)
     const { problems, declared } = combined
     const byFile = new Map(problems.length === 0 ? [] : choices.map(choice => [choice.file.path, choice]))
     const toDemote = new Set(problems.flatMap(problem => choiceToDemote(problem, byFile) ?? []))
     for (const problem of problems) if (choiceToDemote(problem, byFile) !== undefined) rejections.push(problem)
-    for (const choice of toDemote.size > 0 || rules.partial === true ? [] : choices) {
+    for (const choice of toDemote.size > 0 || rules.partial === true ? [] : uncached(choices)) {
       const { file, content } = choice
       if (content === undefined || content === file.running || file.isStored(content.text)) continue
       const checks = openReferences(file.contribution(content, limits), declared.services).filter(
@@ -154,7 +138,7 @@ export function conflictDiagnostics(
   limits: EntryLimits,
   rules: CombineRules,
 ): readonly Diagnostic[] {
-  if (problems.length === 0 && choices.every(({ file, content }) => content === file.candidate)) return []
+  if (problems.length === 0 && uncached(choices).every(({ file, content }) => content === file.candidate)) return []
   const newest = choices.map(({ file }) => file.contribution(file.candidate, limits))
   const found = [...problems, ...combine(newest, rules).problems]
   const explained = new Set(found.map(({ contribution }) => contribution.file))

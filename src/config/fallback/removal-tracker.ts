@@ -1,7 +1,7 @@
 import type { Combined } from '../combine/combine.js'
 import type { ConfigContent } from '../read/content.js'
 import type { DeclaredEntries } from '../types.js'
-import type { VersionChoice } from './choose-versions.js'
+import type { VersionChoice } from './version-choice.js'
 import { entryKey, removedEntries, serviceIdOf, withEntries, type Entry } from './declared-entries.js'
 import { Deployments, type DeploymentEvent } from './deployments.js'
 import type { FileSet } from './file-set.js'
@@ -87,9 +87,9 @@ export class RemovalTracker {
 
   #candidateOf(file: TrackedFile): ConfigContent {
     const { newest, running, path } = file
+    if (newest === running) return newest
     // Settings apply together, so a version that drops one waits as a whole.
-    const dropsSettings =
-      newest !== running && this.#settling.has(path) && lacksKeys(newest.settings, running?.settings)
+    const dropsSettings = this.#settling.has(path) && lacksKeys(newest.settings, running?.settings)
     return (newest.blank || dropsSettings) && file.fallback?.ok === true ? file.fallback : newest
   }
 

@@ -3,7 +3,7 @@ import { fieldsOf, isObject } from '../../lib/data/plain-data.js'
 import type { ConfigContent } from '../read/content.js'
 import { declaringKeys } from '../read/keys.js'
 import type { Diagnostic } from '../types.js'
-import type { VersionChoice } from './choose-versions.js'
+import type { VersionChoice } from './version-choice.js'
 
 /** Merged settings as they are written, by top-level key. */
 type RawSettings = Readonly<Record<string, unknown>>

@@ -1,5 +1,5 @@
 import type { ConfigContent } from '../read/content.js'
-import type { VersionChoice } from './choose-versions.js'
+import type { VersionChoice } from './version-choice.js'
 import { pastEvent, type DeploymentEvent } from './deployments.js'
 
 /** A file that is invalid or blank. Whatever the same deployment removes may have been meant to move into it. */

@@ -1,4 +1,4 @@
-import type { VersionChoice } from '../fallback/choose-versions.js'
+import type { VersionChoice } from '../fallback/version-choice.js'
 import type { ConfigContent } from '../read/content.js'
 import { declaringKeys } from '../read/keys.js'
 import type { ConfigFiles } from '../types.js'

@@ -14,6 +14,8 @@ export class FileLog {
   readonly #log: BurstLog
   /** The files as last logged. A deleted file stays until its removal takes effect. */
   readonly #known = new Map<string, LoadedFile>()
+  /** The files of the last load. Comparing the two lists in order saves a lookup for each unchanged file. */
+  #files: readonly LoadedFile[] = []
 
   constructor(log: Logger, clock: Clock) {
     this.#log = new BurstLog(log, clock, {
@@ -28,12 +30,16 @@ export class FileLog {
       this.#log.log(message, { file, ...affected(changesByFile.get(file) ?? []) })
       changesByFile.delete(file)
     }
+    let matched = 0
     for (const file of files) {
+      const previous = this.#files[matched]
+      if (previous === file || previous?.path === file.path) matched++
+      if (previous === file) continue
       const before = this.#known.get(file.path)
-      if (before === file) continue
       this.#known.set(file.path, file)
       if (before?.hash !== file.hash || before.state !== file.state) log(messageOf(file, before), file.path)
     }
+    this.#files = files
     if (this.#known.size > files.length) {
       const remaining = new Set([...files.map(({ path }) => path), ...removalsWait])
       for (const path of this.#known.keys())
