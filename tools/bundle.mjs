@@ -30,6 +30,13 @@ const compact = entryPoints =>
     logLevel: 'warning',
   })
 
+/** Opening a file costs more than parsing a small helper, so the helpers that many commands use share one chunk. */
+const commonChunk = {
+  name: 'common',
+  test: /src.(lib.(text|data|async|time|syntax|errors)|cli.output)/,
+  minShareCount: 8,
+}
+
 /** Writes dist/: the entry point, and chunks that each command loads as it needs them. */
 export async function bundleProgram() {
   fs.rmSync('dist', { recursive: true, force: true })
@@ -46,6 +53,7 @@ export async function bundleProgram() {
       // Node.js loads CommonJS faster, and an `import` of a built-in module would load all of its lazy exports.
       format: 'cjs',
       strict: true,
+      codeSplitting: { groups: [commonChunk] },
       dynamicImportInCjs: false,
       sourcemap: true,
       sourcemapExcludeSources: true,

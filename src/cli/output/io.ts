@@ -40,7 +40,10 @@ export function processIo(): Io {
     err: text => {
       process.stderr.write(renderText(withoutJoinTokens(text)))
     },
-    stdin: process.stdin,
+    // Node.js opens the stream on first use, and most commands read no input.
+    get stdin() {
+      return process.stdin
+    },
     env: process.env,
     cwd: workingDirectory(),
     color,

@@ -1,18 +1,20 @@
 /* Runs the short-lived tools of the operating system. A user's commands go through process/spawn.ts. */
-import { execFile, execFileSync } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import { win32 } from 'node:path'
 import { promisify } from 'node:util'
+
+/** Loaded on first use, because most commands start no program. */
+const childProcess = () => process.getBuiltinModule('node:child_process')
 
 const options = { encoding: 'utf8', timeout: 10_000, windowsHide: true } as const
 
 /** Resolves with the standard output. Rejects if the program fails. */
 export const runSystemProgram = async ([program = '', ...args]: readonly string[]): Promise<string> =>
-  (await promisify(execFile)(program, args, options)).stdout
+  (await promisify(childProcess().execFile)(program, args, options)).stdout
 
 /** Returns the standard output. @throws Error if the program fails */
 export const runSystemProgramSync = ([program = '', ...args]: readonly string[]): string =>
-  execFileSync(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
+  childProcess().execFileSync(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] })
 
 /** Returns '' if the program fails. */
 export function outputOf(...command: readonly string[]): string {

@@ -1,4 +1,4 @@
-import { spawn as spawnNode, type ChildProcess, type SpawnOptions as NodeSpawnOptions } from 'node:child_process'
+import type { ChildProcess, SpawnOptions as NodeSpawnOptions } from 'node:child_process'
 import { errorMonitor, type EventEmitter } from 'node:events'
 import { closeSync, existsSync, openSync } from 'node:fs'
 import path from 'node:path'
@@ -46,7 +46,8 @@ export function spawn(program: string, args: readonly string[], options: SpawnOp
     args,
     options: { ...options, stdio: maskHidden(options.stdio) },
   })
-  const child = spawnNode(call.program, call.args, call.options)
+  // Loaded here, because most commands start no program.
+  const child = process.getBuiltinModule('node:child_process').spawn(call.program, call.args, call.options)
   // The PATH search reports EACCES for a missing program if any directory in PATH is inaccessible.
   const events: EventEmitter = child
   events.once(errorMonitor, (error: NodeJS.ErrnoException) => {
