@@ -14,8 +14,9 @@ const cases = {
   'a running server follows a change of its address': 'readdress m2 running; readdress m3 running',
   'the status of a TTL check survives a crash': 'register m4 web web &; kill m4',
   'a service that is renamed to a denied name leaves DNS': 'add-service m5 web web a.json; edit-service m5 web db',
-  'a renamed invalid file holds the removal of its services':
-    'add-service m4 web web a.json; break-file m4 a.json misspelled; rename-file m4 a.json b.json5; restart m4',
+  'a renamed invalid file retains its services and their overrides':
+    'add-service m4 web web a.json; break-file m4 a.json misspelled; deregister m4 web; '
+    + 'rename-file m4 a.json b.json5; redeploy m4; restart m4',
   'a key rotation leaves no problem': 'rotate-key',
   'a removed server stays out while the others restart':
     'remove m3; restart-all servers power-cut; restart-all servers power-cut',

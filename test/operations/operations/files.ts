@@ -98,8 +98,7 @@ export const fileOperations: readonly Operation[] = [
       if (machine.invalid.delete(from)) {
         machine.invalid.set(to, 'config-error')
         machine.renamed.add(to)
-      }
-      readFiles(machine, to)
+      } else readFiles(machine, to)
     },
     run: ({ fleet, after }, host, from, to) => {
       const rename = () => fleet.machine(host).sh(`cd ${serviceDirectory(stateOf(after, host))}; mv ${from} ${to}`)
