@@ -1,7 +1,7 @@
-const size = { width: 860, labels: 400, row: 22, top: 40, plot: 400 }
+const size = { width: 890, labels: 400, row: 22, top: 40, plot: 420 }
 /** The axis is logarithmic, so that half and twice are equally far from 1. */
-const ticks = [0.25, 0.5, 1, 2, 4, 8, 16, 32, 64]
-const [lowest, highest] = [0.25, 64]
+const ticks = [0.25, 1, 4, 16, 64, 256]
+const [lowest, highest] = [1 / 16, 1024]
 
 const xOf = (ratio: number): number =>
   Math.round(

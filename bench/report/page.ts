@@ -38,9 +38,11 @@ It needs Debian's \`wrk\` and \`dnsperf\`. \`npm run bench -- dns\` runs one ben
 
 Both programs get the same configuration and data, without ACLs or encryption. A cluster is three servers and a client agent. A single server is loaded with 64 connections. Writes are durable and never repeat a value.
 
-After 2 seconds of warm-up, muster, the peer and the baseline take turns for 7 rounds of 1 second. Values are medians. The ratio is the median of muster's value divided by the peer's in each round, and the range has the extremes. The rows after a start use 5 starts instead, and memory is read once: for the idle client agent, two minutes after it has joined.
+After 2 seconds of warm-up, muster, the peer and the baseline take turns for 11 rounds of 1 second. Values are medians. The ratio is the median of muster's speed or memory divided by the peer's in each round, and the range has the extremes. The rows after a start use 5 starts instead. Memory is read once, and an agent counts as idle after two minutes. A client agent chooses its server at random, and is faster if that server is the leader, so its rows vary more between runs.
 
-The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For memory, it is a process with only a timer. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
+The rows in milliseconds have 11 rounds, after one for warm-up. Each file declares one service with a TTL check. A new file is timed from its rename into the directory until DNS answers, and Consul gets a \`consul reload\` for it. A command is timed from its start to its exit.
+
+The baseline is plain Node.js doing the least work that the row needs: a UDP echo, \`node:http\` with the same response and as many hops, and for writes LMDB or one etcd transaction for all connections. It forwards requests one by one, so batching can exceed it. For a command, it is \`node -e 0\`, whose time depends much on the build of Node.js. For memory, it is a process with only a timer. CPU is the time per request of all muster and etcd processes. The rate of a single writer on a cluster is [the price of etcd](decisions/0001-etcd-below.md).
 
 ${table(['Work', 'muster', peer, 'Ratio', 'Range', 'Baseline', 'Share of it', 'CPU'], compared)}
 

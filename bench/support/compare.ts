@@ -8,8 +8,7 @@ import { hasWrk, perSecond, type Load } from './wrk.js'
 /**
  * Short, alternating rounds: a shared machine's speed changes within seconds, so only adjacent rounds are comparable.
  */
-const rounds = 7
-const timedRounds = 11
+const rounds = 11
 /** Seconds of load before the first round, during which V8 optimizes hot code. */
 const warmUp = 2
 
@@ -61,11 +60,14 @@ export function compare(
 ): number {
   const [ourProbe, peerProbe] = [probeOf(ours), peer && probeOf(peer)]
   for (const probe of [ourProbe, peerProbe, ...bare]) probe?.(warmUp)
-  const measured = Array.from({ length: rounds }, () => {
+  const measured = Array.from({ length: rounds }, (_, round) => {
+    // A program finishes its garbage collection and its writes during the next turn, so the order alternates.
+    const peerFirst = round % 2 === 1 ? peerProbe?.(1) : undefined
     const cpu = ours.cpuSeconds()
     const rate = ourProbe(1)
     const micros = ((ours.cpuSeconds() - cpu) * 1e6) / rate
-    return { rate, micros, peer: peerProbe?.(1) ?? 0, bare: 1 / bare.reduce((sum, step) => sum + 1 / step(1), 0) }
+    const peerRate = peerFirst ?? peerProbe?.(1) ?? 0
+    return { rate, micros, peer: peerRate, bare: 1 / bare.reduce((sum, step) => sum + 1 / step(1), 0) }
   })
   const medianOf = (key: keyof (typeof measured)[number]): number => median(measured.map(one => one[key]))
   comparisonRow({
@@ -87,7 +89,7 @@ export async function compareTimes<Side>(
   bare?: () => Promise<number>,
 ): Promise<void> {
   const measured: Record<'ours' | 'peer' | 'bare', number>[] = []
-  for (let round = 0; round <= timedRounds; round++)
+  for (let round = 0; round <= rounds; round++)
     measured.push({
       ours: await time(ours, round),
       peer: peer === undefined ? 0 : await time(peer, round),

@@ -47,7 +47,7 @@ export function comparisonRow(comparison: Comparison): void {
 /** Formats a comparison. What was not measured is ''. */
 export function cellsOf({ label, unit, ours, cpuMicros, peer, bare }: Comparison) {
   const amount = (value: number): string => `${Number(value.toPrecision(3)).toLocaleString('en')}${unit}`
-  const times = (ratio: number): string => ratio.toFixed(ratio < 2 ? 2 : 1)
+  const times = (ratio: number): string => ratio.toFixed(ratio < 2 ? 2 : ratio < 100 ? 1 : 0)
   return {
     label,
     ours: amount(ours),
