@@ -156,7 +156,7 @@ export class ConfigSource {
     const hasChanges = this.#removals.start(saved, now, mayDelay)
     const choices = (this.#choices = nextChoices(files, this.#choices))
     const { limits, examined } = this.#chooseVersions()
-    for (const settings of [this.#flags.last, ...examined.flatMap(({ file }) => file.newest.settings ?? [])])
+    for (const settings of [this.#flags.last, ...examined.map(({ file }) => file.newest.settings).filter(Boolean)])
       for (const key of keysIn(settings)) this.#secrets.addKey(key)
     const stored = this.#state === undefined ? textsOf(this.#input.lastGood) : new Map<string, string>()
     const loadedSettings = (this.#loadedSettings = this.#loadSettings(examined, limits, stored))
