@@ -83,7 +83,7 @@ function reasonOf(old: MemberChange['old'], now: MemberChange['new']): string {
     case 'forgotten':
       return old === 'left'
         ? 'it left long ago, or was pruned'
-        : 'it was absent for longer than reconnect_timeout, or another agent replaced it'
+        : 'it was removed, replaced by another agent, or absent for longer than reconnect_timeout'
   }
 }
 
