@@ -23,6 +23,9 @@ const cases = {
   'a removed server stays out when its replacement has its name': 'remove m1; add-server m7 server1 files-first',
   'a client agent that starts reads nothing from a removed server':
     'remove m3; add-service m4 web web a.json; restart m5; restart-all agents restart',
+  'a rebuilt server does not give its temporary address to another datacenter':
+    'add-datacenter; add-service m4 web web a.json; snapshot; edit-service m4 web web; maint-remote enable; '
+    + 'lose-all-servers same-address',
   'a restore gives no lock to two holders': 'start-lock m4 m5; restore',
 }
 

@@ -16,6 +16,7 @@ import {
   type Wan,
 } from '../../cluster/index.js'
 import type { Caller } from '../../model/acl/access.js'
+import { deferred } from '../../lib/async/deferred.js'
 import { StallClock } from '../../lib/async/stall-clock.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
 import { unrestrictedCaller } from '../../policy/index.js'
@@ -152,6 +153,9 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
   // The RPCs of client agents and other servers.
   rpc.key.setSource(() => catalog.clusterKey.get())
   if (callers !== undefined) rpc.access.setResolver(callers)
+  // Until a single server has registered, its catalog has the address and the check statuses of its previous run.
+  const registered = deferred()
+  if (isSingleServer) rpc.server.holdLookups(registered.promise)
   const readiness = afterDeclarations(backend, declarations)
   const datacenters = failoverDatacenters(deps, catalog, wan, callers)
   const queriesOf = queriesFor(deps, catalog, datacenters, callers)
@@ -226,7 +230,7 @@ export function serverRole(roleDeps: RoleDeps, backend: ServerBackend): AgentRol
       await backend.start()
       await clusterId.start()
       if (acl.enabled) startPublishingInitialToken(deps, catalog)
-      if (isSingleServer) await membership.start()
+      if (isSingleServer) await membership.start().then(registered.resolve)
       else startOnceLoaded(catalog, membership, deps)
       wan.start()
       coordinates.start()

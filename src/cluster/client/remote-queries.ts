@@ -26,6 +26,7 @@ const queryAccess: RpcRequirements = {
   requires: { checkedByHandler: 'results are filtered by the token of the caller or of the query' },
   filtersBy: ['node', 'service'],
   rejectDuringFailover: true,
+  isLookup: true,
 }
 
 /**

@@ -29,6 +29,7 @@ interface RpcMethodsDeps {
 /** The RPC methods of this agent. Authorizes each call, and runs its handler. */
 export class RpcMethods {
   redirector: FailoverRedirector | undefined
+  lookupsReady: Promise<void> | undefined
   /** Calls since startup. */
   calls = 0
   readonly #deps: RpcMethodsDeps
@@ -59,6 +60,7 @@ export class RpcMethods {
         if (!response.writableFinished) aborted.abort()
       })
       const body = await readJson(request, method.requirements.bodyLimit ?? defaultBodyLimit)
+      if (method.requirements.isLookup === true) await this.lookupsReady
       if (method.requirements.rejectDuringFailover === true)
         await this.redirector?.admitRpc(response, method.stream !== undefined)
       const call = {

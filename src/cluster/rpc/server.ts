@@ -112,6 +112,10 @@ class HttpRpcServer implements RpcServer {
     this.#methods.redirector = this.#forwarded.redirector = new FailoverRedirector(failover)
   }
 
+  holdLookups(until: Promise<void>): void {
+    this.#methods.lookupsReady = until
+  }
+
   setLoad(retryAfterMs: () => number): void {
     this.#retryAfterMs = retryAfterMs
   }

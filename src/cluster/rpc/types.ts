@@ -49,6 +49,8 @@ export interface RpcRequirements {
   readonly bodyLimit?: number
   /** For an RPC that needs the store and whose callers try the next server. See {@link Failover}. */
   readonly rejectDuringFailover?: boolean
+  /** The response has service instances or nodes. See {@link RpcServer.holdLookups}. */
+  readonly isLookup?: boolean
 }
 
 /** Whether callers should use another server, because that one can reach the store and this one cannot. */
@@ -115,6 +117,8 @@ export interface RpcServer {
   serveApi(listener: ApiListener): void
   /** While the failover is active, rejects forwarded requests and RPCs with `rejectDuringFailover`. */
   setFailover(failover: Failover): void
+  /** Makes the RPCs with `isLookup` wait for a promise. */
+  holdLookups(until: Promise<void>): void
   /**
    * Makes this server report an overload to its callers, and defer the requests that can wait if they are many.
    * @param retryAfterMs returns for how long it is busy; 0 if it is not

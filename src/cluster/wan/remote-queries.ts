@@ -55,6 +55,7 @@ export function wanQueries({
       requires: { checkedByHandler: 'results are filtered by the permissions of the caller' },
       filtersBy: queryResources,
       wan: true,
+      isLookup: true,
       bodyLimit: queryBodyLimit,
     },
     async (body, { authorize }) => {

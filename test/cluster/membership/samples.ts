@@ -76,6 +76,7 @@ export function fakeRpcServer() {
       serveApi: () => undefined,
       setFailover: () => undefined,
       setLoad: () => undefined,
+      holdLookups: () => undefined,
       problems: () => [],
       acceptDelayMs: 0,
       drain: () => Promise.resolve(),

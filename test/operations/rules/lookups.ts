@@ -16,7 +16,10 @@ export function lookupViolations(steps: readonly Step[], host: string, lookups: 
   const mayFail = [host, ...(isRemote(host) ? servers : [])].some(
     name => isInterrupted(name) || steps.some(({ after }) => after.restarted.has(name)),
   )
-  const snapshots = steps.flatMap(({ operation, before }) => (operation.servesSnapshot && before.snapshot) ?? [])
+  // A snapshot has only the primary datacenter.
+  const snapshots = steps.flatMap(({ operation, before: { snapshot, secondary } }) =>
+    operation.servesSnapshot && snapshot ? { ...snapshot, secondary } : [],
+  )
   const healthy = [...models, ...snapshots].map(model => visibleInstances(model, host))
   const required = (healthy[0] ?? []).filter(
     ({ label, host: owner }) => !isInterrupted(owner) && healthy.every(list => list.some(one => one.label === label)),

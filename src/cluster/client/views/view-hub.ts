@@ -66,6 +66,7 @@ const viewAccess: RpcRequirements = {
   wan: true,
   bodyLimit: requestBodyLimit,
   rejectDuringFailover: true,
+  isLookup: true,
 }
 
 /** What a token may see in a view. */
