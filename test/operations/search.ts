@@ -5,7 +5,7 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { musterProcess } from '../support/muster.js'
 import { Fleet } from './fleet.js'
-import { enrollments, running, upgraded } from './model.js'
+import { enrollments, running, upgraded, type Model } from './model.js'
 import { withHosts } from './observer.js'
 import { unloggedChanges, type ChangeEntry } from './rules/changes.js'
 import { datacenterDifferences } from './rules/datacenters.js'
@@ -19,6 +19,8 @@ import { cleanupSteps, planSteps, setup, type Step } from './steps.js'
 
 /** Shorter than the interval of full syncs, which would hide a lost change. */
 const settleMs = 40_000
+/** The longest time until a client agent persists a change of its DNS views. */
+const persistMs = 11_000
 
 export interface Outcome {
   /** The steps that have run, without the setup and the cleanup. */
@@ -55,6 +57,8 @@ class Run {
   readonly #enrolledAt = new Map<string, number>()
   #unsettled: Step[] = []
   #settledAt = Date.now()
+  /** The states that ended within `persistMs` before `#settledAt`. */
+  #recent: readonly { model: Model; until: number }[] = []
 
   constructor(fleet: Fleet, hasStatus: boolean) {
     this.#fleet = fleet
@@ -104,9 +108,13 @@ class Run {
     this.report(await leakedSecrets(fleet, model))
     if (this.#hasStatus) await reach(() => statusDifferences(fleet, model))
     this.report(await remaining(async () => unloggedChanges(steps, await this.#newChanges()), 15_000))
-    for (const host of enrollments(model).keys()) this.report(lookupViolations(steps, host, this.#newLookups(host)))
+    const recent = this.#recent.map(one => one.model)
+    for (const host of enrollments(model).keys())
+      this.report(lookupViolations(steps, host, this.#newLookups(host), recent))
     this.#unsettled = []
     this.#settledAt = Date.now()
+    const ended = steps.map(({ before }) => ({ model: before, until: this.#settledAt }))
+    this.#recent = [...this.#recent.filter(({ until }) => until > this.#settledAt - persistMs), ...ended]
   }
 
   async #newChanges(): Promise<readonly ChangeEntry[]> {

@@ -56,6 +56,18 @@ void t.test('an interrupted machine may fail to answer, but may not give a wrong
   t.match(violations(['base@m6:80']), 'removed base@m6:80')
 })
 
+void t.test('only a client agent that loses power with all servers may serve a recent state', async t => {
+  const result = ['m1', 'm2', 'm3', 'm4', 'm5'].map(host => `base@${host}:80`)
+  const violations = (line: string, host = 'm5') => {
+    const steps = planSteps(['maint m4 node enable', line], first).slice(1)
+    return lookupViolations(steps, host, [{ name: 'base', time: 0, result }], [first]).join()
+  }
+  t.equal(violations('restart-all agents power-cut'), '')
+  t.match(violations('restart-all agents power-cut', 'm1'), 'removed base@m4:80')
+  for (const line of ['restart-all agents restart', 'restart-all servers power-cut', 'reboot m5 power-cut'])
+    t.match(violations(line), 'removed base@m4:80', line)
+})
+
 void t.test('a change of DNS needs an entry for its own cause', async t => {
   const start = modelAfter(['add-service m4 web db a.json'], first)
   const isLogged = (line: string, entry: ChangeEntry) => unloggedChanges(planSteps([line], start), [entry]).length === 0

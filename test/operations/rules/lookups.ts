@@ -1,4 +1,4 @@
-import { instances, isRemote, members, remoteHosts, visibleInstances } from '../model.js'
+import { instances, isRemote, members, remoteHosts, running, visibleInstances, type Model } from '../model.js'
 import type { Lookup } from '../observer.js'
 import type { Step } from '../steps.js'
 
@@ -7,8 +7,14 @@ import type { Step } from '../steps.js'
  * every answer, unless a step interrupted its machine. An instance that was never healthy must be in none.
  * An agent that was interrupted may fail to answer, but the same rules apply to every answer that it gives.
  * @param lookups with hosts in place of addresses
+ * @param recent the states so shortly before the steps that a client agent may have persisted nothing newer
  */
-export function lookupViolations(steps: readonly Step[], host: string, lookups: readonly Lookup[]): string[] {
+export function lookupViolations(
+  steps: readonly Step[],
+  host: string,
+  lookups: readonly Lookup[],
+  recent: readonly Model[] = [],
+): string[] {
   const isInterrupted = (name: string): boolean => steps.some(({ after }) => after.interrupted.has(name))
   const models = steps.flatMap(({ before, after }) => [before, after])
   // A query that fails over also depends on the servers of both datacenters.
@@ -20,7 +26,15 @@ export function lookupViolations(steps: readonly Step[], host: string, lookups: 
   const snapshots = steps.flatMap(({ operation, before: { snapshot, secondary } }) =>
     operation.servesSnapshot && snapshot ? { ...snapshot, secondary } : [],
   )
-  const healthy = [...models, ...snapshots].map(model => visibleInstances(model, host))
+  const servesPersisted = steps.some(
+    ({ args, after }) =>
+      args.includes('power-cut')
+      && after.machines.get(host)?.role === 'client'
+      && running(after).every(one => after.interrupted.has(one.host)),
+  )
+  const healthy = [...models, ...snapshots, ...(servesPersisted ? recent : [])].map(model =>
+    visibleInstances(model, host),
+  )
   const required = (healthy[0] ?? []).filter(
     ({ label, host: owner }) => !isInterrupted(owner) && healthy.every(list => list.some(one => one.label === label)),
   )

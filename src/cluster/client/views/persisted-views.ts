@@ -4,6 +4,7 @@ import path from 'node:path'
 import type { Clock } from '../../../lib/async/clock.js'
 import { closingController } from '../../../lib/async/closing-controller.js'
 import { pause } from '../../../lib/async/pause.js'
+import { TokenBucket } from '../../../lib/async/token-bucket.js'
 import { errorMessage } from '../../../lib/errors.js'
 import { replaceFile } from '../../../lib/fs/durable-files.js'
 import { readSmallFile } from '../../../lib/fs/small-files.js'
@@ -30,8 +31,11 @@ export interface PersistedViewsDeps extends Pick<ViewsFile, 'nodeId' | 'datacent
   readonly log: Logger
 }
 
-/** Milliseconds between checks, between writes of changes, and between writes that only update the time. */
-const intervalMs = { check: 1000, changed: 10_000, unchanged: 600_000 }
+/** Milliseconds between checks, after a failed write, and between writes that only update the time. */
+const intervalMs = { check: 1000, failed: 10_000, unchanged: 600_000 }
+
+/** With the burst, a power failure usually loses only the changes of the last second. */
+const writeLimit = { rate: 1 / 10, burst: 10 }
 
 /** A large file is written less often, so that the average stays below this rate. */
 const bytesPerMs = 100
@@ -41,6 +45,7 @@ export class PersistedViews {
   readonly #deps: PersistedViewsDeps
   readonly #file: string
   readonly #failures: DeduplicatingLog
+  readonly #limit: TokenBucket
   readonly #closed = closingController()
   #running: Promise<void> = Promise.resolve()
   /** The content version in the file ('': unknown), when it was written, and the earliest time for the next write. */
@@ -53,6 +58,7 @@ export class PersistedViews {
     this.#deps = deps
     this.#file = path.join(deps.dataDir, 'dns-views.jsonl')
     this.#failures = new DeduplicatingLog(deps.log, deps.clock)
+    this.#limit = new TokenBucket(writeLimit, deps.clock.monotonic())
   }
 
   /** Restores the views from the file if they may be served, and starts to write changes. */
@@ -103,9 +109,13 @@ export class PersistedViews {
       // DNS also needs the token to answer for this agent's own services, so resolve it even before the first query.
       if (version === 'token-unresolved' || this.#restoredAt() < Infinity || isDue)
         void permissions?.prefetch(dnsToken())
-      if (version === this.#written.version ? isDue : version === 'no-file' || now >= this.#written.nextAt)
-        await this.#write(version)
+      if (version === this.#written.version ? isDue : this.#admitsChange(version, now)) await this.#write(version)
     }
+  }
+
+  #admitsChange(version: string, now: number): boolean {
+    if (version === 'no-file') return true
+    return version !== 'token-unresolved' && now >= this.#written.nextAt && this.#limit.take(now) === 0
   }
 
   /**
@@ -125,9 +135,8 @@ export class PersistedViews {
     const now = this.#deps.clock.monotonic()
     if (version === 'token-unresolved') return
     const content = version === 'no-file' ? undefined : this.#content()
-    // The first view after a start is worth writing at once.
     const hasViews = [...this.#deps.views().values()].some(({ store }) => store.size > 0)
-    this.#written = { version, at: now, nextAt: hasViews ? now + intervalMs.changed : now }
+    this.#written = { version, at: now, nextAt: now }
     try {
       if (content === undefined || (!hasViews && content.token === undefined)) await rm(this.#file, { force: true })
       else {
@@ -137,7 +146,7 @@ export class PersistedViews {
       }
       this.#failures.reset()
     } catch (error) {
-      this.#written = { version: '', at: now, nextAt: now + intervalMs.changed }
+      this.#written = { version: '', at: now, nextAt: now + intervalMs.failed }
       const fields = { file: this.#file, error: errorMessage(error) }
       this.#failures.log('warn', 'failed to persist the DNS views; retrying', errorMessage(error), fields)
     }

@@ -4,6 +4,7 @@ import t, { type Test } from 'tap'
 import { PersistedViews, RemoteTokenResolver } from '../../../../src/cluster/index.js'
 import { MusterError } from '../../../../src/lib/errors.js'
 import { decodeViewsFile, encodeViewsFile } from '../../../../src/cluster/client/views/views-file.js'
+import { FakeClock } from '../../../support/fake-clock.js'
 import { assertPrivateMode } from '../../../support/file-mode.js'
 import { RecordingLog } from '../../../support/recording-log.js'
 import { temporaryDirectory } from '../../../support/temporary-directory.js'
@@ -186,4 +187,29 @@ void t.test('a stale server replaces the saved DNS cache of a restarted client a
   t.strictSame([await afterRestart(), await afterRestart()], ['10.0.0.2', '10.0.0.2'])
   for (const address of ['10.0.0.2', '10.0.0.3']) await b.move(address)
   t.equal(await afterRestart(), '10.0.0.3')
+})
+
+void t.test('a client agent persists each change of a burst at once, and then one every ten seconds', async t => {
+  const servers = await viewServers(t)
+  const { views, resolveDb } = await servers.client()
+  const [clock, dataDir] = [new FakeClock(), temporaryDirectory(t)]
+  const persisted = new PersistedViews({
+    ...{ dataDir, nodeId: 'id', datacenter: 'dc1', permissions: undefined, clock, log: new RecordingLog() },
+    views: () => new Map([['', views]]),
+    open: () => views,
+    dnsToken: () => '',
+  })
+  persisted.start()
+  const written: number[] = []
+  for (let second = 1; second <= 22; second++) {
+    const address = `10.0.${second}.1`
+    await servers.a.move(address)
+    await pass(servers.clock, 1000)
+    await resolveDb()
+    await clock.advance(1000)
+    await until('any write has ended', () => clock.pending === 1)
+    if (fs.readFileSync(path.join(dataDir, 'dns-views.jsonl'), 'utf8').includes(address)) written.push(second)
+  }
+  await persisted.close()
+  t.strictSame(written, [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 21])
 })
