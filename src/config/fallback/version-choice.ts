@@ -10,8 +10,8 @@ export interface VersionChoice {
   /** Undefined if the file was never valid. */
   content: ConfigContent | undefined
   /**
-   * The results of an earlier load; see {@link isCacheable}. Among thousands of files, even a look at each content takes
-   * longer than the rest of a load.
+   * The results of an earlier load; see {@link isCacheable}. Among thousands of files, even a look at each content
+   * takes longer than the rest of a load.
    */
   cached: { readonly contribution: Contribution; readonly report: LoadedFile } | undefined
 }
@@ -31,8 +31,8 @@ export const uncached = (choices: readonly VersionChoice[]): readonly VersionCho
   choices.filter(({ cached }) => cached === undefined)
 
 /**
- * Whether a file affects later loads only through its declarations. Its newest content runs and is persisted, and it has
- * no diagnostics, no settings and no references to other files.
+ * Whether a file affects later loads only through its declarations. Its newest content runs and is persisted, and it
+ * has no diagnostics, no settings and no references to other files.
  */
 export const isCacheable = ({ file, content }: VersionChoice, { diagnostics }: LoadedFile): boolean =>
   content === file.newest
