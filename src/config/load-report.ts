@@ -7,7 +7,8 @@ import type { EntryLimits } from './complete/entries.js'
 import { quote } from './read/key-diagnostic.js'
 import { maskDiagnostics } from './read/mask-diagnostics.js'
 import type { Environment } from './resolve/index.js'
-import { isCacheable, type VersionChoice } from './fallback/version-choice.js'
+import { isSetupFile } from './fallback/setup-files.js'
+import type { VersionChoice } from './fallback/version-choice.js'
 import type { LoadedFile } from './loaded-file.js'
 import type { Diagnostic } from './types.js'
 
@@ -45,6 +46,19 @@ export function reportFiles(
   const rest = others.filter(diagnostic => !reportedPaths.has(diagnostic.at?.file))
   return { reports, diagnostics: [...maskDiagnostics(deduplicate(rest), [], context.secrets), ...inFiles] }
 }
+
+/**
+ * Whether a file affects later loads only through its declarations. Its newest content runs and is persisted, and it
+ * has no diagnostics, no settings and no references to other files.
+ */
+const isCacheable = ({ file, content }: VersionChoice, { diagnostics }: LoadedFile): boolean =>
+  content === file.newest
+  && !content.blank
+  && content.settings === undefined
+  && content.referenced === undefined
+  && diagnostics.length + content.namedFiles.length === 0
+  && file.isStored(content.text)
+  && !isSetupFile(file.path)
 
 const nothing: readonly Diagnostic[] = []
 

@@ -194,7 +194,12 @@ void t.test('a client agent persists each change of a burst at once, and then on
   const { views, resolveDb } = await servers.client()
   const [clock, dataDir] = [new FakeClock(), temporaryDirectory(t)]
   const persisted = new PersistedViews({
-    ...{ dataDir, nodeId: 'id', datacenter: 'dc1', permissions: undefined, clock, log: new RecordingLog() },
+    dataDir,
+    nodeId: 'id',
+    datacenter: 'dc1',
+    permissions: undefined,
+    clock,
+    log: new RecordingLog(),
     views: () => new Map([['', views]]),
     open: () => views,
     dnsToken: () => '',
