@@ -4,20 +4,30 @@ import type { Fleet } from '../fleet.js'
 import { running, type Model } from '../model.js'
 import { observerOf, type Problem } from './state.js'
 
-/** By description, each amount and how much it may grow. */
-export type Amounts = ReadonlyMap<string, { readonly value: number; readonly slack: number }>
+interface Amount {
+  readonly value: number
+  /** How much the value may grow. */
+  readonly slack: number
+  /** What was counted, for the failure message. */
+  readonly items: readonly string[]
+}
+
+/** By description, the largest amount on any machine. */
+export type Amounts = ReadonlyMap<string, Amount>
 
 export async function measure(fleet: Fleet, model: Model): Promise<Amounts> {
-  const amounts = new Map<string, { value: number; slack: number }>()
-  const add = (name: string, value: number, slack: number) =>
-    amounts.set(name, { value: Math.max(value, amounts.get(name)?.value ?? 0), slack })
+  const amounts = new Map<string, Amount>()
+  const add = (name: string, value: number, slack: number, items: readonly string[] = []) => {
+    if (value >= (amounts.get(name)?.value ?? 0)) amounts.set(name, { value, slack, items })
+  }
   for (const list of ['acl/tokens', 'acl/policies', 'catalog/nodes'])
     add(`entries of /v1/${list}`, (await fleet.get<unknown[]>(`/v1/${list}`)).length, 0)
   for (const { host, role } of running(model)) {
     const machine = fleet.machine(host)
     const files = fs.readdirSync(machine.path('data'), { recursive: true, encoding: 'utf8' })
     // The change log is a history, and has its own limit.
-    add(`files in the data directory of a ${role}`, files.filter(file => !file.startsWith('changes/')).length, 12)
+    const counted = files.filter(file => !file.startsWith('changes/'))
+    add(`files in the data directory of a ${role}`, counted.length, 12, counted)
     const directory = `/proc/${machine.agent.pid}/fd`
     const open = fs
       .readdirSync(directory)
@@ -36,9 +46,12 @@ export async function leftovers(fleet: Fleet, model: Model, first: Amounts): Pro
   for (const { host } of running(model))
     for (const { Code, Cause } of await observerOf(fleet, host).get<Problem[]>('/v1/agent/problems'))
       found.push(`${host} still has the problem ${Code}: ${Cause}`)
-  for (const [name, { value, slack }] of await measure(fleet, model)) {
+  for (const [name, { value, slack, items }] of await measure(fleet, model)) {
     const initial = first.get(name)?.value ?? 0
-    if (value > initial + slack) found.push(`there are ${value} ${name}, and there were ${initial} after the setup`)
+    if (value <= initial + slack) continue
+    const added = items.filter(item => !first.get(name)?.items.includes(item))
+    const details = added.length === 0 ? '' : `; the new ones are ${added.join(', ')}`
+    found.push(`there are ${value} ${name}, and there were ${initial} after the setup${details}`)
   }
   return found
 }
