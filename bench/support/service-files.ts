@@ -27,7 +27,12 @@ export interface FileServer extends Deployment {
   readonly conf: string
 }
 
-const withServer = (executable: string, count: number, work: (server: FileServer) => Promise<void>): Promise<void> =>
+/** Runs `work` once the program serves `count` service files. */
+export const withFileServer = (
+  executable: string,
+  count: number,
+  work: (server: FileServer) => Promise<void>,
+): Promise<void> =>
   withServiceFiles(count, async conf => {
     const deployment = await deploy(executable, 'single', {}, [`-config-dir=${conf}`])
     try {
@@ -46,8 +51,8 @@ export const withFileServers = (
   count: number,
   work: (sides: { readonly ours: FileServer; readonly peer: FileServer | undefined }) => Promise<void>,
 ): Promise<void> =>
-  withServer(program, count, ours =>
+  withFileServer(program, count, ours =>
     options.peer === undefined
       ? work({ ours, peer: undefined })
-      : withServer(options.peer, count, peer => work({ ours, peer })),
+      : withFileServer(options.peer, count, peer => work({ ours, peer })),
   )
