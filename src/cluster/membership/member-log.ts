@@ -116,7 +116,10 @@ interface ChangeLogDeps {
 export const logMembers = (deps: ChangeLogDeps): { close(): void } => untilClosed(closed => run(deps, closed))
 
 async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, signal: AbortSignal): Promise<void> {
+  // Without its catalog, a server lists the servers that it has heard of, and knows nothing of their heartbeats.
+  const isProvisional = (): boolean => membership.cache === undefined && !catalog.loaded
   let members = membership.members()
+  let logged = isProvisional() ? members.filter(({ id }) => id === self) : members
   let leader = membership.leader()
   let wasSample = false
   let namelessSince: number | undefined
@@ -125,8 +128,11 @@ async function run({ self, membership, catalog, clock, log }: ChangeLogDeps, sig
     const at = topic.index
     const [nextMembers, nextLeader] = [membership.members(), membership.leader()]
     const isSample = membership.cache?.isSample === true
-    // Members enter and leave a sample without changing.
-    if (!isSample && !wasSample) logMemberChanges(memberChanges(members, nextMembers), log)
+    if (!isProvisional()) {
+      // Members enter and leave a sample without changing.
+      if (!isSample && !wasSample) logMemberChanges(memberChanges(logged, nextMembers), log)
+      logged = nextMembers
+    }
     wasSample = isSample
     // An agent that has left knows no leader, which is not worth a warning.
     if (nextMembers.find(({ id }) => id === self)?.status === 'left') return

@@ -150,3 +150,32 @@ void t.test('each member status change is logged on one line, and a burst of suc
   await clock.advance(2500)
   t.equal(clock.pending, 0)
 })
+
+void t.test(
+  'a starting server does not log the servers that it has not contacted yet as failed or removed',
+  async t => {
+    const clock = new FakeClock()
+    const log = new RecordingLog()
+    const catalog = { loaded: false, members: { topics: { all: () => ({ index: 0 }) } }, wait: async () => {} }
+    let members = [member('me'), member('s2', 'failed')]
+    const membership = { members: () => members, leader: () => '' }
+    const running = logMembers({ self: 'id-me', catalog: catalog as unknown as Catalog, clock, log, membership })
+    t.teardown(() => running.close())
+    for (const [loaded, ...others] of [
+      [false, member('s2'), member('s3', 'failed')],
+      [true],
+      [true, member('s2'), member('s3')],
+    ] as const) {
+      catalog.loaded = loaded
+      members = [member('me'), ...others]
+      await clock.advance(2500)
+    }
+    t.strictSame(
+      log.lines.map(({ fields }) => [fields.node, fields.reason]),
+      [
+        ['s2', 'it has joined'],
+        ['s3', 'it has joined'],
+      ],
+    )
+  },
+)
