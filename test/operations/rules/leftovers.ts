@@ -25,8 +25,8 @@ export async function measure(fleet: Fleet, model: Model): Promise<Amounts> {
   for (const { host, role } of running(model)) {
     const machine = fleet.machine(host)
     const files = fs.readdirSync(machine.path('data'), { recursive: true, encoding: 'utf8' })
-    // The change log is a history, and has its own limit.
-    const counted = files.filter(file => !file.startsWith('changes/'))
+    // The change log and etcd limit their own files. Each copy of etcd's data is still counted.
+    const counted = files.filter(file => !/^(changes|etcd\/[^/]+\/member)\//.test(file))
     add(`files in the data directory of a ${role}`, counted.length, 12, counted)
     const directory = `/proc/${machine.agent.pid}/fd`
     const open = fs
