@@ -88,7 +88,10 @@ t.test(
     const mounts = { '/etc/muster': createVolume(t), '/var/lib/muster': createVolume(t) }
     const settings = { bind_addr: '127.0.0.2', retry_join: ['127.0.0.1'], service: { name: 'web', port: 80 } }
     fs.writeFileSync(path.join(mounts['/etc/muster'], 'agent.json'), JSON.stringify(settings))
-    const flags = args.map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
+    // This server has no ACLs, so it cannot issue a join token.
+    const flags = args
+      .filter(arg => !arg.includes('join_token_file'))
+      .map(arg => arg.replace('$(NAME)', 'client').replace('$(ADDRESS)', '127.0.0.2'))
     const startPod = () => startContainer(t, image, [...image.Entrypoint, ...flags], { network, mounts })
 
     await t.test("a client agent's services stay in DNS after the Kubernetes preStop hook stops it", async t => {
