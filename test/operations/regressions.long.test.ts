@@ -26,6 +26,8 @@ const cases = {
   'a rebuilt server does not give its temporary address to another datacenter':
     'add-datacenter; add-service m4 web web a.json; snapshot; edit-service m4 web web; maint-remote enable; '
     + 'lose-all-servers same-address',
+  'a clone at the address of a removed server does not replace its original':
+    'add-server m6 server4 files-first; remove m3; discard m3; clone-server m2 m3 server3',
   'a restore gives no lock to two holders': 'start-lock m4 m5; restore',
 }
 

@@ -115,7 +115,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
       { name: 'the cluster', version: await context.etcdProcess.clusterVersion() },
     )
     if (conflict !== undefined) throw conflict
-    const original = await runningOriginal(context, server.id, request.text('peerUrl'))
+    const original = await runningOriginal(context, server.id, request.text('peerUrl'), catalog)
     if (original !== undefined) throw cloneError(server, original)
     if (rejection !== undefined) throw rejection
     context.knownServers.add(server)
@@ -129,7 +129,7 @@ function registerJoinHandlers(group: ServerGroup, deps: MemberRpcDeps): void {
   )
   group.handle(methods.updateAddress, serversOnly, async body => {
     const request = new MessageReader(body, 'a change of address')
-    const original = await runningOriginal(context, request.text('id'), request.text('peerUrl'))
+    const original = await runningOriginal(context, request.text('id'), request.text('peerUrl'), catalog)
     if (original !== undefined) throw cloneError(original, original)
     assertClusterHasLeader(context)
     const members = await context.admin.members(true)

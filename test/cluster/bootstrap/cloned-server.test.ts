@@ -29,3 +29,20 @@ for (const copied of ['node ID', 'data directory']) {
     await world.waitForCluster([first, second, clone])
   })
 }
+
+void t.test('a clone at the address of a stopped server does not displace its original', async t => {
+  const world = new MemoryServers()
+  const [first, second, original, stopped] = await world.cluster(4)
+  await stopped.kill()
+  const clone = new MemoryServer(world, original.name, original.id, stopped.host, {})
+  world.all.push(clone)
+  clone.start({ retryJoin: { addresses: [first.host], interval: 100, maxAttempts: 0 } })
+  const addresses = new Set()
+  for (let elapsed = 0; elapsed < 10_000; elapsed += 50) {
+    await world.clock.advance(50)
+    for (const { formation } of [first, second])
+      addresses.add(formation.servers().find(({ id }) => id === original.id)?.address)
+  }
+  t.strictSame([...addresses], [original.host])
+  t.strictSame([clone.starts, original.starts], [[], ['join']])
+})

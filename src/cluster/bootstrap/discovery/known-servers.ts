@@ -169,16 +169,30 @@ export class KnownLanServers {
     if (server.id !== this.#options.self.id) this.#upsert(server, true)
   }
 
-  /** Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible. */
-  async hello(address: string, signal: AbortSignal, timeout = timingMs.hello): Promise<HelloResponse> {
+  /**
+   * Handshakes with the server at an address. Rejects if the RPC fails or the two are incompatible.
+   * @param movedId a server that may have moved here, because no earlier address of it has responded
+   */
+  async hello(address: string, signal: AbortSignal, timeout = timingMs.hello, movedId = ''): Promise<HelloResponse> {
     const { self, rpc, clock } = this.#options
     const sentAt = clock.monotonic()
     const response = await this.#sendHello(rpc, address, { signal, timeout })
     // A server's notice that it has left uses another connection, and can overtake its response.
     const isOutdated = (this.#forgotten.get(response.self.id) ?? -Infinity) >= sentAt
-    if (response.self.server && response.self.id !== self.id && !isOutdated)
-      this.#recordResponse({ ...response.self, server: true }, response)
+    if (!response.self.server || response.self.id === self.id || isOutdated) return response
+    const info = { ...response.self, server: true as const }
+    if (info.id !== movedId && this.#mayBeClone(info)) this.#upsert(info, true)
+    else this.#recordResponse(info, response)
     return response
+  }
+
+  /**
+   * Whether a server with this ID still responds at another address. A clone must not displace it. If that server has
+   * only moved, the next handshakes find it.
+   */
+  #mayBeClone(info: AgentInfo): boolean {
+    const known = this.#entries.get(info.id)
+    return known?.responding === true && lanAddress(known.info) !== lanAddress(info)
   }
 
   /**
@@ -188,11 +202,7 @@ export class KnownLanServers {
   async joinThrough(address: string, signal: AbortSignal): Promise<void> {
     const options = { signal, timeout: timingMs.join, anyCluster: true }
     const { self } = await this.#sendHello(this.#options.agentRpc, address, options)
-    // If a server with this ID still responds at another address, the new agent may be a clone, which must not displace
-    // it. If the known server has only moved, the next handshakes find it.
-    const known = this.#entries.get(self.id)
-    if (known?.responding === true && lanAddress(known.info) !== lanAddress(self)) return
-    if (self.server) await this.hello(address, signal, timingMs.join)
+    if (self.server && !this.#mayBeClone(self)) await this.hello(address, signal, timingMs.join)
   }
 
   async #sendHello(rpc: Pick<RpcClient, 'call'>, address: string, options: RpcCallOptions): Promise<HelloResponse> {
@@ -225,7 +235,7 @@ export class KnownLanServers {
     for (const candidate of candidates) {
       try {
         if (!entry.responding && (await this.#isReused(candidate, signal))) continue
-        const { self } = await this.hello(lanAddress(candidate), signal)
+        const { self } = await this.hello(lanAddress(candidate), signal, timingMs.hello, id)
         if (self.id === id) return
         this.#options.log.debug('a different server responded at the address of a known server', {
           known: entry.info.name,

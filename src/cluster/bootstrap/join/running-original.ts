@@ -1,3 +1,4 @@
+import type { CatalogReads } from '../../../catalog/index.js'
 import { lanAddress, raftAddress } from '../../addresses.js'
 import { agentAt } from '../../agent-at.js'
 import { fixedTimings } from '../../timings.js'
@@ -12,10 +13,15 @@ export async function runningOriginal(
   { knownServers, rpc }: Pick<MemberContext, 'knownServers' | 'rpc'>,
   id: string,
   peerUrl: string,
+  catalog: Pick<CatalogReads, 'members'> | undefined,
 ): Promise<AgentInfo | undefined> {
   const isOther = (server: AgentInfo): boolean => server.id === id && !peerUrl.endsWith(`//${raftAddress(server)}`)
-  const known = knownServers.responding().find(({ info }) => isOther(info))
-  if (known === undefined) return undefined
-  const responder = await agentAt(rpc, lanAddress(known.info), fixedTimings.probeMs).catch(() => undefined)
-  return responder?.server === true && isOther(responder) ? responder : undefined
+  // If the original has missed a handshake, the known servers may list the clone. The catalog still has the original.
+  const addresses = [...knownServers.responding(), catalog?.members.get(id)].flatMap(one =>
+    one !== undefined && isOther(one.info) ? lanAddress(one.info) : [],
+  )
+  const responders = await Promise.all(
+    [...new Set(addresses)].map(address => agentAt(rpc, address, fixedTimings.probeMs).catch(() => undefined)),
+  )
+  return responders.find(responder => responder?.server === true && isOther(responder))
 }
