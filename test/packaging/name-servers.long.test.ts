@@ -20,6 +20,8 @@ const servers = [
 t.test('name servers forward to the agent with the configuration in packaging/dns', async t => {
   const machine = await bootMachine(t)
   machine.copy('dist', '/opt/muster')
+  // doctor filters the nodes with a regular expression, and this library is not part of the bundle.
+  machine.copy('node_modules/re2js', '/opt/node_modules/re2js')
   machine.copy(process.execPath, '/opt/node')
   await machine.get(`mkdir /opt/conf
     systemd-run --unit=agent /opt/node /opt/muster/muster.js agent -dev -bind=127.0.0.1 -config-dir=/opt/conf`)
