@@ -32,7 +32,8 @@ for (const copied of ['node ID', 'data directory']) {
 
 void t.test('a clone at the address of a stopped server does not displace its original', async t => {
   const world = new MemoryServers()
-  const [first, second, original, stopped] = await world.cluster(4)
+  const servers = await world.cluster(4)
+  const [first, second, original, stopped] = servers as [MemoryServer, MemoryServer, MemoryServer, MemoryServer]
   await stopped.kill()
   const clone = new MemoryServer(world, original.name, original.id, stopped.host, {})
   world.all.push(clone)
