@@ -156,7 +156,7 @@ void t.test(
   async t => {
     const clock = new FakeClock()
     const log = new RecordingLog()
-    const catalog = { loaded: false, members: { topics: { all: () => ({ index: 0 }) } }, wait: async () => {} }
+    const catalog = { loaded: false, members: { topics: { all: () => ({ index: 0 }) } }, wait: () => Promise.resolve() }
     let members = [member('me'), member('s2', 'failed')]
     const membership = { members: () => members, leader: () => '' }
     const running = logMembers({ self: 'id-me', catalog: catalog as unknown as Catalog, clock, log, membership })
