@@ -1,4 +1,5 @@
 import { MusterError, errorMessage } from '../lib/errors.js'
+import { isCloneError } from './clone-error.js'
 
 /**
  * One cause that prevents an agent from taking part in its cluster. It appears in the readiness, which needs no token,
@@ -7,12 +8,15 @@ import { MusterError, errorMessage } from '../lib/errors.js'
 export interface JoinFailure {
   readonly reason: string
   readonly hint: string | undefined
+  /** Set if the cause is that a running agent has this one's node ID. */
+  readonly isClone?: true
 }
 
 /** @param subject what failed, such as a server's name; omit it if the error names that */
 export const joinFailureOf = (error: unknown, subject?: string): JoinFailure => ({
   reason: subject === undefined ? errorMessage(error) : `${subject}: ${errorMessage(error)}`,
   hint: error instanceof MusterError ? error.hint : undefined,
+  ...(isCloneError(error) && { isClone: true }),
 })
 
 /** More would bury the cause, for example among the addresses from auto-join. */

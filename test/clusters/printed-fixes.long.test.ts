@@ -139,6 +139,7 @@ void t.test('without ACLs, a new name and node ID are enough for the clone of a 
   const cluster = await startCluster(t, { servers: 2 })
   const clone = await cloneOf(cluster, await cluster.leader(), 'server')
   await waitForReason(clone, /its own host name or node_name, delete node-id/)
+  await t.rejects(shell(clone, `muster join -wan ${(await cluster.leader()).address}`), /is a clone/)
   await clone.stop()
   fs.rmSync(path.join(clone.dataDir, 'node-id'))
   clone.flags = [...clone.flags, '-node=s3']

@@ -30,6 +30,7 @@ export function openWan(deps: RoleDeps, catalog: Catalog, membership: () => Clus
       membership()
         .servers()
         .map(server => ({ ...server, status: membership().statusOf(server.id) })),
+    isClone: () => membership().isClone,
     server: rpc.server,
     client: rpc.remote,
     token: () => tokens.replication || tokens.agent,

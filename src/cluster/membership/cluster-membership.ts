@@ -136,6 +136,12 @@ export class ClusterMembership implements Membership {
     return this.#localHeartbeat.conflict
   }
 
+  /** Whether the cluster has rejected this server as a clone, for Raft or as a member. */
+  get isClone(): boolean {
+    const failures = this.#options.formation?.failures() ?? []
+    return isCloneError(this.conflict) || failures.some(({ isClone }) => isClone)
+  }
+
   /** Why the cluster does not accept this server as a member, if it does not. */
   get rejection(): JoinFailure | undefined {
     return this.#localHeartbeat.rejection

@@ -1,6 +1,8 @@
 import type { Caller } from '../../model/acl/access.js'
 import type { Coordinate } from '../../model/catalog/coordinate.js'
+import { cloneRemedy } from '../../model/catalog/same-agent.js'
 import { MusterError, errorMessage } from '../../lib/errors.js'
+import { cloneCodes } from '../clone-error.js'
 import type { RpcCaller } from '../rpc/index.js'
 import type { ServerInfo } from '../types.js'
 import type { ServerStoreSync } from './server-store-sync.js'
@@ -26,6 +28,7 @@ interface WanDiscoveryDeps {
   readonly coordinate: () => Coordinate
   /** Whether a server's datacenter name differs from this server's. */
   readonly isForeign: (server: ServerInfo) => boolean
+  readonly isClone: () => boolean
   readonly isLeaving: () => boolean
 }
 
@@ -86,6 +89,7 @@ export class WanDiscovery {
 
   /** Exchanges lists of known servers with one address. The address is pinned, unless the operator gave it. */
   async handshake(address: string): Promise<void> {
+    this.#assertNotClone()
     const response = readWanHello(
       await this.#deps.options.client.call(address, methods.hello, this.#buildHello(), {
         token: this.#deps.aclToken(),
@@ -107,6 +111,7 @@ export class WanDiscovery {
   /** Responds with the known servers. An untrusted caller gets only those that its token may read. */
   #handleHello(body: unknown, caller: Caller | undefined): WanHello {
     const { self: sender, servers } = readWanHello(body)
+    this.#assertNotClone()
     this.#assertNotLeaving()
     this.#assertNoNameClash(sender)
     const response = this.#buildHello()
@@ -127,6 +132,7 @@ export class WanDiscovery {
    * the primary datacenter. If the ping timed out, the caller would mark this server as failed and stop using it.
    */
   #handlePing(body: unknown, caller: RpcCaller): WanPong {
+    this.#assertNotClone()
     this.#assertNotLeaving()
     const sender = readSender(body)
     resolveWanCaller(caller)
@@ -170,6 +176,14 @@ export class WanDiscovery {
     if (server !== undefined) pings.pingSoon(server)
     if (isForeign(claimed) && known.inDatacenter(claimed.datacenter).length > 0)
       this.#outdatedDatacenters.add(claimed.datacenter.toLowerCase())
+  }
+
+  #assertNotClone(): void {
+    if (!this.#deps.isClone()) return
+    throw new MusterError(cloneCodes.sameName, `server '${this.#deps.options.self().name}' is a clone`, {
+      status: 409,
+      hint: cloneRemedy,
+    })
   }
 
   #assertNotLeaving(): void {

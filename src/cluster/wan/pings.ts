@@ -12,6 +12,8 @@ import { methods, readPong } from './wan-messages.js'
 
 export interface PingsDeps {
   readonly self: () => ServerInfo
+  /** A clone sends no pings, because they would replace its original's address. */
+  readonly isClone: () => boolean
   readonly known: KnownServers
   /** Updates this server's network coordinate from round-trip times. */
   readonly estimator: CoordinateEstimator
@@ -58,6 +60,7 @@ export class Pings {
 
   /** Pings a server immediately. Resolves when the ping succeeds or fails. */
   pingNow(server: KnownServer): Promise<void> {
+    if (this.#deps.isClone()) return Promise.resolve()
     const { id } = server.info
     const pending =
       this.#inFlight.get(id)

@@ -30,6 +30,8 @@ export interface WanOptions {
   readonly self: () => ServerInfo
   /** The member servers of this datacenter, possibly including this one. */
   readonly lanServers: () => readonly (ServerInfo & { readonly status?: MemberStatus })[]
+  /** Whether the cluster has rejected this server as a clone. It must then not act under its original's ID. */
+  readonly isClone?: () => boolean
   readonly server: RpcServer
   readonly client: RpcClient
   /** The ACL token sent to servers of other datacenters if ACLs are enabled; '' for none. */

@@ -75,6 +75,7 @@ class WanNode implements Wan {
       aclToken: () => this.#aclToken,
       coordinate: () => this.localCoordinate,
       isForeign: info => this.#isForeign(info),
+      isClone: () => this.#isClone,
       isLeaving: () => this.#leaving,
     })
     this.#joiner = new WanJoiner({ options, clock, log, handshake: address => this.#discovery.handshake(address) })
@@ -103,6 +104,7 @@ class WanNode implements Wan {
     const { client, clock, log, random, self } = this.#options
     return new Pings({
       self,
+      isClone: () => this.#isClone,
       known: this.#known,
       estimator: this.#estimator,
       client,
@@ -117,6 +119,10 @@ class WanNode implements Wan {
         this.#discovery.markLeft(one)
       },
     })
+  }
+
+  get #isClone(): boolean {
+    return this.#options.isClone?.() === true
   }
 
   get #aclToken(): string {
@@ -214,7 +220,7 @@ class WanNode implements Wan {
     await Promise.all(
       this.#known
         .all()
-        .filter(({ status }) => status === 'alive')
+        .filter(({ status }) => status === 'alive' && !this.#isClone)
         .map(async ({ info }) => {
           try {
             await client.call(
